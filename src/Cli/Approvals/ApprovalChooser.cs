@@ -1,20 +1,21 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Approvals;
 
 /// <summary>Lets the user choose a pending request on a terminal, review it in full and confirm the decision.</summary>
 internal static class ApprovalChooser
 {
-    /// <summary>Returns a vote that is bound to the request as it was shown, or null if the user did not decide.</summary>
+    /// <summary>Returns a decision that is bound to the request as it was shown, or null if the user did not decide.</summary>
     /// <param name="approve">True for <c>cavra approve</c>, which also offers to reject, and false for <c>cavra reject</c>.</param>
-    internal static async Task<ApprovalVote?> ChooseAsync(ApiCommandContext call, bool approve)
+    internal static async Task<ApprovalDecision?> ChooseAsync(ApiCommandContext call, bool approve)
     {
-        var page = await PagedListReader.ReadAllPagesAsync(call, "/api/v1/approvals?state=open&limit=200");
-        var requests = page.GetItems("items").Where(item => item.IsTrue("eligible")).ToList();
+        var page = await call.Client.Approvals.GetAllAsync(new() { State = "open" }, call.CancellationToken);
+        var requests = page.Items.Where(item => item.Eligible).ToList();
         if (requests.Count == 0)
         {
-            call.Printer.PrintStatus(page.GetItems("items").Any()
+            call.Printer.PrintStatus(page.Items.Count > 0
                 ? $"You cannot approve or reject any of the pending requests. To see why: {CliExecutable.Name} approvals -o wide"
                 : "no pending approvals");
             return null;
@@ -22,8 +23,8 @@ internal static class ApprovalChooser
         var request = requests.Count == 1 ? requests[0] : await SelectRequestAsync(call, requests);
         ApprovalRequestPrinter.Print(call, request);
         call.Printer.PrintLine("");
-        var question = $"Step {request.FormatStepRanges()} of run {request.GetText("session_id")} ({request.GetText("ticket_id")}, "
-            + $"{request.GetText("environment")}): {(approve ? "[a]pprove, " : "")}[r]eject or [q]uit";
+        var question = $"Step {ApprovalRequestPrinter.FormatSteps(request)} of run {request.SessionId} ({request.TicketId}, "
+            + $"{request.Environment}): {(approve ? "[a]pprove, " : "")}[r]eject or [q]uit";
         string[] answers = approve ? ["a", "approve", "r", "reject", "q", "quit", ""] : ["r", "reject", "q", "quit", ""];
         var answer = await TerminalPrompt.AskAsync(
             call.Context, question, call.CancellationToken, text => answers.Contains(text) ? null : $"Enter {(approve ? "a, " : "")}r or q.");
@@ -32,18 +33,18 @@ internal static class ApprovalChooser
             call.Printer.PrintStatus("The request is still pending.");
             return null;
         }
-        return new ApprovalVote(request.GetInt64OrNull("session_id") ?? 0, ApprovalCommands.GetFirstStep(request), IsApproved: answer[0] == 'a')
+        return new ApprovalDecision(request.SessionId, request.StepNumbers[0], IsApproved: answer[0] == 'a')
         {
-            ApprovalId = request.GetText("approval_id"),
-            Digest = request.GetText("digest") is { Length: > 0 } digest ? digest : null,
+            ApprovalId = request.ApprovalId,
+            Digest = request.Digest is { Length: > 0 } digest ? digest : null,
         };
     }
 
-    private static async Task<JsonElement> SelectRequestAsync(ApiCommandContext call, List<JsonElement> requests)
+    private static async Task<ApprovalItem> SelectRequestAsync(ApiCommandContext call, List<ApprovalItem> requests)
     {
         foreach (var (index, request) in requests.Index())
-            call.Printer.PrintTruncated($"{index + 1,2}) run {request.GetText("session_id")}, {request.GetText("ticket_id")}, "
-                + $"{request.GetText("environment")}, by {request.GetText("requested_by")}: {ApprovalRequestPrinter.FormatSummary(request)}");
+            call.Printer.PrintTruncated($"{index + 1,2}) run {request.SessionId}, {request.TicketId}, "
+                + $"{request.Environment}, by {request.RequestedBy}: {ApprovalRequestPrinter.FormatSummary(request)}");
         var answer = await TerminalPrompt.AskAsync(call.Context, $"Request to review [1-{requests.Count}]", call.CancellationToken, text =>
             int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= requests.Count
                 ? null

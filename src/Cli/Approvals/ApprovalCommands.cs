@@ -2,11 +2,12 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Approvals;
 
 /// <summary>A decision on a step. If the approval ID or digest is set, the decision applies only to that request.</summary>
-internal sealed record ApprovalVote(long RunId, int Step, bool IsApproved)
+internal sealed record ApprovalDecision(long RunId, long Step, bool IsApproved)
 {
     internal string? ApprovalId { get; init; }
 
@@ -28,8 +29,6 @@ internal static class ApprovalCommands
         CreateApproveCommand(context),
         CreateRejectCommand(context),
     };
-
-    internal static int GetFirstStep(JsonElement approval) => approval.GetItems("step_numbers").First().GetInt32();
 
     private static Command CreateDecisionCommand(CliContext context, string verb, string description, bool approved)
     {
@@ -60,7 +59,7 @@ internal static class ApprovalCommands
                 && (!call.IsInteractive || call.GetValue(step) is not null || (call.GetValue(approval) ?? call.GetValue(digest)) is not null))
                 throw new CliFailureException($"specify a run ID or ticket. To see pending approvals: {CliExecutable.Name} approvals", ExitCodes.Usage);
             var vote = runId is { } run
-                ? new ApprovalVote(run, call.GetValue(step) ?? await GetSinglePendingStepAsync(call, run), approved)
+                ? new ApprovalDecision(run, call.GetValue(step) ?? await GetSinglePendingStepAsync(call, run), approved)
                 {
                     ApprovalId = call.GetValue(approval),
                     Digest = call.GetValue(digest),
@@ -70,7 +69,7 @@ internal static class ApprovalCommands
         });
     }
 
-    private static async Task<int> SendVoteAsync(ApiCommandContext call, ApprovalVote vote, string? comment, string? role)
+    private static async Task<int> SendVoteAsync(ApiCommandContext call, ApprovalDecision vote, string? comment, string? role)
     {
         // As in the console, a rejection needs a comment. Scripts only get a warning, because existing ones must keep working.
         if (!vote.IsApproved && string.IsNullOrWhiteSpace(comment))
@@ -78,56 +77,45 @@ internal static class ApprovalCommands
             if (call.IsInteractive) comment = await TerminalPrompt.AskAsync(call.Context, "Reason for rejecting", call.CancellationToken);
             else call.Printer.PrintStatus("warning: the rejection has no comment. To tell the requester why, use --comment TEXT.");
         }
-        var response = await call.Api.PostAsync(
-            BriefResponseReader.GetCommandPath(call, RunCommands.GetSessionPath(vote.RunId, "/approve")),
-            json =>
-            {
-                json.WriteNumber("step_number", vote.Step);
-                json.WriteBoolean("approved", vote.IsApproved);
-                WriteOptionalString(json, "notes", comment);
-                WriteOptionalString(json, "approver_role", role);
-                WriteOptionalString(json, "approval_id", vote.ApprovalId);
-                WriteOptionalString(json, "digest", vote.Digest);
-            },
-            RunStartCommand.CreateIdempotencyKey(),
-            call.CancellationToken
-        );
+        var request = new ApproveRequest
+        {
+            StepNumber = vote.Step,
+            Approved = vote.IsApproved,
+            Notes = comment,
+            ApproverRole = role,
+            ApprovalId = vote.ApprovalId,
+            Digest = vote.Digest,
+        };
+        var response = await call.Client.Executions[vote.RunId].Approve.PostAsync(
+            request, new() { View = BriefResponseReader.GetCommandView(call) }, call.CancellationToken);
         return call.Printer.PrintResponse(
             response,
             $"run {vote.RunId}: step {vote.Step} {(vote.IsApproved ? "approved" : "rejected")}; "
-                + $"now {StateNameFormatter.FormatSessionState(response.GetText("state"))}{FormatQuorumProgress(response, vote.Step)}");
+                + $"now {StateNameFormatter.FormatSessionState(response.State)}{FormatQuorumProgress(response, vote.Step)}");
     }
 
-    private static async Task<int> GetSinglePendingStepAsync(ApiCommandContext call, long session)
+    private static async Task<long> GetSinglePendingStepAsync(ApiCommandContext call, long session)
     {
         var run = await BriefResponseReader.GetRunAsync(call, session);
-        var pendingSteps = run.GetItems("approvals").Where(IsPending).Select(GetFirstStep).ToList();
+        var pendingSteps = run.Approvals.Where(a => IsPending(a.State)).Select(a => a.StepNumbers[0]).ToList();
         return pendingSteps.Count switch
         {
             1 => pendingSteps[0],
             0 => throw new CliFailureException(
-                $"run {session} has no pending approval (state: {StateNameFormatter.FormatSessionState(run.GetText("state"))})."),
+                $"run {session} has no pending approval (state: {StateNameFormatter.FormatSessionState(run.State)})."),
             _ => throw new CliFailureException(
                 $"several approvals are pending. Select one with --step {string.Join(" or ", pendingSteps)}.", ExitCodes.Usage),
         };
     }
 
     // A vote that does not reach the quorum leaves the approval pending, so show the vote count and the quorum.
-    private static string FormatQuorumProgress(JsonElement session, int step) =>
-        session.GetItems("approvals").LastOrDefault(a => IsPending(a) && MayCoverStep(a, step))
-            is { ValueKind: JsonValueKind.Object } approval
-            ? string.Create(
-                CultureInfo.InvariantCulture,
-                $" (approvals received: {approval.GetItems("votes").Count()}; required: {approval.GetText("quorum")})")
+    private static string FormatQuorumProgress(SessionView session, long step) =>
+        session.Approvals.LastOrDefault(a => IsPending(a.State) && MayCoverStep(a, step)) is { } approval
+            ? string.Create(CultureInfo.InvariantCulture, $" (approvals received: {approval.Votes.Count}; required: {approval.Quorum})")
             : "";
 
-    private static bool MayCoverStep(JsonElement approval, int step) => approval.GetItems("step_numbers").Any(n => n.GetInt32() == step)
-        || (approval.GetInt64OrNull("covers.first") <= step && step <= approval.GetInt64OrNull("covers.last"));
+    private static bool MayCoverStep(ApprovalView approval, long step) =>
+        approval.StepNumbers.Contains(step) || (approval.Covers is { Exists: true } covers && covers.First <= step && step <= covers.Last);
 
-    internal static bool IsPending(JsonElement approval) => approval.GetText("state") is "pending" or "notified";
-
-    private static void WriteOptionalString(Utf8JsonWriter json, string name, string? value)
-    {
-        if (value is not null) json.WriteString(name, value);
-    }
+    internal static bool IsPending(string approvalState) => approvalState is "pending" or "notified";
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Approvals;
 
@@ -23,13 +24,15 @@ internal static class ApprovalListCommand
         return command.WithApiHandler(context, "approver", async call =>
         {
             var runId = call.FindRunId(id);
-            var path = $"/api/v1/approvals?state={call.GetValue(state)}&limit=200";
+            Task<ApprovalItemPage> GetPageAsync(string? view) =>
+                call.Client.Approvals.GetAsync(new() { State = call.GetValue(state), Limit = 200, View = view }, call.CancellationToken);
             // A request that is printed in full must name every host.
             var page = await (runId is not null ? GetRequestsForRunAsync(call, runId.Value, call.GetValue(state)!)
-                : call.Printer.IsJson || call.GetValue(verbose) ? call.Api.GetAsync(path, call.CancellationToken)
-                : BriefResponseReader.GetAsync(call, path));
+                : call.Printer.IsJson || call.GetValue(verbose) ? GetPageAsync(null)
+                : BriefResponseReader.GetAsync(GetPageAsync));
             if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
-            var (requests, isOpen) = (page.GetItems("items").ToList(), call.GetValue(state) == "open");
+            var requests = page.Items.ToList();
+            var isOpen = call.GetValue(state) == "open";
             var questions = isOpen && runId is null ? await PendingQuestionFinder.DescribePendingQuestionsAsync(call) : [];
             PrintTable(call.Printer, requests, isOpen, questions.Count > 0 || runId is not null ? "no pending approvals" : "no pending approvals or questions");
             if (call.GetValue(verbose) || runId is not null) requests.ForEach(request => PrintRequestWithCommand(call, request));
@@ -40,36 +43,35 @@ internal static class ApprovalListCommand
     }
 
     /// <summary>Returns a page with the approval requests of one run. The API cannot filter by run.</summary>
-    internal static async Task<JsonElement> GetRequestsForRunAsync(ApiCommandContext call, long runId, string state)
+    private static async Task<ApprovalItemPage> GetRequestsForRunAsync(ApiCommandContext call, long runId, string state)
     {
-        var all = await PagedListReader.ReadAllPagesAsync(call, $"/api/v1/approvals?state={state}&limit=200");
-        var items = all.GetItems("items").Where(a => a.GetInt64OrNull("session_id") == runId).Select(a => a.GetRawText());
-        return JsonElement.Parse($$"""{"items":[{{string.Join(',', items)}}],"next_cursor":null}""");
+        var all = await call.Client.Approvals.GetAllAsync(new() { State = state }, call.CancellationToken);
+        return ApprovalItemPage.FromItems(all.Items.Where(request => request.SessionId == runId));
     }
 
-    private static void PrintTable(CliOutputPrinter printer, List<JsonElement> requests, bool isOpen, string emptyMessage) => printer.PrintTable(
+    private static void PrintTable(CliOutputPrinter printer, List<ApprovalItem> requests, bool isOpen, string emptyMessage) => printer.PrintTable(
         requests,
         emptyMessage,
-        new JsonTableColumn("RUN", "session_id"),
-        new JsonTableColumn("STEP", ApiJsonExtensions.FormatStepRanges),
-        new JsonTableColumn("TICKET", "ticket_id"),
-        new JsonTableColumn("RUNBOOK", "runbook_id"),
-        new JsonTableColumn("BLAST RADIUS", "blast_radius") { IsOptional = true },
-        new JsonTableColumn("ENV", "environment"),
-        new JsonTableColumn("NEEDS", "quorum") { IsOptional = true },
-        new JsonTableColumn("STATE", "state") { IsOptional = isOpen },
-        new JsonTableColumn("TIME LEFT", FormatTimeLeft),
-        new JsonTableColumn("YOU", item => item.IsTrue("eligible") ? "can approve" : item.GetText("ineligible_reason")) { IsOptional = true });
+        new("RUN", item => item.SessionId.ToText()),
+        new("STEP", ApprovalRequestPrinter.FormatSteps),
+        new("TICKET", item => item.TicketId),
+        new("RUNBOOK", item => item.RunbookId),
+        new("BLAST RADIUS", item => item.BlastRadius) { IsOptional = true },
+        new("ENV", item => item.Environment),
+        new("NEEDS", item => item.Quorum) { IsOptional = true },
+        new("STATE", item => item.State) { IsOptional = isOpen },
+        new("TIME LEFT", FormatTimeLeft),
+        new("YOU", item => item.Eligible ? "can approve" : item.IneligibleReason) { IsOptional = true });
 
     // No ready-made `approve` command is printed here, because a summary may not show everything that the approval covers.
-    private static void PrintSummaries(ApiCommandContext call, List<JsonElement> requests)
+    private static void PrintSummaries(ApiCommandContext call, List<ApprovalItem> requests)
     {
         call.Printer.PrintLine("");
         foreach (var request in requests)
         {
-            var note = ApprovalCommands.IsPending(request) && !request.IsTrue("eligible") ? " (you cannot approve it)" : "";
+            var note = ApprovalCommands.IsPending(request.State) && !request.Eligible ? " (you cannot approve it)" : "";
             call.Printer.PrintTruncated(
-                $"run {request.GetText("session_id")} by {request.GetText("requested_by")}{note}: {ApprovalRequestPrinter.FormatSummary(request)}");
+                $"run {request.SessionId} by {request.RequestedBy}{note}: {ApprovalRequestPrinter.FormatSummary(request)}");
         }
         call.Printer.PrintLine("");
         call.Printer.PrintFields(
@@ -78,19 +80,15 @@ internal static class ApprovalListCommand
             ("console", call.Api.Target.GetConsoleUrl("/approvals")));
     }
 
-    private static void PrintRequestWithCommand(ApiCommandContext call, JsonElement request)
+    private static void PrintRequestWithCommand(ApiCommandContext call, ApprovalItem request)
     {
         ApprovalRequestPrinter.Print(call, request);
         // Include the approval ID so that the vote applies only to the request printed above. A later attempt has a different ID.
-        call.Printer.PrintLine($"  {CliExecutable.Name} approve {request.GetText("session_id")} --step {ApprovalCommands.GetFirstStep(request)} "
-            + $"--approval-id {request.GetText("approval_id")}");
-        call.Printer.PrintLine($"  console: {ConsoleLinks.GetRunUrl(call, request)}");
+        call.Printer.PrintLine($"  {CliExecutable.Name} approve {request.SessionId} --step {request.StepNumbers[0]} "
+            + $"--approval-id {request.ApprovalId}");
+        call.Printer.PrintLine($"  console: {ConsoleLinks.GetRunUrl(call, request.SessionId)}");
     }
 
-    private static string FormatTimeLeft(JsonElement approval) => approval.GetInt64OrNull("seconds_left") switch
-    {
-        null => "",
-        < 0 => "expired",
-        { } seconds => RelativeTimeFormatter.FormatDuration(TimeSpan.FromSeconds(seconds)),
-    };
+    private static string FormatTimeLeft(ApprovalItem approval) =>
+        approval.SecondsLeft < 0 ? "expired" : RelativeTimeFormatter.FormatDuration(TimeSpan.FromSeconds(approval.SecondsLeft));
 }

@@ -1,5 +1,4 @@
-using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Approvals;
 
@@ -22,22 +21,22 @@ internal static class ApprovalReasonFormatter
     };
 
     /// <summary>Joins the rules' reasons into one string. Returns an empty string if there are none.</summary>
-    internal static string FormatReasons(IEnumerable<JsonElement> rules)
+    internal static string FormatReasons(IEnumerable<RuleHit> rules)
     {
-        var reasons = SelectExplanatoryRules(rules).Select(r => r.GetText("reason")).Distinct().ToList();
+        var reasons = SelectExplanatoryRules(rules).Select(r => r.Reason).Distinct().ToList();
         return string.Join(' ', reasons.Take(MaxReasonsShown))
             + (reasons.Count > MaxReasonsShown ? $" And {reasons.Count - MaxReasonsShown} more." : "");
     }
 
     /// <summary>Returns suggestions for reducing the approval requirement, for the rules that have one.</summary>
-    internal static IEnumerable<string> GetRemedies(IEnumerable<JsonElement> rules) =>
-        SelectExplanatoryRules(rules).Select(r => RemediesByRuleId.GetValueOrDefault(r.GetText("id"))).OfType<string>().Distinct();
+    internal static IEnumerable<string> GetRemedies(IEnumerable<RuleHit> rules) =>
+        SelectExplanatoryRules(rules).Select(r => RemediesByRuleId.GetValueOrDefault(r.Id)).OfType<string>().Distinct();
 
-    private static List<JsonElement> SelectExplanatoryRules(IEnumerable<JsonElement> rules)
+    private static List<RuleHit> SelectExplanatoryRules(IEnumerable<RuleHit> rules)
     {
         // An approval also lists the reads that it covers, but they are not why it is required.
-        var all = rules.Where(r => r.GetText("id") != RuleHit.ReadOnlyRuleId).ToList();
-        var reasons = all.FindAll(r => !PlacementRuleIds.Contains(r.GetText("id")));
+        var all = rules.Where(r => r.Id != Actors.Policy.RuleHit.ReadOnlyRuleId).ToList();
+        var reasons = all.FindAll(r => !PlacementRuleIds.Contains(r.Id));
         return reasons.Count > 0 ? reasons : all;
     }
 }

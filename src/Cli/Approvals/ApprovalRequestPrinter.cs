@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Approvals;
 
@@ -8,42 +9,43 @@ namespace Cavra.Actors.Cli.Approvals;
 internal static class ApprovalRequestPrinter
 {
     /// <summary>Formats the commands as one line, for lists.</summary>
-    internal static string FormatSummary(JsonElement approval)
+    internal static string FormatSummary(ApprovalItem approval)
     {
-        var commands = approval.GetItems("commands").ToList();
-        var count = approval.GetInt64OrNull("covers.count") ?? commands.Count;
-        return (count > 1 ? $"{count} commands, starting with " : "") + commands.FirstOrDefault().GetCommandSummary("");
+        var commands = approval.Commands;
+        var count = approval.Covers.Exists ? approval.Covers.Count : commands.Count;
+        return (count > 1 ? $"{count} commands, starting with " : "") + (commands.Count > 0 ? commands[0].ToCommandSummary() : "");
     }
 
+    internal static string FormatSteps(ApprovalItem approval) => ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);
+
     /// <summary>Prints the request in full, never truncated, because this is what the approver agrees to.</summary>
-    internal static void Print(ApiCommandContext call, JsonElement approval)
+    internal static void Print(ApiCommandContext call, ApprovalItem approval)
     {
         var printer = call.Printer;
         printer.PrintLine("");
-        printer.PrintLine($"run {approval.GetText("session_id")}, {approval.GetText("title")}, started by {approval.GetText("requested_by")}");
-        if (approval.GetText("origin.reason") is { Length: > 0 } reason)
+        printer.PrintLine($"run {approval.SessionId}, {approval.Title}, started by {approval.RequestedBy}");
+        if (approval.Origin.Reason is { Length: > 0 } reason)
         {
-            printer.PrintLine(approval.GetText("origin.source") == "hook" ? $"  alert from {approval.GetText("origin.name")}:" : "  reason:");
+            printer.PrintLine(approval.Origin.Source == "hook" ? $"  alert from {approval.Origin.Name}:" : "  reason:");
             printer.PrintIndented(reason);
         }
-        if (approval.GetText("origin.expected_outcome") is { Length: > 0 } outcome) printer.PrintLine($"  expected outcome: {outcome}");
-        if (approval.GetText("origin.security_effect") is { Length: > 0 } effect) printer.PrintLine($"  security impact: {effect}");
-        if (approval.GetText("requester_problem") is { Length: > 0 } problem) printer.PrintLine($"  warning: {problem}");
-        foreach (var rule in approval.GetItems("rules"))
-            printer.PrintWrapped($"approval required: {rule.GetText("reason")} [{rule.GetText("id")}]", "  ");
+        if (approval.Origin.ExpectedOutcome is { Length: > 0 } outcome) printer.PrintLine($"  expected outcome: {outcome}");
+        if (approval.Origin.SecurityEffect is { Length: > 0 } effect) printer.PrintLine($"  security impact: {effect}");
+        if (approval.RequesterProblem is { Length: > 0 } problem) printer.PrintLine($"  warning: {problem}");
+        foreach (var rule in approval.Rules)
+            printer.PrintWrapped($"approval required: {rule.Reason} [{rule.Id}]", "  ");
         // A step that is repeated for other hosts has one detail sheet that covers all of them. Approvals from older releases have no
-        // sheets.
-        var sheets = approval.GetItems("steps").ToDictionary(s => s.GetText("step_number"));
-        foreach (var (step, command) in approval.GetItems("step_numbers").Select(ApiJsonExtensions.ToDisplayString)
-            .Zip(approval.GetItems("commands")))
+        // sheets. A sheet has a subset of the fields of a previewed step.
+        var sheets = approval.Steps.ToDictionary(s => s.StepNumber, s => new PreviewStep(s.Json));
+        foreach (var (step, command) in approval.StepNumbers.Zip(approval.Commands))
         {
-            if (!sheets.TryGetValue(step, out var sheet) && sheets.Count > 0)
-                continue;
-            var account = StepDetailsPrinter.GetBecomeUser(sheet);
+            var sheet = sheets.GetValueOrDefault(step, PreviewStep.Empty);
+            if (!sheet.Exists && sheets.Count > 0) continue;
+            var account = StepDetailsPrinter.GetBecomeUser(sheet.Fields);
             printer.PrintLine($"  step {step} runs{(account.Length > 0 ? " as " + account : "")}:");
-            printer.PrintIndented(command.GetCommandText(""));
+            printer.PrintIndented(command.ToCommandText());
             StepDetailsPrinter.PrintStepDetails(printer, sheet);
         }
-        ApprovalFindingsPrinter.PrintFindings(printer, approval, call.Context.Time.GetUtcNow());
+        ApprovalFindingsPrinter.PrintFindings(printer, approval.Findings, call.Context.Time.GetUtcNow());
     }
 }

@@ -16,11 +16,11 @@ internal static class PendingQuestionFinder
     /// <summary>Returns one line per waiting run, including the command that answers its question.</summary>
     internal static async Task<IReadOnlyList<string>> DescribePendingQuestionsAsync(ApiCommandContext call)
     {
-        var paused = await BriefResponseReader.GetAsync(call, "/api/v1/executions?state=paused&limit=200&steps=false");
+        var paused = await RunListCommand.GetBriefPageAsync(call, new() { State = "paused", Limit = 200 });
         // A run that paused after a failure asks a question only for a manual rollback, which is rare.
-        var candidates = paused.GetItems("items").OrderBy(run => run.GetText("reason").Length > 0).ToList();
+        var candidates = paused.Items.OrderBy(run => run.Reason.Length > 0).ToList();
         List<string> lines = [];
-        foreach (var id in candidates.Take(MaxSessionsFetched).Select(run => run.GetInt64OrNull("session_id") ?? 0))
+        foreach (var id in candidates.Take(MaxSessionsFetched).Select(run => run.SessionId))
             if (await DescribeQuestionAsync(call, id) is { } line) lines.Add(line);
         if (candidates.Count > MaxSessionsFetched) lines.Add($"more runs may be waiting for an answer: {CliExecutable.Name} run list --state paused");
         return lines;
@@ -33,7 +33,7 @@ internal static class PendingQuestionFinder
             var session = await BriefResponseReader.GetRunAsync(call, id);
             return RunAnswerCommand.FindStepAwaitingAnswer(session) is not { } step
                 ? null
-                : $"run {id} is waiting for an answer at step {step.GetText("step_number")} {step.GetText("name")}: {CliExecutable.Name} run show {id}, "
+                : $"run {id} is waiting for an answer at step {step.StepNumber} {step.Name}: {CliExecutable.Name} run show {id}, "
                     + $"then {RunAnswerCommand.FormatAnswerCommand(session, step)}";
         }
         catch (CliFailureException e) when (e.Code is not null)

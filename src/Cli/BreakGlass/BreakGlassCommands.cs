@@ -1,15 +1,13 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.BreakGlass;
 
 /// <summary>Implements <c>cavra break-glass</c>, which manages emergency access.</summary>
 internal static class BreakGlassCommands
 {
-    private const string BasePath = "/api/v1/break-glass";
-
     internal static Command Create(CliContext context) =>
         new(
             "break-glass",
@@ -36,15 +34,8 @@ internal static class BreakGlassCommands
         var reason = new Option<string>("--reason", "-r") { Description = "Reason, recorded in the audit log", Required = true, HelpName = "TEXT" };
         var hours = new Option<int>("--hours") { Description = "Number of hours that the emergency access lasts, from 1 to 4", DefaultValueFactory = _ => 1, HelpName = "N" };
         var command = new Command("request", "Request emergency access, which another admin must confirm\nEmergency access lets an admin approve a ticket's steps when the required approvers are unavailable.") { ticket, reason, hours };
-        return command.WithApiHandler(context, "admin", async call => PrintBreakGlassRequest(call, await call.Api.PostAsync(
-            BasePath,
-            json =>
-            {
-                json.WriteString("ticket_id", call.GetValue(ticket));
-                json.WriteString("reason", call.GetValue(reason));
-                json.WriteNumber("hours", call.GetValue(hours));
-            },
-            RunStartCommand.CreateIdempotencyKey(),
+        return command.WithApiHandler(context, "admin", async call => PrintBreakGlassRequest(call, await call.Client.BreakGlass.PostAsync(
+            new BreakGlassRequest { TicketId = call.GetValue(ticket), Reason = call.GetValue(reason), Hours = call.GetValue(hours) },
             call.CancellationToken)));
     }
 
@@ -53,9 +44,7 @@ internal static class BreakGlassCommands
         var id = CreateIdArgument();
         var command = new Command("confirm", "Confirm another admin's request and activate emergency access") { id };
         return command.WithApiHandler(context, "admin2", async call =>
-            PrintBreakGlassRequest(call, await call.Api.PostAsync(
-                GetRequestPath(call.GetValue(id), "/confirm"), _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken))
-        );
+            PrintBreakGlassRequest(call, await call.Client.BreakGlass[call.GetValue(id)].Confirm.PostAsync(call.CancellationToken)));
     }
 
     private static Command CreateReviewCommand(CliContext context)
@@ -66,9 +55,10 @@ internal static class BreakGlassCommands
             "review",
             "Review and close an emergency access request (auditors only)\n"
                 + "If the emergency access is still active, it ends immediately.") { id, notes };
-        return command.WithApiHandler(context, "auditor", async call => PrintBreakGlassRequest(call, await call.Api.PostAsync(
-            GetRequestPath(call.GetValue(id), "/review"), json => json.WriteString("notes", call.GetValue(notes)),
-            RunStartCommand.CreateIdempotencyKey(), call.CancellationToken)));
+        return command.WithApiHandler(context, "auditor", async call => PrintBreakGlassRequest(
+            call,
+            await call.Client.BreakGlass[call.GetValue(id)].Review.PostAsync(
+                new BreakGlassReview { Notes = call.GetValue(notes) }, call.CancellationToken)));
     }
 
     private static Command CreateListCommand(CliContext context)
@@ -76,37 +66,34 @@ internal static class BreakGlassCommands
         var command = new Command("list", "List emergency access (break-glass) requests, newest first");
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var page = await call.Api.GetAsync(BasePath + "?limit=200", call.CancellationToken);
+            var page = await call.Client.BreakGlass.GetAsync(new() { Limit = 200 }, call.CancellationToken);
             return call.Printer.PrintPage(
                 page,
                 "no break-glass requests",
-                new JsonTableColumn("ID", "break_glass_id"),
-                new JsonTableColumn("TICKET", "ticket_id"),
-                new JsonTableColumn("STATE", "state"),
-                new JsonTableColumn("REQUESTED BY", "requested_by"),
-                new JsonTableColumn("CONFIRMED BY", "confirmed_by"),
-                new JsonTableColumn("UNTIL", item => item.GetLocalTimeText("expires_at")),
-                new JsonTableColumn("REVIEW DUE", item => item.GetLocalTimeText("review_due_at")),
-                new JsonTableColumn("REASON", "reason") { IsFreeText = true });
+                new("ID", item => item.BreakGlassId),
+                new("TICKET", item => item.TicketId),
+                new("STATE", item => item.State),
+                new("REQUESTED BY", item => item.RequestedBy),
+                new("CONFIRMED BY", item => item.ConfirmedBy),
+                new("UNTIL", item => item.ExpiresAt.ToLocalTimeText()),
+                new("REVIEW DUE", item => item.ReviewDueAt.ToLocalTimeText()),
+                new("REASON", item => item.Reason) { IsFreeText = true });
         });
     }
 
     private static Argument<string> CreateIdArgument() => new("ID") { Description = "ID of the emergency access request (starts with bg-). To find it, run `cavra break-glass list`." };
 
-    private static string GetRequestPath(string id, string suffix) =>
-        string.Create(CultureInfo.InvariantCulture, $"{BasePath}/{Uri.EscapeDataString(id)}{suffix}");
-
-    private static int PrintBreakGlassRequest(ApiCommandContext call, JsonElement request)
+    private static int PrintBreakGlassRequest(ApiCommandContext call, BreakGlassItem request)
     {
         if (call.Printer.TryPrintJson(request)) return ExitCodes.Ok;
         call.Printer.PrintFields(
-            ("break-glass", request.GetText("break_glass_id")),
-            ("state", request.GetText("state")),
-            ("ticket", request.GetText("ticket_id")),
-            ("requested by", request.GetText("requested_by")),
-            ("confirmed by", request.GetText("confirmed_by")),
-            ("until", request.GetLocalTimeText("expires_at")),
-            ("review due", request.GetLocalTimeText("review_due_at")));
+            ("break-glass", request.BreakGlassId),
+            ("state", request.State),
+            ("ticket", request.TicketId),
+            ("requested by", request.RequestedBy),
+            ("confirmed by", request.ConfirmedBy),
+            ("until", request.ExpiresAt.ToLocalTimeText()),
+            ("review due", request.ReviewDueAt.ToLocalTimeText()));
         return ExitCodes.Ok;
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -34,7 +35,7 @@ internal static class EvidenceArchiveCommand
         {
             var range = ResolveTimeRange(context, call.GetValue(since)!.Value, call.GetValue(until));
             var name = call.GetValue(output)?.ToString() ?? $"evidence-{FormatDate(range.Since)}-{FormatDate(range.Until)}.zip";
-            var path = await EvidenceDownloader.SaveToNewFileAsync(call, name, BuildArchiveRequestPath(range, call.GetValue(environment)));
+            var path = await EvidenceDownloader.SaveToNewFileAsync(call, name, GetArchivePath(call.Client, range, call.GetValue(environment)));
             await context.Out.WriteLineAsync(
                 TerminalTextEscaper.EscapeMultiline($"{path}\n{DescribeArchive(path)}\nverify it with: {CliExecutable.Name} evidence verify {path}"));
             return ExitCodes.Ok;
@@ -49,9 +50,13 @@ internal static class EvidenceArchiveCommand
     }
 
     /// <summary>Returns the API path that downloads the archive for a time range.</summary>
-    internal static string BuildArchiveRequestPath((DateTimeOffset Since, DateTimeOffset Until) range, string? environment) =>
-        $"/api/v1/evidence/archive?since={FormatQueryTimestamp(range.Since)}&until={FormatQueryTimestamp(range.Until)}"
-            + (environment is null ? "" : $"&environment={environment}");
+    internal static string GetArchivePath(CavraClient client, (DateTimeOffset Since, DateTimeOffset Until) range, string? environment) =>
+        client.Evidence.Archive.GetPath(new()
+        {
+            Since = WireTimeFormatter.FormatTimestamp(range.Since),
+            Until = WireTimeFormatter.FormatTimestamp(range.Until),
+            Environment = environment,
+        });
 
     /// <summary>Creates the <c>--environment</c> filter option.</summary>
     internal static Option<string?> CreateEnvironmentOption()
@@ -66,6 +71,4 @@ internal static class EvidenceArchiveCommand
             "The archive has no manifest because it was created by an earlier version of Cavra.";
 
     private static string FormatDate(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-
-    private static string FormatQueryTimestamp(DateTimeOffset time) => Uri.EscapeDataString(WireTimeFormatter.FormatTimestamp(time));
 }

@@ -1,7 +1,7 @@
-using Cavra.Actors.Cli.Terminal;
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Evidence;
 
@@ -29,7 +29,7 @@ internal static class EvidenceCommands
         return command.WithRawApiHandler(context, "auditor", async call =>
         {
             var path = await EvidenceDownloader.SaveToNewFileAsync(
-                call, call.GetValue(output)!.ToString(), RunCommands.GetSessionPath(call.GetValue(id), "/evidence"));
+                call, call.GetValue(output)!.ToString(), call.Client.Executions[call.GetValue(id)].Evidence.Path);
             await context.Out.WriteLineAsync($"{path}\nverify it with: {CliExecutable.Name} evidence verify {path}");
             return ExitCodes.Ok;
         });

@@ -1,9 +1,7 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Evidence.Controls;
 using Cavra.Actors.Evidence.Verification;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Evidence;
 
@@ -64,7 +62,7 @@ internal static class EvidenceControlCommand
         if (isTrusted && control.Environment is { } requested && verification.Archive?.Environment is { } archived && requested != archived)
             throw new CliFailureException($"the archive contains only {archived} runs, so it cannot be used to check {requested} runs.", ExitCodes.Usage);
         if (isTrusted) control.CompleteEvaluation(verification);
-        if (printer.IsJson) printer.PrintJson(BuildJsonReport(control, verification, isTrusted));
+        if (printer.IsJson) printer.PrintJson(OfflineControlReport.Create(control, verification, isTrusted).ToApiValue());
         else PrintReport(printer, control, verification, isTrusted, withProof);
         return verification.Verdict switch
         {
@@ -110,46 +108,4 @@ internal static class EvidenceControlCommand
     }
 
     private static string FormatProofSource(FindingProof proof) => proof.EventId is { } id ? $"event {id} {proof.Source}" : proof.Source;
-
-    private static JsonElement BuildJsonReport(AuditControl control, EvidenceVerificationResult verification, bool isTrusted) => new JsonObject
-    {
-        ["control"] = control.Name,
-        ["question"] = control.Question,
-        ["environment"] = control.Environment,
-        ["answer"] = !isTrusted ? null : control.IsSatisfied ? "yes" : "no",
-        ["evidence"] = new JsonObject
-        {
-            ["verdict"] = verification.Verdict.ToWireName(),
-            ["key_id"] = verification.KeyId,
-            ["since"] = FormatTimestamp(verification.Archive?.Since),
-            ["until"] = FormatTimestamp(verification.Archive?.Until),
-            ["findings"] = new JsonArray([.. verification.Findings.Select(f => JsonValue.Create($"{f.Location}: {f.Description}"))]),
-        },
-        ["runs"] = control.SessionCount,
-        ["not_seen"] = new JsonArray([.. control.Limitations.Select(l => JsonValue.Create(l))]),
-        ["not_read"] = new JsonArray([.. control.UnreadEvidence.Select(u => JsonValue.Create(u))]),
-        ["items"] = new JsonArray([.. (isTrusted ? control.Findings : []).Select(FindingToJson)]),
-    }.ToJsonElement();
-
-    private static JsonObject FindingToJson(ControlFinding finding) => new()
-    {
-        ["answer"] = finding.Result switch { ControlResult.Held => "yes", ControlResult.Exception => "no", _ => "unknown" },
-        ["why"] = finding.Reason,
-        ["session_id"] = finding.SessionId,
-        ["shared_by"] = new JsonArray([.. finding.SharingSessionIds.Select(id => JsonValue.Create(id))]),
-        ["place"] = finding.Location.Length > 0 ? finding.Location : null,
-        ["ticket_id"] = finding.TicketId,
-        ["runbook_id"] = finding.RunbookId,
-        ["requested_by"] = finding.RequestedBy,
-        ["at"] = FormatTimestamp(finding.OccurredAt),
-        ["proof"] = new JsonArray([.. finding.Proofs.Select(p => new JsonObject
-        {
-            ["source"] = p.Source,
-            ["event_id"] = p.EventId,
-            ["hash"] = p.Hash,
-            ["what"] = p.Summary,
-        })]),
-    };
-
-    private static string? FormatTimestamp(DateTimeOffset? time) => time is { } value ? WireTimeFormatter.FormatTimestamp(value) : null;
 }

@@ -58,8 +58,8 @@ internal static class HostLoginAuditCommands
             {
                 var range = EvidenceArchiveCommand.ResolveTimeRange(context, call.GetValue(since)!.Value, call.GetValue(until));
                 var archive = await EvidenceDownloader.SaveToNewFileAsync(
-                    call, Path.Combine(folder, "archive.zip"), EvidenceArchiveCommand.BuildArchiveRequestPath(range, null));
-                using var keys = TrustedEvidenceKeySet.FromApiResponse(await call.Api.GetAsync("/api/v1/keys", call.CancellationToken));
+                    call, Path.Combine(folder, "archive.zip"), EvidenceArchiveCommand.GetArchivePath(call.Client, range, null));
+                using var keys = TrustedEvidenceKeySet.FromApiResponse(await call.Client.Keys.GetAsync(call.CancellationToken));
                 return EvaluateAndReport(call.Printer, control, call.GetValue(proof), r => keys.VerifyFile(archive, [], r));
             }
             finally

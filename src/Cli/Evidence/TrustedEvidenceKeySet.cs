@@ -1,4 +1,4 @@
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Evidence.Verification;
 
@@ -7,9 +7,9 @@ namespace Cavra.Actors.Cli.Evidence;
 /// <summary>The public keys that are trusted to sign evidence.</summary>
 internal sealed class TrustedEvidenceKeySet(List<EvidencePublicKey> keys) : IDisposable
 {
-    /// <summary>Creates a key set from the response of <c>GET /api/v1/keys</c>.</summary>
-    internal static TrustedEvidenceKeySet FromApiResponse(JsonElement response) =>
-        new([.. response.GetItems("keys").Select(k => EvidencePublicKey.FromPem(k.GetText("pem")))]);
+    /// <summary>Creates a key set from the keys that a server publishes.</summary>
+    internal static TrustedEvidenceKeySet FromApiResponse(EvidenceKeyList response) =>
+        new([.. response.Keys.Select(k => EvidencePublicKey.FromPem(k.Pem))]);
 
     /// <summary>Verifies an evidence file against these keys.</summary>
     /// <param name="bundle">The full path of the file.</param>

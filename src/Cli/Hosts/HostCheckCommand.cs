@@ -53,7 +53,8 @@ internal static class HostCheckCommand
 
     private static async Task<JsonElement> PreviewPlanAsync(ApiCommandContext call, JsonElement host, string runbook, IReadOnlyList<string> inputArgs)
     {
-        var inputs = await InputArgumentParser.ResolveInputsAsync(call, runbook, inputArgs);
+        var inputs = (await InputArgumentParser.ResolveInputsAsync(call, runbook, inputArgs))
+            .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
         var profile = host.GetText("environment") switch { "prod" => "prod-standard", "staging" => "staging-standard", _ => "dev-flex" };
         return await call.Api.PostAsync("/api/v1/executions/preview", json =>
         {

@@ -98,7 +98,7 @@ internal static class HostCommands
             new JsonTableColumn("RUN", "session_id"),
             new JsonTableColumn("TICKET", "ticket_id"),
             new JsonTableColumn("STEP", "step_name") { IsFreeText = true },
-            new JsonTableColumn("STATE", Runs.HostResultFormatter.FormatState),
+            new JsonTableColumn("STATE", row => Runs.HostResultFormatter.FormatState(row.GetText("state"), row.GetText("outcome"))),
             new JsonTableColumn("EXIT", "exit_code"),
             new JsonTableColumn("BY", "requested_by") { IsOptional = true },
             new JsonTableColumn("DETAIL", "detail") { IsFreeText = true });

@@ -28,7 +28,7 @@ internal sealed record RequiredSudoRule(long StepNumber, bool IsRollback, string
             .Where(s => s.GetItems("hosts").Any(h => ApiJsonExtensions.ToDisplayString(h) == host.GetText("name"))))
         {
             ImmutableArray<string> variables = [.. step.GetItems("variables").Select(ApiJsonExtensions.ToDisplayString)];
-            AddIfEscalated(step.GetByPath("command"), StepDetailsPrinter.GetBecomeUser(step), isRollback: false);
+            AddIfEscalated(step.GetByPath("command"), StepDetailsPrinter.GetBecomeUser(new Client.Models.PreviewStep(step).Fields), isRollback: false);
             AddIfEscalated(step.GetByPath("rollback.command"), step.GetText("rollback.become"), isRollback: true);
 
             void AddIfEscalated(JsonElement command, string account, bool isRollback)

@@ -108,7 +108,8 @@ internal sealed class DoCommand
         }
 
         if (parentPath is null) await RejectLeadingHostAsync(call);
-        var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []);
+        var inputs = (await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []))
+            .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
         // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
         var command = call.GetValue(_command) switch
         {
@@ -247,7 +248,7 @@ internal sealed class DoCommand
     /// <param name="idleStdin">Standard input that had no data when the run started. Null if the input was fully read or is not used.</param>
     internal static async Task<int> WatchCommandAsync(ApiCommandContext call, JsonElement session, PipedInputReader? idleStdin)
     {
-        var watched = new WatchedSession(session, 0);
+        var watched = new WatchedSession(new(session), 0);
         await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched);
         var isInputDropped = false;
         try

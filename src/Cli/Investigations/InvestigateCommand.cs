@@ -107,7 +107,7 @@ internal static class InvestigateCommand
         await InvestigationResolver.ListOpenWithImplicitAsync(call),
         "no open investigations",
         new JsonTableColumn("TICKET", "ticket_id"),
-        new JsonTableColumn("ENVIRONMENT", EnvironmentProfileSelector.FormatEnvironment),
+        new JsonTableColumn("ENVIRONMENT", i => EnvironmentProfileSelector.FormatEnvironment(i.GetText("environment_profile"))),
         new JsonTableColumn("SINCE", i => i.GetLocalTimeText("opened_at")),
         new JsonTableColumn("PEOPLE", "people"),
         new JsonTableColumn("REASON", "reason"));

@@ -15,7 +15,7 @@ internal static class InvestigationTimelinePrinter
     {
         var printer = call.Printer;
         printer.PrintLine(
-            $"{investigation.GetText("ticket_id")}  {investigation.GetText("reason")}  ({EnvironmentProfileSelector.FormatEnvironment(investigation)})");
+            $"{investigation.GetText("ticket_id")}  {investigation.GetText("reason")}  ({EnvironmentProfileSelector.FormatEnvironment(investigation.GetText("environment_profile"))})");
         printer.PrintLine($"since {investigation.GetLocalTimeText("opened_at")}, {investigation.GetText("people")}"
             + (investigation.GetText("page_name") is { Length: > 0 } page ? $", with {page}" : ""));
         var sessions = await PagedListReader.ReadAllPagesAsync(

@@ -17,8 +17,9 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
     internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
 
-    internal override void PrintEvent(JsonElement envelope)
+    internal override void PrintEvent(Client.Models.SessionEvent sessionEvent)
     {
+        var envelope = sessionEvent.Json;
         var payload = envelope.GetByPath("payload");
         var step = (int)(envelope.GetInt64OrNull("step_number") ?? 0);
         _isTruncated |= payload.IsTrue("truncated");

@@ -91,7 +91,8 @@ internal sealed class PolicySuggestCommand(CliContext context)
         var isFile = runbook is not null && (runbook.Contains('/', StringComparison.Ordinal)
             || Path.GetExtension(runbook) is ".yaml" or ".yml" or ".json" or ".md" || File.Exists(Path.GetFullPath(runbook, context.CurrentDirectory)));
         var draft = isFile ? await PolicyCommands.ReadTextFileAsync(context, runbook!, call.CancellationToken) : null;
-        var inputs = await InputArgumentParser.ResolveInputsAsync(call, isFile ? null : runbook, call.GetValue(_input) ?? []);
+        var inputs = (await InputArgumentParser.ResolveInputsAsync(call, isFile ? null : runbook, call.GetValue(_input) ?? []))
+            .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
         return await call.Api.PostAsync(ApiPath, json =>
         {
             if (runbook is not null) json.WriteString(isFile ? "draft" : "runbook_id", draft ?? runbook);

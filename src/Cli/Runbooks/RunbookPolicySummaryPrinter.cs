@@ -112,9 +112,9 @@ internal static class RunbookPolicySummaryPrinter
         var quorum = gatedSteps.Select(s => s.GetText("gate.quorum")).Max(StringComparer.Ordinal);
         return
         [
-            $"requires approval ({quorum}): {ApprovalReasonFormatter.FormatReasons(rules)}",
+            $"requires approval ({quorum}): {ApprovalReasonFormatter.FormatReasons(rules.Select(Client.Models.RuleHit.Create))}",
             .. problems.Select(p => $"cannot start yet: {p.GetText("detail")}"),
-            .. ApprovalReasonFormatter.GetRemedies(rules).Select(r => $"To change this: {r}."),
+            .. ApprovalReasonFormatter.GetRemedies(rules.Select(Client.Models.RuleHit.Create)).Select(r => $"To change this: {r}."),
         ];
     }
 }

@@ -1,4 +1,4 @@
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -7,9 +7,8 @@ internal static class ApprovalModeReader
 {
     internal const string Automatic = "automatic";
 
-    internal static string GetMode(JsonElement run) =>
-        run.GetText("effective_approval_mode") is { Length: > 0 } mode ? mode : run.GetText("validation_mode");
+    internal static string GetMode(SessionView run) => run.EffectiveApprovalMode is { Length: > 0 } mode ? mode : run.ValidationMode;
 
     /// <summary>Returns the mode to request for a copy of the run, or null for the policy's default.</summary>
-    internal static string? GetModeToRepeat(JsonElement run) => GetMode(run) is var mode && mode != Automatic ? mode : null;
+    internal static string? GetModeToRepeat(SessionView run) => GetMode(run) is var mode && mode != Automatic ? mode : null;
 }

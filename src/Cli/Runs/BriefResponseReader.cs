@@ -1,5 +1,5 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -8,27 +8,30 @@ namespace Cavra.Actors.Cli.Runs;
 /// </summary>
 internal static class BriefResponseReader
 {
-    internal static async Task<JsonElement> GetAsync(ApiCommandContext call, string path)
+    private const string BriefView = "brief";
+
+    /// <summary>Sends a request for the brief form, and repeats it without a view if the server rejects the parameter.</summary>
+    internal static async Task<T> GetAsync<T>(Func<string?, Task<T>> getWithView)
     {
         try
         {
-            return await call.Api.GetAsync(AddBriefParameter(path), call.CancellationToken);
+            return await getWithView(BriefView);
         }
-        catch (CliFailureException e) when (e.Problem.GetByPath("errors.view").ValueKind == JsonValueKind.Array)
+        catch (CliFailureException e) when (e.Details.Errors.ContainsKey("view"))
         {
-            return await call.Api.GetAsync(path, call.CancellationToken);
+            return await getWithView(null);
         }
     }
 
-    internal static Task<JsonElement> GetRunAsync(ApiCommandContext call, long id) => GetAsync(call, RunCommands.GetSessionPath(id));
+    /// <param name="atEvent">The event at whose time to read the run, or null for its current state.</param>
+    internal static Task<SessionView> GetRunAsync(ApiCommandContext call, long id, long? atEvent = null) =>
+        GetAsync(view => call.Client.Executions[id].GetAsync(new() { At = atEvent, View = view }, call.CancellationToken));
 
     /// <summary>
-    /// Returns the path for a POST request that responds with a run. JSON output keeps the full form. Earlier servers ignore the parameter.
+    /// Returns the view for a POST request that responds with a run. JSON output keeps the full form. Earlier servers ignore the parameter.
     /// </summary>
-    internal static string GetCommandPath(ApiCommandContext call, string path) => call.Printer.IsJson ? path : AddBriefParameter(path);
+    internal static string? GetCommandView(ApiCommandContext call) => call.Printer.IsJson ? null : BriefView;
 
     /// <summary>Returns whether the response omits some of the run's steps or hosts.</summary>
-    internal static bool IsExcerpt(JsonElement session) => session.GetByPath("summary.complete").ValueKind == JsonValueKind.False;
-
-    private static string AddBriefParameter(string path) => path + (path.Contains('?', StringComparison.Ordinal) ? '&' : '?') + "view=brief";
+    internal static bool IsExcerpt(SessionView session) => session.Summary is { Exists: true, Complete: false };
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -31,12 +31,11 @@ internal static class EnvironmentProfileSelector
     internal static string GetEnvironment(string profile) => profile.Split('-')[0];
 
     /// <summary>Formats the environment of a run, plan or investigation. Only <c>prod-critical</c> is worth naming.</summary>
-    internal static string FormatEnvironment(JsonElement item) =>
-        item.GetText("environment_profile") is var profile && profile == CriticalProfile ? profile : GetEnvironment(profile);
+    internal static string FormatEnvironment(string profile) => profile == CriticalProfile ? profile : GetEnvironment(profile);
 
     /// <summary>Returns whether the server rejected a field for its presence or absence, as a server of an earlier release does.</summary>
     internal static bool IsFieldRejected(CliFailureException error, string field) =>
-        error.Code == ApiError.ValidationFailed && error.Problem.GetItems("errors." + field).Any();
+        error.Code == ApiError.ValidationFailed && error.Details.Errors.GetValueOrDefault(field) is { Count: > 0 };
 
     /// <summary>Returns the profile that an environment stands for on a server of an earlier release.</summary>
     internal static async Task<string> SelectForOldServerAsync(ApiCommandContext call, string environment, string? runbook, string ticket) =>
@@ -51,11 +50,7 @@ internal static class EnvironmentProfileSelector
     {
         try
         {
-            await call.Api.PostAsync("/api/v1/executions/preview", json =>
-            {
-                json.WriteString("ticket_id", ticket);
-                if (runbook is not null) json.WriteString("runbook_id", runbook);
-            }, null, call.CancellationToken);
+            await call.Client.Executions.Preview.PostAsync(new PreviewRequest { TicketId = ticket, RunbookId = runbook }, call.CancellationToken);
             return false;
         }
         catch (CliFailureException e) when (e.Code == ApiError.EnvironmentProfileNotDerivable || e.Code == ApiError.InputsInvalid)

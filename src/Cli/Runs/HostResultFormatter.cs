@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -6,12 +7,13 @@ namespace Cavra.Actors.Cli.Runs;
 internal static class HostResultFormatter
 {
     /// <summary>Returns whether the step failed on the host, even if it was rolled back afterwards.</summary>
-    internal static bool HasFailed(JsonElement host) =>
-        host.GetText("state") == "failed" || (host.GetText("state") == "rolled_back" && host.GetText("outcome") is "failed" or "unknown");
+    internal static bool HasFailed(HostProgress host) => HasFailed(host.State, host.Outcome);
 
-    /// <summary>Formats the host's state. If the step failed and was rolled back, the text shows both.</summary>
-    internal static string FormatState(JsonElement host) =>
-        host.GetText("state") == "rolled_back" && HasFailed(host)
-            ? $"{host.GetText("outcome")}, rolled back"
-            : StateNameFormatter.FormatStepState(host.GetText("state"));
+    internal static string FormatState(HostProgress host) => FormatState(host.State, host.Outcome);
+
+    /// <summary>Formats a host's state. If the step failed and was rolled back, the text shows both.</summary>
+    internal static string FormatState(string state, string outcome) =>
+        state == "rolled_back" && HasFailed(state, outcome) ? $"{outcome}, rolled back" : StateNameFormatter.FormatStepState(state);
+
+    private static bool HasFailed(string state, string outcome) => state == "failed" || (state == "rolled_back" && outcome is "failed" or "unknown");
 }

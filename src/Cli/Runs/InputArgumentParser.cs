@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Sessions;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -16,14 +16,14 @@ internal static class InputArgumentParser
 
     /// <summary>Converts input arguments to the values that the API expects, uploading any file inputs.</summary>
     /// <exception cref="CliFailureException">An input is invalid.</exception>
-    internal static async Task<IReadOnlyList<(string Name, JsonElement Value)>> ResolveInputsAsync(
+    internal static async Task<IReadOnlyDictionary<string, ApiValue>> ResolveInputsAsync(
         ApiCommandContext call, string? runbook, IReadOnlyList<string> arguments)
     {
         var inputsByName = arguments.Select(ParseArgument).GroupBy(i => i.Name, StringComparer.Ordinal).ToList();
         var types = inputsByName.Exists(i => i.Count() > 1 || i.First().Path is not null) && runbook is { Length: > 0 }
-            ? await GetDeclaredInputTypesAsync(call, runbook)
+            ? (await GetDeclarationsAsync(call, runbook)).ToDictionary(i => i.Name, i => i.Type, StringComparer.Ordinal)
             : null;
-        var resolved = new List<(string Name, JsonElement Value)>();
+        var resolved = new OrderedDictionary<string, ApiValue>(StringComparer.Ordinal);
         foreach (var input in inputsByName)
         {
             var type = types?.GetValueOrDefault(input.Key);
@@ -33,15 +33,22 @@ internal static class InputArgumentParser
                     ExitCodes.Usage
                 );
             var (_, value, path) = input.First();
-            if (path is not null && type == FileType) value = await UploadInputFileAsync(call, input.Key, path);
-            else if (input.Count() > 1) value = ParseJsonOrNull($"[{string.Join(',', input.Select(i => i.Value.GetRawText()))}]")!.Value;
-            resolved.Add((input.Key, value));
+            if (path is not null && type == FileType) value = ApiValue.From(await UploadInputFileAsync(call, input.Key, path));
+            else if (input.Count() > 1) value = ApiValue.FromItems(input.Select(i => i.Value));
+            resolved.Add(input.Key, value);
         }
 
         return resolved;
     }
 
-    private static (string Name, JsonElement Value, string? Path) ParseArgument(string text)
+    /// <summary>Returns the inputs that a saved runbook declares, in order.</summary>
+    internal static async Task<List<InputDeclaration>> GetDeclarationsAsync(ApiCommandContext call, string runbook)
+    {
+        var saved = await call.Client.Runbooks[runbook].GetAsync(call.CancellationToken);
+        return [.. saved.Runbook["inputs"].Items.Select(input => new InputDeclaration(input.Json))];
+    }
+
+    private static (string Name, ApiValue Value, string? Path) ParseArgument(string text)
     {
         var equalsIndex = text.IndexOf('=', StringComparison.Ordinal);
         if (equalsIndex < 1) throw new CliFailureException($"input '{text}' must have the format NAME=VALUE.", ExitCodes.Usage);
@@ -53,37 +60,24 @@ internal static class InputArgumentParser
                     ?? throw new CliFailureException($"input '{text[..(equalsIndex - 1)]}': the value after := is not valid JSON.", ExitCodes.Usage),
                 null
             );
-        var scalar = ParseJsonOrNull(raw) is { ValueKind: JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False } value
-            ? value
-            : (JsonElement?)null;
-        return (text[..equalsIndex], scalar ?? ToJsonString(raw), raw.Length > 1 && raw[0] == '@' ? raw[1..] : null);
+        var value = ParseJsonOrNull(raw) is { Exists: true, IsString: false, IsArray: false, IsObject: false } scalar ? scalar : (ApiValue)raw;
+        return (text[..equalsIndex], value, raw.Length > 1 && raw[0] == '@' ? raw[1..] : null);
     }
 
-    private static async Task<Dictionary<string, string>> GetDeclaredInputTypesAsync(ApiCommandContext call, string runbook)
-    {
-        var document = await call.Api.GetAsync("/api/v1/runbooks/" + Uri.EscapeDataString(runbook), call.CancellationToken);
-        return document.GetItems("runbook.inputs").ToDictionary(i => i.GetText("name"), i => i.GetText("type"), StringComparer.Ordinal);
-    }
-
-    private static async Task<JsonElement> UploadInputFileAsync(ApiCommandContext call, string name, string path)
+    private static async Task<InputFileAnswer> UploadInputFileAsync(ApiCommandContext call, string name, string path)
     {
         try
         {
             await using var file = System.IO.File.OpenRead(path);
-            if (file.Length > InputFile.MaxBytes)
+            if (file.Length > Sessions.InputFile.MaxBytes)
                 throw new CliFailureException(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"file_too_large: {path} is {file.Length} bytes; the limit for a file input is {InputFile.MaxBytes}."
+                        $"file_too_large: {path} is {file.Length} bytes; the limit for a file input is {Sessions.InputFile.MaxBytes}."
                     )
                 );
             using var body = new StreamContent(file) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
-            return await call.Api.SendAsync(
-                HttpMethod.Post,
-                "/api/v1/input-files?name=" + Uri.EscapeDataString(Path.GetFileName(path)),
-                body,
-                call.CancellationToken
-            );
+            return await call.Client.InputFiles.PostAsync(body, new() { Name = Path.GetFileName(path) }, call.CancellationToken);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -91,22 +85,15 @@ internal static class InputArgumentParser
         }
     }
 
-    private static JsonElement? ParseJsonOrNull(string text)
+    private static ApiValue? ParseJsonOrNull(string text)
     {
         try
         {
-            using var document = JsonDocument.Parse(text);
-            return document.RootElement.Clone();
+            return ApiValue.Parse(text);
         }
         catch (JsonException)
         {
             return null;
         }
-    }
-
-    private static JsonElement ToJsonString(string text)
-    {
-        using var document = JsonDocument.Parse("\"" + JsonEncodedText.Encode(text) + "\"");
-        return document.RootElement.Clone();
     }
 }

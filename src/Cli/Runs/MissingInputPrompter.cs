@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -12,11 +13,11 @@ internal static class MissingInputPrompter
     /// <summary>Returns the names of the missing inputs, or none if the request also has other errors.</summary>
     internal static IReadOnlyList<string> GetMissingInputs(CliFailureException error)
     {
-        if (error.Code != ApiError.InputsInvalid || error.Problem.GetByPath("errors") is not { ValueKind: JsonValueKind.Object } errors) return [];
-        var fields = errors.EnumerateObject().ToList();
-        return fields.TrueForAll(f => f.Name.StartsWith(FieldPrefix, StringComparison.Ordinal)
-            && ApiJsonExtensions.ToDisplayString(f.Value).StartsWith("is required", StringComparison.Ordinal))
-            ? fields.ConvertAll(f => f.Name[FieldPrefix.Length..])
+        if (error.Code != ApiError.InputsInvalid) return [];
+        var fields = error.Details.Errors;
+        return fields.All(f => f.Key.StartsWith(FieldPrefix, StringComparison.Ordinal)
+            && f.Value.ToText().StartsWith("is required", StringComparison.Ordinal))
+            ? [.. fields.Select(f => f.Key[FieldPrefix.Length..])]
             : [];
     }
 
@@ -24,15 +25,13 @@ internal static class MissingInputPrompter
     /// <param name="runbook">The runbook ID, or null if the server selects the runbook from the ticket.</param>
     internal static async Task<List<string>> AskAsync(ApiCommandContext call, string? runbook, IReadOnlyList<string> names)
     {
-        List<JsonElement> declarations = runbook is null
-            ? []
-            : [.. (await call.Api.GetAsync("/api/v1/runbooks/" + Uri.EscapeDataString(runbook), call.CancellationToken)).GetItems("runbook.inputs")];
+        var declarations = runbook is null ? [] : await InputArgumentParser.GetDeclarationsAsync(call, runbook);
         List<string> arguments = [];
-        foreach (var name in names.OrderBy(name => declarations.FindIndex(d => d.GetText("name") == name)))
+        foreach (var name in names.OrderBy(name => declarations.FindIndex(d => d.Name == name)))
         {
-            var input = declarations.Find(d => d.GetText("name") == name);
+            var input = declarations.Find(d => d.Name == name) ?? InputDeclaration.Empty;
             var answer = await TerminalPrompt.AskAsync(call.Context, FormatLabel(name, input), call.CancellationToken, text => Validate(input, text));
-            arguments.Add(input.GetText("type") switch
+            arguments.Add(input.Type switch
             {
                 "file" => $"{name}=@{answer}",
                 "list" => $"{name}:=[{string.Join(',', SplitList(answer).Select(Quote))}]",
@@ -43,9 +42,9 @@ internal static class MissingInputPrompter
         return arguments;
     }
 
-    private static string FormatLabel(string name, JsonElement input)
+    private static string FormatLabel(string name, InputDeclaration input)
     {
-        var format = input.GetText("enum") is { Length: > 0 } choices ? choices : input.GetText("type") switch
+        var format = input.Enum.ToText() is { Length: > 0 } choices ? choices : input.Type switch
         {
             "boolean" => "true or false",
             "list" => "comma-separated",
@@ -53,18 +52,18 @@ internal static class MissingInputPrompter
             "hosts" => "host names or labels",
             _ => "",
         };
-        var description = input.GetText("description").Split('\n')[0].TrimEnd('.');
+        var description = input.Description.Split('\n')[0].TrimEnd('.');
         return name + (description.Length > 0 ? $" ({description})" : "") + (format.Length > 0 ? $" [{format}]" : "");
     }
 
     // The server validates the values fully. These checks let the user correct the common mistakes without starting over.
-    private static string? Validate(JsonElement input, string answer)
+    private static string? Validate(InputDeclaration input, string answer)
     {
-        var choices = input.GetItems("enum").Select(ApiJsonExtensions.ToDisplayString).ToList();
+        var choices = input.Enum;
         if (answer.Length == 0) return "A value is required. To cancel, press Ctrl-C.";
-        if (choices.Count > 0 && !(input.GetText("type") == "list" ? SplitList(answer) : [answer]).All(choices.Contains))
+        if (choices.Count > 0 && !(input.Type == "list" ? SplitList(answer) : [answer]).All(choices.Contains))
             return $"Enter one of: {string.Join(", ", choices)}.";
-        return input.GetText("type") switch
+        return input.Type switch
         {
             "integer" when !long.TryParse(answer, CultureInfo.InvariantCulture, out _) => "Enter an integer.",
             "number" when !double.TryParse(answer, NumberStyles.Float, CultureInfo.InvariantCulture, out _) => "Enter a number.",

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -8,26 +9,26 @@ namespace Cavra.Actors.Cli.Runs;
 internal static class NextActionFormatter
 {
     /// <summary>Returns the lines to print, or none if the session is not paused.</summary>
-    internal static IEnumerable<string> FormatNextActions(JsonElement session)
+    internal static IEnumerable<string> FormatNextActions(SessionView session)
     {
-        if (session.GetText("state") != "paused") return [];
-        var id = session.GetText("session_id");
+        if (session.State != "paused") return [];
+        var id = session.SessionId;
         if (RunAnswerCommand.FindStepAwaitingAnswer(session) is { } step)
             return [$"to continue: {RunAnswerCommand.FormatAnswerCommand(session, step)}   # to see the question: {CliExecutable.Name} run show {id}"];
-        var choices = session.GetItems("directives").Select(d => (Command: FormatCommand(session, d.GetText("directive")), Effect: d.GetText("effect")))
-            .Concat(session.GetItems("directives").Where(d => d.GetText("conflict_id").Length > 0).Select(d => (
-                Command: $"rollback {id} --restore-anyway {d.GetText("conflict_id")}",
-                Effect: $"overwrite the changes shown by '{CliExecutable.Name} run logs {id} --step {d.GetText("conflict_step")}'")))
+        var choices = session.Directives.Select(d => (Command: FormatCommand(session, d.Directive), Effect: d.Effect))
+            .Concat(session.Directives.Where(d => d.ConflictId.Length > 0).Select(d => (
+                Command: $"rollback {id} --restore-anyway {d.ConflictId}",
+                Effect: $"overwrite the changes shown by '{CliExecutable.Name} run logs {id} --step {d.ConflictStep}'")))
             .Select(choice => $"  {CliExecutable.Name} run {choice.Command} -r REASON  # {choice.Effect}").ToList();
         // Servers on earlier releases do not report which actions they accept.
         return choices.Count == 0 ? [$"to see how to continue: {CliExecutable.Name} run directive --help"] : ["to continue, run one of:", .. choices];
     }
 
-    private static string FormatCommand(JsonElement session, string directive) => directive switch
+    private static string FormatCommand(SessionView session, string directive) => directive switch
     {
-        "resume" when RunResumeCommands.WouldResumeSkip(session) => $"skip   {session.GetText("session_id")}",
-        "resume" or "retry" or "cancel" => $"{directive,-6} {session.GetText("session_id")}",
+        "resume" when RunResumeCommands.WouldResumeSkip(session) => $"skip   {session.SessionId}",
+        "resume" or "retry" or "cancel" => $"{directive,-6} {session.SessionId}",
         // `run rollback` is a different request from the rollback directive, which also ends the run.
-        _ => $"directive {session.GetText("session_id")} {directive}",
+        _ => $"directive {session.SessionId} {directive}",
     };
 }

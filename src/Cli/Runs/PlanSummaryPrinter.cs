@@ -1,5 +1,7 @@
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -10,38 +12,35 @@ internal static class PlanSummaryPrinter
     private const int MaxReasonsShown = 4;
 
     /// <summary>Prints a line such as "Plan: 6 steps on 3 hosts, 2 need approval, 2 can be rolled back."</summary>
-    internal static void PrintHeadline(CliOutputPrinter printer, JsonElement plan)
+    internal static void PrintHeadline(CliOutputPrinter printer, PreviewSheet plan)
     {
         var steps = GetActiveSteps(plan);
-        var hostCount = steps.SelectMany(s => s.GetItems("hosts")).Select(ApiJsonExtensions.ToDisplayString).Distinct().Count();
+        var hostCount = steps.SelectMany(s => s.Hosts).Distinct().Count();
         string[] parts =
         [
             Count(steps.Count, "step", "steps") + (hostCount > 0 ? " on " + Count(hostCount, "host", "hosts") : ""),
             Count(steps.Count(IsDenied), "is denied", "are denied"),
             steps.Exists(NeedsApproval) ? FormatApprovalCount(steps.FindAll(NeedsApproval)) : steps.Exists(IsDenied) ? "" : "no approval needed",
             Count(steps.Count(HasRollback), "can be rolled back", "can be rolled back"),
-            Count(steps.Count(s => s.IsTrue("irreversible")), "is irreversible", "are irreversible"),
+            Count(steps.Count(s => s.Irreversible), "is irreversible", "are irreversible"),
         ];
         printer.PrintWrapped($"Plan: {string.Join(", ", parts.Where(p => p.Length > 0).DefaultIfEmpty("no steps"))}.");
-        if (!plan.IsTrue("startable") || plan.IsTrue("awaits_worker"))
-            printer.PrintLine(plan.IsTrue("awaits_worker") ? "The run cannot start until an eligible worker connects." : "The run cannot start.");
-        foreach (var problem in plan.GetItems("problems"))
-            printer.PrintWrapped(problem.ValueKind == JsonValueKind.Object
-                ? $"{problem.GetText("code")}: {problem.GetText("detail")}"
-                : ApiJsonExtensions.ToDisplayString(problem), "problem: ");
-        foreach (var warning in plan.GetItems("warnings")) printer.PrintWrapped(ApiJsonExtensions.ToDisplayString(warning), "warning: ");
+        if (!plan.Startable || plan.AwaitsWorker)
+            printer.PrintLine(plan.AwaitsWorker ? "The run cannot start until an eligible worker connects." : "The run cannot start.");
+        foreach (var problem in plan.Problems) printer.PrintWrapped(FormatProblem(problem), "problem: ");
+        foreach (var warning in plan.Warnings) printer.PrintWrapped(warning, "warning: ");
     }
 
     /// <summary>Prints why steps are denied or need approval. Steps with the same reason share a line.</summary>
-    internal static void PrintReasons(CliOutputPrinter printer, JsonElement plan)
+    internal static void PrintReasons(CliOutputPrinter printer, PreviewSheet plan)
     {
         var reasons = GetActiveSteps(plan).Where(s => IsDenied(s) || NeedsApproval(s)).OrderByDescending(IsDenied)
-            .GroupBy(s => IsDenied(s) ? s.GetText("reason") : ApprovalReasonFormatter.FormatReasons(s.GetItems("gate.rules")))
+            .GroupBy(s => IsDenied(s) ? s.Reason : ApprovalReasonFormatter.FormatReasons(s.Gate.Rules))
             .Where(group => group.Key.Length > 0).ToList();
         if (reasons.Count > 0) printer.PrintLine("");
         foreach (var group in reasons.Take(MaxReasonsShown))
         {
-            var numbers = RangeListFormatter.FormatNames(group.Select(s => s.GetText("step_number")));
+            var numbers = RangeListFormatter.FormatNames(group.Select(s => s.StepNumber.ToText()));
             var label = $"{(group.Count() > 1 ? "Steps" : "Step")} {numbers}";
             printer.PrintWrapped(group.Key, group.Key.StartsWith(label + " ", StringComparison.Ordinal) ? "" : label + ": ");
         }
@@ -49,38 +48,40 @@ internal static class PlanSummaryPrinter
     }
 
     /// <summary>Lists the hosts of all steps.</summary>
-    internal static string FormatHosts(JsonElement plan) =>
-        RangeListFormatter.FormatNames(GetActiveSteps(plan).SelectMany(s => s.GetItems("hosts")).Select(ApiJsonExtensions.ToDisplayString).Distinct());
+    internal static string FormatHosts(PreviewSheet plan) =>
+        RangeListFormatter.FormatNames(GetActiveSteps(plan).SelectMany(s => s.Hosts).Distinct());
 
-    internal static string FormatApproval(JsonElement step) =>
-        step.GetText("omitted").Length > 0 ? "skipped"
+    internal static string FormatApproval(PreviewStep step) =>
+        step.Omitted.Length > 0 ? "skipped"
         : IsDenied(step) ? "denied"
-        : NeedsApproval(step) ? step.GetText("gate.quorum")
-        : step.IsTrue("gate.automatic") ? "automatic"
+        : NeedsApproval(step) ? step.Gate.Quorum
+        : step.Gate.Automatic ? "automatic"
         : "none";
 
-    internal static string FormatRollback(JsonElement step) => step.IsTrue("irreversible") ? "irreversible" : HasRollback(step) ? "yes" : "none";
+    internal static string FormatRollback(PreviewStep step) => step.Irreversible ? "irreversible" : HasRollback(step) ? "yes" : "none";
 
-    internal static bool RunsWithoutApproval(JsonElement plan) =>
+    internal static bool RunsWithoutApproval(PreviewSheet plan) =>
         GetActiveSteps(plan) is { Count: > 0 } steps && !steps.Exists(step => IsDenied(step) || NeedsApproval(step));
 
-    private static string FormatApprovalCount(List<JsonElement> gated)
+    // An earlier server reports a problem as plain text.
+    private static string FormatProblem(PlanProblem problem) =>
+        ApiValue.From(problem) is { IsObject: false } value ? value.Text : $"{problem.Code}: {problem.Detail}";
+
+    private static string FormatApprovalCount(List<PreviewStep> gated)
     {
-        var covered = gated.Count(step => step.GetItems("gate.rules").Any(rule => rule.GetText("id") == "gate.once"));
+        var covered = gated.Count(step => step.Gate.Rules.Any(rule => rule.Id == "gate.once"));
         if (covered == 0) return Count(gated.Count, "needs approval", "need approval");
         var others = Count(gated.Count - covered, "needs a separate approval", "need separate approval");
         return $"one approval covers {Count(covered, "step", "steps")}{(others.Length > 0 ? ", " + others : "")}";
     }
 
-    private static List<JsonElement> GetActiveSteps(JsonElement plan) => [.. plan.GetItems("steps").Where(s => s.GetText("omitted").Length == 0)];
+    private static List<PreviewStep> GetActiveSteps(PreviewSheet plan) => [.. plan.Steps.Where(s => s.Omitted.Length == 0)];
 
-    private static bool IsDenied(JsonElement step) => step.GetText("verdict") == "deny";
+    private static bool IsDenied(PreviewStep step) => step.Verdict == "deny";
 
-    private static bool NeedsApproval(JsonElement step) =>
-        !IsDenied(step) && step.GetByPath("gate").ValueKind == JsonValueKind.Object && !step.IsTrue("gate.automatic");
+    private static bool NeedsApproval(PreviewStep step) => !IsDenied(step) && step.Gate is { Exists: true, Automatic: false };
 
-    private static bool HasRollback(JsonElement step) =>
-        !step.IsTrue("irreversible") && step.GetByPath("rollback").ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
+    private static bool HasRollback(PreviewStep step) => !step.Irreversible && step.Rollback.Exists;
 
     private static string Count(int count, string singular, string plural) => count == 0 ? "" : $"{count} {(count == 1 ? singular : plural)}";
 }

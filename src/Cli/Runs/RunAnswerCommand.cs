@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -40,44 +42,38 @@ internal static class RunAnswerCommand
         return command.WithApiHandler(context, "operator", async call =>
         {
             var values = (call.GetValue(value) ?? []).Select(ParseNameValuePair).ToList();
-            var path = RunCommands.GetSessionPath(call.GetValue(id));
-            var number = call.GetValue(step) ?? GetAwaitingStepNumber(await BriefResponseReader.GetAsync(call, path));
-            var session = await call.Api.PostAsync(
-                BriefResponseReader.GetCommandPath(call, path + "/answer"),
-                json =>
-                {
-                    json.WriteNumber("step_number", number);
-                    if (call.GetValue(question) is { } questionId) json.WriteNumber("question_id", questionId);
-                    if (call.GetValue(answer) is { } answerText) json.WriteString("answer", answerText);
-                    if (call.GetValue(couldNot) is { } reason) json.WriteString("could_not", reason);
-                    if (call.GetValue(notes) is { } comment) json.WriteString("notes", comment);
-                    json.WriteStartObject("values");
-                    foreach (var (name, text) in values) json.WriteString(name, text);
-                    json.WriteEndObject();
-                },
-                RunStartCommand.CreateIdempotencyKey(),
-                call.CancellationToken);
+            var request = new AnswerRequest
+            {
+                StepNumber = call.GetValue(step) ?? GetAwaitingStepNumber(await BriefResponseReader.GetRunAsync(call, call.GetValue(id))),
+                QuestionId = call.GetValue(question),
+                Answer = call.GetValue(answer),
+                CouldNot = call.GetValue(couldNot),
+                Notes = call.GetValue(notes),
+                Values = values,
+            };
+            var session = await call.Client.Executions[call.GetValue(id)].Answer.PostAsync(
+                request, new() { View = BriefResponseReader.GetCommandView(call) }, call.CancellationToken);
             return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call, session));
         });
     }
 
     /// <summary>Prints the question that a paused run is waiting on, and the commands that answer it.</summary>
     /// <returns>Whether the run has an open question.</returns>
-    internal static bool PrintOpenQuestion(CliOutputPrinter printer, JsonElement session)
+    internal static bool PrintOpenQuestion(CliOutputPrinter printer, SessionView session)
     {
         if (FindStepAwaitingAnswer(session) is not { } step)
             return false;
-        var (question, label) = HasPendingRollback(step) ? (step.GetByPath("rollback.ask"), "rollback of step") : (step.GetByPath("ask"), "step");
+        var question = HasPendingRollback(step) ? step.Rollback.Ask : step.Ask;
+        var label = HasPendingRollback(step) ? "rollback of step" : "step";
         printer.PrintLine(
-            $"--- {label} {step.GetText("step_number")} asks{(question.GetText("by") is { Length: > 0 } assignee ? " " + assignee : "")}");
-        printer.PrintIndented(question.GetText("text"));
-        foreach (var value in question.GetItems("values"))
-            printer.PrintLine($"  {value.GetText("name")}{(value.IsTrue("required") ? " (required)" : "")}: {value.GetText("description")}");
-        var answers = question.GetItems("answers").Select(ApiJsonExtensions.ToDisplayString).ToList();
-        var values = string.Concat(question.GetItems("values").Select(v => $" --value {v.GetText("name")}=..."));
+            $"--- {label} {step.StepNumber} asks{(question.By is { Length: > 0 } assignee ? " " + assignee : "")}");
+        printer.PrintIndented(question.Text);
+        foreach (var value in question.Values)
+            printer.PrintLine($"  {value.Name}{(value.Required ? " (required)" : "")}: {value.Description}");
+        var values = string.Concat(question.Values.Select(v => $" --value {v.Name}=..."));
         var command = FormatAnswerCommand(session, step);
         printer.PrintLine("answer with one of:");
-        foreach (var answer in answers.DefaultIfEmpty())
+        foreach (var answer in question.Answers.DefaultIfEmpty())
             printer.PrintLine($"  {command}{(answer is null ? "" : $" --answer {ShellQuoting.Quote(answer)}")}{values}");
         printer.PrintLine($"  {command} --could-not REASON");
         return true;
@@ -87,33 +83,31 @@ internal static class RunAnswerCommand
     /// Returns the CLI command that answers the open question of <paramref name="step"/>. The command includes the question ID, so it
     /// cannot answer a later question.
     /// </summary>
-    internal static string FormatAnswerCommand(JsonElement session, JsonElement step) =>
-        $"{CliExecutable.Name} run answer {session.GetText("session_id")} --step {step.GetText("step_number")}"
-        + (session.GetText("question_id") is { Length: > 0 } question ? $" --question {question}" : "");
+    internal static string FormatAnswerCommand(SessionView session, StepView step) =>
+        $"{CliExecutable.Name} run answer {session.SessionId} --step {step.StepNumber}"
+        + (session.QuestionId is { } question ? $" --question {question}" : "");
 
-    private static bool HasPendingRollback(JsonElement step) => step.GetText("rollback.state") == "pending";
+    private static bool HasPendingRollback(StepView step) => step.Rollback.State == "pending";
 
     /// <summary>
     /// Returns the step whose question the paused run is waiting on: a pending manual rollback, or else the next step if it is manual.
     /// Returns null if there is none, or if the run failed and first needs an operator action.
     /// </summary>
-    internal static JsonElement? FindStepAwaitingAnswer(JsonElement session)
+    internal static StepView? FindStepAwaitingAnswer(SessionView session)
     {
-        if (session.GetText("state") != "paused") return null;
-        if (session.GetItems("steps").FirstOrDefault(HasPendingRollback) is { ValueKind: JsonValueKind.Object } rollbackStep)
-            return rollbackStep;
-        if (session.GetText("reason") is { Length: > 0 }) return null;
-        var next = session.GetItems("steps").FirstOrDefault(step =>
-            step.GetInt64OrNull("step_number") >= (session.GetInt64OrNull("current_step") ?? 1)
-                && step.GetText("state") is "pending" or "approved" or "awaiting_approval");
-        return next.ValueKind == JsonValueKind.Object && next.GetByPath("ask").ValueKind == JsonValueKind.Object ? next : null;
+        if (session.State != "paused") return null;
+        if (session.Steps.FirstOrDefault(HasPendingRollback) is { } rollbackStep) return rollbackStep;
+        if (session.Reason is { Length: > 0 }) return null;
+        var next = session.Steps.FirstOrDefault(step =>
+            step.StepNumber >= (session.CurrentStep ?? 1)
+                && step.State is "pending" or "approved" or "awaiting_approval");
+        return next is { Ask.Exists: true } ? next : null;
     }
 
-    private static int GetAwaitingStepNumber(JsonElement session) =>
-        (int?)FindStepAwaitingAnswer(session)?.GetInt64OrNull("step_number") ?? throw new CliFailureException(
-            $"run {session.GetText("session_id")} is not waiting for an answer.");
+    private static long GetAwaitingStepNumber(SessionView session) =>
+        FindStepAwaitingAnswer(session)?.StepNumber ?? throw new CliFailureException($"run {session.SessionId} is not waiting for an answer.");
 
-    private static (string Name, string Value) ParseNameValuePair(string text) => text.Split('=', 2) is [{ Length: > 0 } name, var value]
-        ? (name, value)
+    private static KeyValuePair<string, ApiValue> ParseNameValuePair(string text) => text.Split('=', 2) is [{ Length: > 0 } name, var value]
+        ? new(name, value)
         : throw new CliFailureException($"'{text}' must have the format NAME=VALUE.", ExitCodes.Usage);
 }

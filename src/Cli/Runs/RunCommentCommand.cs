@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -28,32 +29,28 @@ internal static class RunCommentCommand
         });
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var path = RunCommands.GetSessionPath(call.GetValue(id), "/comments");
-            var response = (call.GetValue(text), call.GetValue(withdraw)) switch
+            var comments = call.Client.Executions[call.GetValue(id)].Comments;
+            var changed = (call.GetValue(text), call.GetValue(withdraw)) switch
             {
-                ({ } commentText, _) => await call.Api.PostAsync(
-                    path, json => json.WriteString("text", commentText), RunStartCommand.CreateIdempotencyKey(), call.CancellationToken),
-                (_, { } commentId) => await call.Api.DeleteAsync($"{path}/{Uri.EscapeDataString(commentId)}", call.CancellationToken),
-                _ => await PagedListReader.ReadAllPagesAsync(call, path + "?limit=200"),
+                ({ } commentText, _) => await comments.PostAsync(new CommentRequest { Text = commentText }, call.CancellationToken),
+                (_, { } commentId) => await comments[commentId].DeleteAsync(call.CancellationToken),
+                _ => null,
             };
-            if (call.Printer.IsJson) call.Printer.PrintJson(response);
-            else if (response.GetByPath("items").ValueKind == JsonValueKind.Array) PrintComments(call.Printer, response);
-            else PrintComment(call.Printer, response);
-            return ExitCodes.Ok;
+            if (changed is not null) return call.Printer.PrintResponse(changed, () => PrintComment(call.Printer, changed));
+            var page = await comments.GetAllAsync(call.CancellationToken);
+            return call.Printer.PrintResponse(page, () => PrintComments(call.Printer, page));
         });
     }
 
-    private static void PrintComments(CliOutputPrinter printer, JsonElement page)
+    private static void PrintComments(CliOutputPrinter printer, RunCommentPage page)
     {
-        foreach (var comment in page.GetItems("items")) PrintComment(printer, comment);
-        if (!page.GetItems("items").Any()) printer.PrintStatus("no comments");
+        foreach (var comment in page.Items) PrintComment(printer, comment);
+        if (page.Items.Count == 0) printer.PrintStatus("no comments");
     }
 
-    private static void PrintComment(CliOutputPrinter printer, JsonElement comment)
+    private static void PrintComment(CliOutputPrinter printer, RunComment comment)
     {
-        printer.PrintLine($"{comment.GetLocalTimeText("created_at")}  {comment.GetText("author")}  ({comment.GetText("comment_id")})");
-        printer.PrintIndented(comment.GetText("withdrawn_at").Length > 0
-            ? $"withdrawn {comment.GetLocalTimeText("withdrawn_at")}"
-            : comment.GetText("text"));
+        printer.PrintLine($"{comment.CreatedAt.ToLocalTimeText()}  {comment.Author}  ({comment.CommentId})");
+        printer.PrintIndented(comment.WithdrawnAt is null ? comment.Text : $"withdrawn {comment.WithdrawnAt.ToLocalTimeText()}");
     }
 }

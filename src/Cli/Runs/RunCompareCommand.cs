@@ -1,14 +1,13 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 
 namespace Cavra.Actors.Cli.Runs;
 
 /// <summary>Implements <c>cavra run compare</c>, which shows the differences between two runs.</summary>
 internal static class RunCompareCommand
 {
-    private static readonly string[] Sections = ["facts", "inputs", "steps", "outputs"];
-
     internal static Command Create(CliContext context)
     {
         var first = new RunIdArgument("A") { Description = "Run ID or ticket ID of the baseline run, such as one that succeeded" };
@@ -22,31 +21,33 @@ internal static class RunCompareCommand
         {
             var difference = await SessionDiffBuilder.CompareSessionsAsync(call, call.GetValue(first), call.GetValue(second));
             return call.Printer.PrintResponse(
-                difference, () => PrintDifferences(call.Printer, difference, call.GetValue(first), call.GetValue(second)));
+                ApiValue.Serialize(difference, RunJsonContext.Default.SessionDiff), () => PrintDifferences(call.Printer, difference));
         });
     }
 
-    private static void PrintDifferences(CliOutputPrinter printer, JsonElement difference, long first, long second)
+    private static void PrintDifferences(CliOutputPrinter printer, SessionDiff difference)
     {
-        var (a, b) = ($"RUN {first}", $"RUN {second}");
-        PrintTableSection("facts", new("", "name"), new(a, "a"), new(b, "b"));
-        PrintTableSection("inputs", new("INPUT", "name"), new(a, "a"), new(b, "b"));
-        PrintTableSection(
-            "steps", new("STEP", "step_number"), new(a, step => FormatStepSummary(step, "a")), new(b, step => FormatStepSummary(step, "b")));
-        PrintTextSection("--- runbook", difference.GetText("source"));
-        foreach (var output in difference.GetItems("outputs"))
+        PrintTableSection(difference.Facts, new("", fact => fact.Name), fact => fact.A, fact => fact.B);
+        PrintTableSection(difference.Inputs, new("INPUT", input => input.Name), input => input.A, input => input.B);
+        PrintTableSection(difference.Steps, new("STEP", step => step.StepNumber.ToText()), step => FormatStep(step.A), step => FormatStep(step.B));
+        PrintTextSection("--- runbook", difference.Source);
+        foreach (var output in difference.Outputs)
         {
-            var truncationNote = output.IsTrue("cut") ? $" (first {SessionDiffBuilder.MaxOutputBytes >> 10} KiB)" : "";
-            PrintTextSection($"--- output of step {output.GetText("step_number")}{truncationNote}", output.GetText("difference"));
+            var truncationNote = output.IsTruncated ? $" (first {SessionDiffBuilder.MaxOutputBytes >> 10} KiB)" : "";
+            PrintTextSection($"--- output of step {output.StepNumber}{truncationNote}", output.Difference);
         }
 
-        if (Sections.All(part => !difference.GetItems(part).Any()) && difference.GetText("source").Length == 0)
-            printer.PrintStatus("no differences");
+        if (difference is { Facts: [], Inputs: [], Source: "", Steps: [], Outputs: [] }) printer.PrintStatus("no differences");
 
-        void PrintTableSection(string section, params JsonTableColumn[] columns)
+        void PrintTableSection<T>(IReadOnlyList<T> rows, TableColumn<T> nameColumn, Func<T, string> formatA, Func<T, string> formatB)
         {
-            if (difference.GetItems(section).Any())
-                printer.PrintTable(difference.GetItems(section), "", [columns[0], .. columns[1..].Select(c => c with { IsWrapped = true })]);
+            if (rows.Count == 0) return;
+            printer.PrintTable(
+                rows,
+                "",
+                nameColumn,
+                new($"RUN {difference.Runs[0]}", formatA) { IsWrapped = true },
+                new($"RUN {difference.Runs[1]}", formatB) { IsWrapped = true });
         }
 
         void PrintTextSection(string heading, string text)
@@ -57,11 +58,11 @@ internal static class RunCompareCommand
         }
     }
 
-    private static string FormatStepSummary(JsonElement step, string side)
+    private static string FormatStep(ComparedStep step)
     {
-        if (step.GetText(side + ".name").Length == 0) return "no such step";
-        var exit = step.GetInt64OrNull(side + ".exit_code") is { } code and not 0 ? $", exit {code}" : "";
-        var duration = step.GetInt64OrNull(side + ".execution_ms") is { } ms ? $", {ms} ms" : "";
-        return $"{step.GetText(side + ".name")}: {step.GetText(side + ".state")}{exit}{duration}";
+        if (step.Name.Length == 0) return "no such step";
+        var exit = step.ExitCode is { } code and not 0 ? $", exit {code}" : "";
+        var duration = step.ExecutionMs is { } ms ? $", {ms} ms" : "";
+        return $"{step.Name}: {step.State}{exit}{duration}";
     }
 }

@@ -1,12 +1,14 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
 /// <summary>Implements the commands that pause, cancel, resume or roll back an active run. Each prints the run's resulting state.</summary>
 internal static class RunControlCommands
 {
+    private delegate Task<SessionView> ControlRequestSender(ApiCommandContext call, long id, string reason);
+
     internal static Command CreatePauseCommand(CliContext context)
     {
         var afterHost = new Option<bool>("--after-host") { Description = "If the run updates hosts one after another (a rolling update), finish all steps on the current host before pausing" };
@@ -21,15 +23,16 @@ internal static class RunControlCommands
                 + "If no step is running, the run pauses immediately. Otherwise, the current step first finishes on the hosts where it has already "
                 + "started. To resume the run, use `cavra run resume`.",
             [afterHost, now],
-            call => json =>
-            {
-                if (call.GetValue(now)) json.WriteString("when", "now");
-                else if (call.GetValue(afterHost)) json.WriteString("when", "host");
-            });
+            (call, id, reason) => call.Client.Executions[id].Pause.PostAsync(
+                new PauseRequest { When = call.GetValue(now) ? "now" : call.GetValue(afterHost) ? "host" : null, Reason = reason },
+                new() { View = BriefResponseReader.GetCommandView(call) },
+                call.CancellationToken));
     }
 
     internal static Command CreateCancelCommand(CliContext context) =>
-        CreateControlCommand(context, "cancel", "Cancel a run and stop its current step", [], _ => null);
+        CreateControlCommand(context, "cancel", "Cancel a run and stop its current step", [], (call, id, reason) =>
+            call.Client.Executions[id].Cancel.PostAsync(
+                new CancelRequest { Reason = reason }, new() { View = BriefResponseReader.GetCommandView(call) }, call.CancellationToken));
 
     internal static Command CreateDirectiveCommand(CliContext context)
     {
@@ -40,9 +43,8 @@ internal static class RunControlCommands
                 + "steps that ran, even if an earlier rollback failed. `cancel` ends the run.",
         };
         directive.AcceptOnlyFromAmong("retry", "resume", "rollback", "cancel");
-        return CreateControlCommand(context, "directive", "Resume, retry, roll back or cancel a paused run", [directive], call =>
-            json => json.WriteString("directive", call.GetValue(directive))
-        );
+        return CreateControlCommand(context, "directive", "Resume, retry, roll back or cancel a paused run", [directive], (call, id, reason) =>
+            SendDirectiveAsync(call, id, call.GetValue(directive), reason, failIfRejected: false));
     }
 
     /// <summary>Creates a command that sends a fixed directive after <paramref name="check"/> has accepted the run.</summary>
@@ -50,7 +52,7 @@ internal static class RunControlCommands
         CliContext context, string name, string description, string directive, Func<ApiCommandContext, long, Task> check,
         bool failIfRejected = false) =>
         CreateControlCommand(
-            context, name, description, [], _ => json => json.WriteString("directive", directive), "directive", check, failIfRejected);
+            context, name, description, [], (call, id, reason) => SendDirectiveAsync(call, id, directive, reason, failIfRejected), check);
 
     internal static Command CreateRollbackCommand(CliContext context)
     {
@@ -64,16 +66,32 @@ internal static class RunControlCommands
             Description = "Overwrite the changes by others that stopped an automatic rollback. The rollback's output shows them, with the conflict's ID.",
             HelpName = "CONFLICT",
         };
-        return CreateControlCommand(context, "rollback", "Roll back the changes made by an active run", [step, conflict], call => json =>
+        return CreateControlCommand(context, "rollback", "Roll back the changes made by an active run", [step, conflict], (call, id, reason) =>
+            call.Client.Executions[id].Rollback.PostAsync(
+                new RollbackRequest { RestoreAnyway = call.GetValue(conflict), StepNumber = call.GetValue(step), Reason = reason },
+                new() { View = BriefResponseReader.GetCommandView(call) },
+                call.CancellationToken));
+    }
+
+    private static async Task<SessionView> SendDirectiveAsync(ApiCommandContext call, long id, string directive, string reason, bool failIfRejected)
+    {
+        try
         {
-            if (call.GetValue(conflict) is { } id) json.WriteString("restore_anyway", id);
-            if (call.GetValue(step) is { } number) json.WriteNumber("step_number", number);
-        });
+            return await call.Client.Executions[id].Directive.PostAsync(
+                new DirectiveRequest { Directive = directive, FailIfRejected = failIfRejected ? true : null, Reason = reason },
+                new() { View = BriefResponseReader.GetCommandView(call) },
+                call.CancellationToken);
+        }
+        catch (CliFailureException e) when (failIfRejected && e.Details.Errors.ContainsKey("fail_if_rejected"))
+        {
+            // An older server rejects the field, so only the CLI's own check applies.
+            return await SendDirectiveAsync(call, id, directive, reason, failIfRejected: false);
+        }
     }
 
     private static Command CreateControlCommand(
-        CliContext context, string verb, string description, Symbol[] extraSymbols, Func<ApiCommandContext, Action<Utf8JsonWriter>?> getBodyWriter,
-        string? route = null, Func<ApiCommandContext, long, Task>? check = null, bool failIfRejected = false)
+        CliContext context, string verb, string description, Symbol[] extraSymbols, ControlRequestSender send,
+        Func<ApiCommandContext, long, Task>? check = null)
     {
         var id = RunCommands.CreateIdArgument();
         var reason = new Option<string?>("--reason", "-r")
@@ -92,28 +110,8 @@ internal static class RunControlCommands
         {
             if (check is not null) await check(call, call.GetValue(id));
             var reasonText = call.GetValue(reason) ?? await call.AskOrFailAsync("Reason", "--reason is required.");
-            JsonElement session;
-            try
-            {
-                session = await SendAsync(failIfRejected);
-            }
-            catch (CliFailureException e) when (e.Problem.GetByPath("errors.fail_if_rejected").ValueKind == JsonValueKind.Array)
-            {
-                // An older server rejects the field, so only the CLI's own check applies.
-                session = await SendAsync(false);
-            }
+            var session = await send(call, call.GetValue(id), reasonText);
             return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call, session));
-
-            Task<JsonElement> SendAsync(bool withRejectionCheck) => call.Api.PostAsync(
-                BriefResponseReader.GetCommandPath(call, RunCommands.GetSessionPath(call.GetValue(id), "/" + (route ?? verb))),
-                json =>
-                {
-                    getBodyWriter(call)?.Invoke(json);
-                    if (withRejectionCheck) json.WriteBoolean("fail_if_rejected", true);
-                    json.WriteString("reason", reasonText);
-                },
-                RunStartCommand.CreateIdempotencyKey(),
-                call.CancellationToken);
         });
     }
 }

@@ -1,10 +1,9 @@
 using System.CommandLine;
 using System.Security.Cryptography;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Installation.Files;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -27,47 +26,37 @@ internal static class RunFilesCommand
         var command = new Command("files", "List or download a run's artifacts (the files that its steps saved)") { id, names, destination, host };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var list = await PagedListReader.ReadAllPagesAsync(call, RunCommands.GetSessionPath(call.GetValue(id), "/files?limit=200"));
+            var list = await call.Client.Executions[call.GetValue(id)].Files.GetAllAsync(call.CancellationToken);
             var requestedNames = call.GetValue(names) ?? [];
-            var files = list.GetItems("items")
-                .Where(f => requestedNames.Length == 0 || requestedNames.Contains(f.GetText("name"), StringComparer.Ordinal))
-                .Where(f => call.GetValue(host) is not { } hostFilter || f.GetText("host") == hostFilter)
+            var files = list.Items
+                .Where(f => requestedNames.Length == 0 || requestedNames.Contains(f.Name, StringComparer.Ordinal))
+                .Where(f => call.GetValue(host) is not { } hostFilter || f.Host == hostFilter)
                 .ToList();
-            if (requestedNames.FirstOrDefault(name => files.TrueForAll(f => f.GetText("name") != name)) is { } missing)
+            if (requestedNames.FirstOrDefault(name => files.TrueForAll(f => f.Name != name)) is { } missing)
                 throw new CliFailureException(
                     $"no_such_file: run {call.GetValue(id)} has no artifact {missing}. To list its artifacts, run `{CliExecutable.Name} run files "
                         + $"{call.GetValue(id)}`.");
             if (call.GetValue(destination) is { } folder)
                 return await DownloadArtifactsAsync(call, call.GetValue(id), files, Path.GetFullPath(folder.ToString(), context.CurrentDirectory));
-            if (call.Printer.IsJson) call.Printer.PrintJson(ReplaceItems(list, files));
-            else
-                call.Printer.PrintTable(
-                    files,
-                    "this run has no artifacts",
-                    new JsonTableColumn("STEP", "step_number"),
-                    new JsonTableColumn("HOST", "host"),
-                    new JsonTableColumn("NAME", "name"),
-                    new JsonTableColumn("BYTES", "size"),
-                    new JsonTableColumn("SHA-256", "sha256"));
-            return ExitCodes.Ok;
+            return call.Printer.PrintPage(
+                list.WithItems(files),
+                "this run has no artifacts",
+                new("STEP", file => file.StepNumber.ToText()),
+                new("HOST", file => file.Host),
+                new("NAME", file => file.Name),
+                new("BYTES", file => file.Size.ToText()),
+                new("SHA-256", file => file.Sha256));
         });
     }
 
-    private static JsonElement ReplaceItems(JsonElement page, List<JsonElement> items)
-    {
-        var result = JsonObject.Create(page)!;
-        result["items"] = new JsonArray([.. items.Select(item => JsonObject.Create(item))]);
-        return JsonElement.Parse(result.ToJsonString());
-    }
-
-    private static async Task<int> DownloadArtifactsAsync(ApiCommandContext call, long sessionId, List<JsonElement> files, string folder)
+    private static async Task<int> DownloadArtifactsAsync(ApiCommandContext call, long sessionId, List<KeptFileAnswer> files, string folder)
     {
         if (files.Count == 0) throw new CliFailureException("no_such_file: this run has no artifacts.");
         foreach (var file in files)
         {
-            var name = (file.GetText("host") is { Length: > 0 } host ? host + "/" : "") + file.GetText("name");
+            var name = (file.Host is { Length: > 0 } host ? host + "/" : "") + file.Name;
             // The name comes from the server but becomes a local path, so validate it.
-            if (!KeptFile.IsValidName(name)) throw new CliFailureException($"the server returned an invalid file name: {name}");
+            if (!Sessions.KeptFile.IsValidName(name)) throw new CliFailureException($"the server returned an invalid file name: {name}");
             var path = Path.Combine(folder, OperatingSystem.IsWindows() ? name.Replace(':', '_') : name);
             try
             {
@@ -79,15 +68,15 @@ internal static class RunFilesCommand
                 throw new CliFailureException($"cannot write {path}: {e.Message}");
             }
 
-            call.Printer.PrintLine($"{path}  {file.GetText("size")} bytes, SHA-256 {file.GetText("sha256")}");
+            call.Printer.PrintLine($"{path}  {file.Size} bytes, SHA-256 {file.Sha256}");
         }
 
         return ExitCodes.Ok;
     }
 
-    private static async Task DownloadArtifactAsync(ApiCommandContext call, long sessionId, JsonElement file, string path)
+    private static async Task DownloadArtifactAsync(ApiCommandContext call, long sessionId, KeptFileAnswer file, string path)
     {
-        var digest = file.GetText("sha256");
+        var digest = file.Sha256;
         var fileExistsError = new CliFailureException(
             $"{path} already exists with different content and was not overwritten. Choose another directory.", ExitCodes.Usage);
         if (File.Exists(path))
@@ -98,15 +87,13 @@ internal static class RunFilesCommand
 
         // The partial file is kept if the connection breaks or the command is canceled, so that the next attempt can resume it.
         var partialPath = $"{path}.{digest[..8]}.part";
-        var query = $"?name={Uri.EscapeDataString(file.GetText("name"))}";
-        if (file.GetText("host") is { Length: > 0 } host) query += $"&host={Uri.EscapeDataString(host)}";
-        var size = long.Parse(file.GetText("size"), CultureInfo.InvariantCulture);
+        var requestPath = call.Client.Executions[sessionId].Files[digest].GetPath(
+            new() { Name = file.Name, Host = file.Host.Length > 0 ? file.Host : null });
         await using (var stream = new FileStream(partialPath, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None))
         {
-            if (stream.Length > size) stream.SetLength(0);
+            if (stream.Length > file.Size) stream.SetLength(0);
             stream.Seek(0, SeekOrigin.End);
-            await call.Api.ResumeDownloadAsync(
-                RunCommands.GetSessionPath(sessionId, $"/files/{digest}{query}"), stream, size, call.CancellationToken);
+            await call.Api.ResumeDownloadAsync(requestPath, stream, file.Size, call.CancellationToken);
         }
 
         if (await ComputeFileDigestAsync(partialPath, call.CancellationToken) != digest)

@@ -27,14 +27,14 @@ internal static class RunIdResolver
     {
         if (long.TryParse(text, CultureInfo.InvariantCulture, out var id)) return id;
         if (string.IsNullOrWhiteSpace(text)) throw new CliFailureException("the run ID is empty. Specify a run ID or a ticket.", ExitCodes.Usage);
-        var page = await call.Api.GetAsync($"/api/v1/executions?limit=50&steps=false&ticket_id={Uri.EscapeDataString(text)}", call.CancellationToken);
-        var runs = page.GetItems("items").ToList();
-        var active = runs.FindAll(run => run.GetText("state") is not ("completed" or "failed" or "cancelled"));
+        var page = await call.Client.Executions.GetAsync(new() { Limit = 50, Steps = false, TicketId = text }, call.CancellationToken);
+        var runs = page.Items.ToList();
+        var active = runs.FindAll(run => run.State is not ("completed" or "failed" or "cancelled"));
         if (active.Count > 1)
             throw new CliFailureException(
-                $"ticket {text} has several active runs ({string.Join(", ", active.Select(run => run.GetText("session_id")))}). Specify a run ID.",
+                $"ticket {text} has several active runs ({string.Join(", ", active.Select(run => run.SessionId))}). Specify a run ID.",
                 ExitCodes.Usage);
-        id = active.Concat(runs).FirstOrDefault().GetInt64OrNull("session_id")
+        id = active.Concat(runs).FirstOrDefault()?.SessionId
             ?? throw new CliFailureException($"'{text}' does not match a run ID or the ticket of any run. To list runs: {CliExecutable.Name} run list");
         if (runs.Count > 1) call.Printer.PrintStatus($"using run {id}, the {(active.Count > 0 ? "active" : "latest")} run for {text}");
         return id;

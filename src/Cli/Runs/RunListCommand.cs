@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -13,16 +14,24 @@ internal static class RunListCommand
 
     internal static Command Create(CliContext context)
     {
-        var filters = new (Option<string?> Option, string Field)[]
+        var filters = new (Option<string?> Option, Action<ExecutionsGetOptions, string> Apply)[]
         {
-            (new("--state") { Description = "Filter by state: " + StateHelpText, HelpName = "STATE" }, "state"),
-            (new("--ticket", "-t") { Description = "Filter by ticket", HelpName = "ID" }, "ticket_id"),
-            (new("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" }, "environment"),
-            (new("--worker") { Description = "Filter by worker", HelpName = "ID" }, "worker_id"),
-            (new("--requested-by") { Description = "Filter by the user or account that started the run", HelpName = "SUBJECT" }, "requested_by"),
-            (new("--host") { Description = "Show only runs that acted on this host in the last 30 days", HelpName = "NAME" }, "host"),
-            (new("--since") { Description = $"Show only runs created after this time: {TimeArgumentParser.AcceptedFormats}", HelpName = "TIME" }, "since"),
-            (new("--cursor") { Description = "Cursor from the previous page, used to fetch the next page", HelpName = "CURSOR" }, "cursor"),
+            (new("--state") { Description = "Filter by state: " + StateHelpText, HelpName = "STATE" },
+                (query, value) => query.State = ToApiState(value)),
+            (new("--ticket", "-t") { Description = "Filter by ticket", HelpName = "ID" },
+                (query, value) => query.TicketId = value),
+            (new("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" },
+                (query, value) => query.Environment = value),
+            (new("--worker") { Description = "Filter by worker", HelpName = "ID" },
+                (query, value) => query.WorkerId = value),
+            (new("--requested-by") { Description = "Filter by the user or account that started the run", HelpName = "SUBJECT" },
+                (query, value) => query.RequestedBy = value),
+            (new("--host") { Description = "Show only runs that acted on this host in the last 30 days", HelpName = "NAME" },
+                (query, value) => query.Host = value),
+            (new("--since") { Description = $"Show only runs created after this time: {TimeArgumentParser.AcceptedFormats}", HelpName = "TIME" },
+                (query, value) => query.Since = ToTimestamp(context, value)),
+            (new("--cursor") { Description = "Cursor from the previous page, used to fetch the next page", HelpName = "CURSOR" },
+                (query, value) => query.Cursor = value),
         };
         var limit = new Option<int>("--limit", "-n")
         {
@@ -34,32 +43,36 @@ internal static class RunListCommand
         foreach (var (option, _) in filters) command.Add(option);
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var query = string.Concat(filters
-                .Where(f => call.GetValue(f.Option) is not null)
-                .Select(f => $"&{f.Field}={Uri.EscapeDataString(ToApiValue(context, f.Field, call.GetValue(f.Option)!))}"));
-            var path = $"/api/v1/executions?limit={call.GetValue(limit)}{query}";
-            // The table does not show steps. Earlier servers have no brief form, so omit the steps explicitly.
-            var page = await (call.Printer.IsJson
-                ? call.Api.GetAsync(path, call.CancellationToken)
-                : BriefResponseReader.GetAsync(call, path + "&steps=false"));
+            var query = new ExecutionsGetOptions { Limit = call.GetValue(limit) };
+            foreach (var (option, apply) in filters)
+                if (call.GetValue(option) is { } value) apply(query, value);
+            var page = await (call.Printer.IsJson ? call.Client.Executions.GetAsync(query, call.CancellationToken) : GetBriefPageAsync(call, query));
             if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
             PrintRuns(call.Printer, page, await FindRunsAwaitingAnswerAsync(call, page));
-            if (page.GetText("next_cursor") is { Length: > 0 } next) call.Printer.PrintStatus($"more: --cursor {next}");
+            if (page.NextCursor is { Length: > 0 } next) call.Printer.PrintStatus($"more: --cursor {next}");
             return ExitCodes.Ok;
         });
     }
 
-    /// <summary>Fetches each run that paused without a failure, because list items do not show whether a question is open.</summary>
-    private static async Task<HashSet<long?>> FindRunsAwaitingAnswerAsync(ApiCommandContext call, JsonElement page)
-    {
-        HashSet<long?> ids = [];
-        foreach (var run in page.GetItems("items").Where(r => r.GetText("state") == "paused" && r.GetText("reason").Length == 0))
+    /// <summary>Lists runs without their steps. Earlier servers have no brief form, so the steps are also omitted explicitly.</summary>
+    internal static Task<SessionViewPage> GetBriefPageAsync(ApiCommandContext call, ExecutionsGetOptions query) =>
+        BriefResponseReader.GetAsync(view =>
         {
-            var id = run.GetInt64OrNull("session_id") ?? 0;
+            query.Steps = false;
+            query.View = view;
+            return call.Client.Executions.GetAsync(query, call.CancellationToken);
+        });
+
+    /// <summary>Fetches each run that paused without a failure, because list items do not show whether a question is open.</summary>
+    private static async Task<HashSet<long>> FindRunsAwaitingAnswerAsync(ApiCommandContext call, SessionViewPage page)
+    {
+        HashSet<long> ids = [];
+        foreach (var run in page.Items.Where(r => r.State == "paused" && r.Reason.Length == 0))
+        {
             try
             {
-                var session = await BriefResponseReader.GetRunAsync(call, id);
-                if (RunAnswerCommand.FindStepAwaitingAnswer(session) is not null) ids.Add(id);
+                var session = await BriefResponseReader.GetRunAsync(call, run.SessionId);
+                if (RunAnswerCommand.FindStepAwaitingAnswer(session) is not null) ids.Add(run.SessionId);
             }
             catch (CliFailureException e) when (e.Code is not null)
             {
@@ -69,35 +82,42 @@ internal static class RunListCommand
         return ids;
     }
 
-    private static void PrintRuns(CliOutputPrinter printer, JsonElement page, HashSet<long?> awaitingAnswer)
+    private static void PrintRuns(CliOutputPrinter printer, SessionViewPage page, HashSet<long> awaitingAnswer)
     {
-        var runs = page.GetItems("items");
-        JsonTableColumn[] first = [new("ID", "session_id"), new("TICKET", "ticket_id"), new("RUNBOOK", "runbook_id")];
-        var state = new JsonTableColumn("STATE", run => awaitingAnswer.Contains(run.GetInt64OrNull("session_id"))
-            ? StateNameFormatter.NeedsAnswer
-            : StateNameFormatter.FormatRunState(run));
-        var reason = new JsonTableColumn("REASON", run => run.GetText("reason") is { Length: > 0 } text ? text : run.GetCommandSummary("detail"));
-        var created = new JsonTableColumn("CREATED", run => run.GetLocalTimeText("created_at"));
+        TableColumn<SessionView>[] first =
+        [
+            new("ID", run => run.SessionId.ToText()), new("TICKET", run => run.TicketId), new("RUNBOOK", run => run.RunbookId),
+        ];
+        var state = new TableColumn<SessionView>(
+            "STATE", run => awaitingAnswer.Contains(run.SessionId) ? StateNameFormatter.NeedsAnswer : StateNameFormatter.FormatRunState(run));
+        var reason = new TableColumn<SessionView>("REASON", run => run.Reason.Length > 0 ? run.Reason : run.Detail.ToCommandSummary());
+        var created = new TableColumn<SessionView>("CREATED", run => run.CreatedAt.ToLocalTimeText());
         // Scripts depend on the columns of redirected output. A terminal shows the most useful ones first.
-        printer.PrintTable(runs, "no runs", printer.MaxWidth is null
-            ? [.. first, new("PROFILE", "environment_profile"), state, reason, new("STEP", "current_step"), new("WORKER", "worker_id"),
-                new("BY", "requested_by"), created]
-            : [.. first, new("ENV", "environment") { IsOptional = true }, state, created, new("BY", "requested_by") { IsOptional = true },
-                new("REASON", run => run.GetText("reason").Length > 0 ? run.GetText("reason").Replace('_', ' ') : reason.GetCellText(run))
+        TableColumn<SessionView>[] columns = printer.MaxWidth is null
+            ? [.. first, new("PROFILE", run => run.EnvironmentProfile), state, reason, new("STEP", run => run.CurrentStep.ToText()),
+                new("WORKER", run => run.WorkerId), new("BY", run => run.RequestedBy), created]
+            : [.. first, new("ENV", run => run.Environment) { IsOptional = true }, state, created,
+                new("BY", run => run.RequestedBy) { IsOptional = true },
+                new("REASON", run => run.Reason.Length > 0 ? run.Reason.Replace('_', ' ') : run.Detail.ToCommandSummary())
                 {
                     IsOptional = true,
                     IsFreeText = true,
-                }]);
+                }];
+        printer.PrintTable(page.Items, "no runs", columns);
     }
 
-    /// <summary>Converts an age or date to a timestamp, and a state's display name to its API name.</summary>
-    private static string ToApiValue(CliContext context, string field, string value) => field switch
+    /// <summary>Converts an age or a date to a timestamp.</summary>
+    private static string ToTimestamp(CliContext context, string value)
     {
-        "since" when !TimeArgumentParser.TryParse(value, context.Time.GetUtcNow(), out _) =>
-            throw new CliFailureException($"'{value}' is not a valid time for --since. Use {TimeArgumentParser.AcceptedFormats}.", ExitCodes.Usage),
-        "since" when !value.EndsWith('Z') && TimeArgumentParser.TryParse(value, context.Time.GetUtcNow(), out var time) =>
-            WireTimeFormatter.FormatTimestamp(time),
-        "state" => value switch { "running" => "executing", "rolling back" => "rollback", _ => value.Replace(' ', '_') },
-        _ => value,
+        if (!TimeArgumentParser.TryParse(value, context.Time.GetUtcNow(), out var time))
+            throw new CliFailureException($"'{value}' is not a valid time for --since. Use {TimeArgumentParser.AcceptedFormats}.", ExitCodes.Usage);
+        return value.EndsWith('Z') ? value : WireTimeFormatter.FormatTimestamp(time);
+    }
+
+    private static string ToApiState(string displayName) => displayName switch
+    {
+        "running" => "executing",
+        "rolling back" => "rollback",
+        _ => displayName.Replace(' ', '_'),
     };
 }

@@ -3,11 +3,12 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
 /// <summary>Implements <c>cavra run logs</c>, which prints the output of all steps, retries and rollbacks in order.</summary>
-internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session, int? stepFilter, string? hostFilter)
+internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session, int? stepFilter, string? hostFilter)
 {
     // With these values, following gives up after about five minutes without a connection.
     private const int MaxReconnectAttempts = 60;
@@ -15,7 +16,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
 
     private const int StepPageSize = 200;
     private readonly OutputLineAssembler _lines = new();
-    private readonly Dictionary<string, string> _stepNames = session.GetItems("steps").ToDictionary(s => s.GetText("step_number"), s => s.GetText("name"));
+    private readonly Dictionary<long, string> _stepNames = session.Steps.ToDictionary(s => s.StepNumber, s => s.Name);
     private readonly bool _isLargeRun = BriefResponseReader.IsExcerpt(session);
     private (int Step, string Heading)? _section;
     private bool _canLoadStepNames = BriefResponseReader.IsExcerpt(session) && !call.Printer.IsJson;
@@ -37,7 +38,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
         return command.WithApiHandler(context, "viewer", async call =>
         {
             var session = await BriefResponseReader.GetRunAsync(call, call.GetValue(id));
-            var stepCount = session.GetInt64OrNull("summary.step_count") ?? session.GetItems("steps").Count();
+            var stepCount = session.Summary.Exists ? session.Summary.StepCount : session.Steps.Count;
             if (call.GetValue(step) is { } number && (number < 1 || number > stepCount))
                 throw new CliFailureException($"run {call.GetValue(id)} has no step {number}.", ExitCodes.Usage);
             await new RunLogsCommand(call, session, call.GetValue(step), call.GetValue(host))
@@ -48,22 +49,20 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
 
     private async Task PrintLogsAsync(long id, bool follow)
     {
-        // The server cannot combine the step filter with waiting.
-        var options = follow ? "&wait=25" : _isLargeRun && stepFilter is not null ? $"&step={stepFilter}" : "";
         try
         {
             for (long since = 0; ;)
             {
-                var page = await GetWithReconnectAsync(RunCommands.GetSessionPath(id, $"/events?since={since}&limit=1000{options}"), follow);
-                foreach (var envelope in page.GetItems("events"))
+                var page = await GetEventsAsync(id, since, follow);
+                foreach (var envelope in page.Events)
                 {
                     if (GetStepToPrint(envelope) is { } step) await LoadStepNameAsync(id, step, follow);
                     HandleEvent(envelope, id, follow && since > 0);
                 }
-                since = page.GetInt64OrNull("next") ?? since;
-                if (page.IsTrue("end") || (!follow && (!page.GetItems("events").Any() || since >= session.GetInt64OrNull("last_event_seq")))) break;
-                if (follow && since == session.GetInt64OrNull("last_event_seq") && page.GetItems("events").Any() && RunShowCommand.IsWaitingForPerson(session))
-                    PrintWaitingStatus(id, StateNameFormatter.FormatSessionState(session.GetText("state")));
+                since = Math.Max(page.Next, since);
+                if (page.End || (!follow && (page.Events.Count == 0 || since >= session.LastEventSeq))) break;
+                if (follow && since == session.LastEventSeq && page.Events.Count > 0 && RunShowCommand.IsWaitingForPerson(session.State))
+                    PrintWaitingStatus(id, StateNameFormatter.FormatSessionState(session.State));
             }
         }
         catch (OperationCanceledException) when (follow && call.CancellationToken.IsCancellationRequested)
@@ -75,18 +74,27 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
         else if (_section is null && !call.Printer.IsJson) call.Printer.PrintStatus("no output");
     }
 
+    private Task<SessionEventList> GetEventsAsync(long id, long since, bool follow)
+    {
+        var query = new ExecutionsItemEventsGetOptions { Since = since, Limit = 1000 };
+        // The server cannot combine the step filter with waiting.
+        if (follow) query.Wait = 25;
+        else if (_isLargeRun) query.Step = stepFilter;
+        return GetWithReconnectAsync(() => call.Client.Executions[id].Events.GetAsync(query, call.CancellationToken), follow);
+    }
+
     /// <summary>Loads the name of a step that the brief form omitted, together with the other names on its page.</summary>
     private async Task LoadStepNameAsync(long id, int step, bool follow)
     {
-        if (!_canLoadStepNames || _stepNames.ContainsKey(step.ToString(CultureInfo.InvariantCulture))) return;
-        var query = stepFilter is not null ? $"from={step}&limit=1"
-            : hostFilter is not null ? $"from={step}&limit={StepPageSize}&host={Uri.EscapeDataString(hostFilter)}"
-            : $"from={step - ((step - 1) % StepPageSize)}&limit={StepPageSize}";
+        if (!_canLoadStepNames || _stepNames.ContainsKey(step)) return;
+        ExecutionsItemStepsGetOptions query = stepFilter is not null ? new() { From = step, Limit = 1 }
+            : hostFilter is not null ? new() { From = step, Limit = StepPageSize, Host = hostFilter }
+            : new() { From = step - ((step - 1) % StepPageSize), Limit = StepPageSize };
         try
         {
-            var page = await GetWithReconnectAsync(RunCommands.GetSessionPath(id, $"/steps?{query}"), follow);
-            foreach (var item in page.GetItems("items")) _stepNames[item.GetText("step_number")] = item.GetText("name");
-            _stepNames.TryAdd(step.ToString(CultureInfo.InvariantCulture), "");
+            var page = await GetWithReconnectAsync(() => call.Client.Executions[id].Steps.GetAsync(query, call.CancellationToken), follow);
+            foreach (var item in page.Items) _stepNames[item.StepNumber] = item.Name;
+            _stepNames.TryAdd(step, "");
         }
         catch (CliFailureException e) when (e is not LoginRequiredException)
         {
@@ -95,13 +103,13 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
         }
     }
 
-    private async Task<JsonElement> GetWithReconnectAsync(string path, bool follow)
+    private async Task<T> GetWithReconnectAsync<T>(Func<Task<T>> get, bool follow)
     {
         for (var attempts = 0; ; attempts++)
         {
             try
             {
-                return await call.Api.GetAsync(path, call.CancellationToken);
+                return await get();
             }
             catch (CliFailureException e) when (follow && attempts < MaxReconnectAttempts && e is ApiUnreachableException or UnknownOutcomeException)
             {
@@ -111,31 +119,32 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
         }
     }
 
-    private void HandleEvent(JsonElement envelope, long id, bool isLive)
+    private void HandleEvent(SessionEvent envelope, long id, bool isLive)
     {
-        var (kind, payload) = (envelope.GetText("event"), envelope.GetByPath("payload"));
+        var kind = envelope.Event;
+        var payload = envelope.Payload;
         if (kind is "execution.step.completed" or "execution.step.failed" or "execution.rollback.completed") FlushSection();
-        if (isLive && kind == "session.paused" && envelope.GetInt64OrNull("event_id") > session.GetInt64OrNull("last_event_seq"))
+        if (isLive && kind == "session.paused" && envelope.EventId > session.LastEventSeq)
             PrintWaitingStatus(id, "paused");
         if (GetStepToPrint(envelope) is not { } step) return;
-        if (payload.GetByPath("data").ValueKind != JsonValueKind.String) _hasRemovedOutput = true;
+        if (!payload.Has(nameof(payload.Data))) _hasRemovedOutput = true;
         else if (call.Printer.IsJson) call.Printer.PrintJson(envelope, indented: false);
         else PrintChunk(step, payload);
     }
 
     /// <summary>Returns the step number of an output event that matches the filters, or null for any other event.</summary>
-    private int? GetStepToPrint(JsonElement envelope)
+    private int? GetStepToPrint(SessionEvent envelope)
     {
-        if (envelope.GetText("event") != "execution.step.output" || (int?)envelope.GetInt64OrNull("step_number") is not { } step) return null;
-        return (stepFilter ?? step) == step && (hostFilter is null || envelope.GetText("payload.host") == hostFilter) ? step : null;
+        if (envelope.Event != "execution.step.output" || (int?)envelope.StepNumber is not { } step) return null;
+        return (stepFilter ?? step) == step && (hostFilter is null || envelope.Payload.Host == hostFilter) ? step : null;
     }
 
     private void PrintWaitingStatus(long id, string state) => call.Printer.PrintStatus($"run {id} is {state}; to stop following, press Ctrl-C");
 
-    private void PrintChunk(int step, JsonElement payload)
+    private void PrintChunk(int step, SessionEventPayload payload)
     {
-        var suffix = payload.IsTrue("is_rollback") ? " (rollback)" : payload.GetInt64OrNull("attempt") is > 1 and var n ? $" (attempt {n})" : "";
-        var name = _stepNames.GetValueOrDefault(step.ToString(CultureInfo.InvariantCulture));
+        var suffix = payload.IsRollback ? " (rollback)" : payload.Attempt is > 1 and var n ? $" (attempt {n})" : "";
+        var name = _stepNames.GetValueOrDefault(step);
         var heading = $"==> step {step}{(string.IsNullOrEmpty(name) ? "" : $": {name}")}{suffix}";
         if (_section?.Heading != heading)
         {
@@ -143,8 +152,8 @@ internal sealed class RunLogsCommand(ApiCommandContext call, JsonElement session
             call.Printer.PrintLine(heading);
             _section = (step, heading);
         }
-        var host = payload.GetText("host");
-        foreach (var line in _lines.AppendChunk(step, payload.GetText("chunk_type"), payload.GetText("data"), host)) PrintOutputLine(host, line);
+        var host = payload.Host;
+        foreach (var line in _lines.AppendChunk(step, payload.ChunkType, payload.Data, host)) PrintOutputLine(host, line);
     }
 
     private void FlushSection()

@@ -1,9 +1,12 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 
 namespace Cavra.Actors.Cli.Runs;
+
+/// <summary>The result of <c>cavra run output -o json</c>.</summary>
+internal sealed record SavedStepOutput(long SessionId, int StepNumber, string Stream, string? Host, string Output, bool Truncated);
 
 /// <summary>Implements <c>cavra run output</c>, which prints the full saved output of a step.</summary>
 internal static class RunOutputCommand
@@ -46,8 +49,10 @@ internal static class RunOutputCommand
         CliContext context, ApiCommandContext call, long id, int step, string stream, string? hostFilter)
     {
         var jsonOutput = call.Printer.IsJson ? new StringBuilder() : null;
-        var path = RunCommands.GetSessionPath(id, $"/steps/{step}/output?stream={stream}");
-        await ReadOutputPagesAsync(call, hostFilter is null ? path : $"{path}&host={Uri.EscapeDataString(hostFilter)}", text =>
+        var output = call.Client.Executions[id].Steps[step].Output;
+        Task<byte[]> GetPageAsync(long offset) =>
+            output.GetAsync(new() { Stream = stream, Host = hostFilter, Offset = offset, Limit = PageBytes }, call.CancellationToken);
+        await ReadOutputPagesAsync(GetPageAsync, text =>
         {
             if (jsonOutput is null) WriteOutput(context, text);
             else jsonOutput.Append(text);
@@ -55,16 +60,8 @@ internal static class RunOutputCommand
         var (isTruncated, hostCount) = await GetOutputMetadataAsync(call, id, step);
         if (jsonOutput is not null)
         {
-            using var document = JsonDocument.Parse(new JsonObject
-            {
-                ["session_id"] = id,
-                ["step_number"] = step,
-                ["stream"] = stream,
-                ["host"] = hostFilter,
-                ["output"] = jsonOutput.ToString(),
-                ["truncated"] = isTruncated,
-            }.ToJsonString());
-            call.Printer.PrintJson(document.RootElement);
+            var result = new SavedStepOutput(id, step, stream, hostFilter, jsonOutput.ToString(), isTruncated);
+            call.Printer.PrintJson(ApiValue.Serialize(result, RunJsonContext.Default.SavedStepOutput));
             return ExitCodes.Ok;
         }
 
@@ -75,13 +72,13 @@ internal static class RunOutputCommand
         return ExitCodes.Ok;
     }
 
-    private static async Task ReadOutputPagesAsync(ApiCommandContext call, string path, Action<string> write)
+    private static async Task ReadOutputPagesAsync(Func<long, Task<byte[]>> getPage, Action<string> write)
     {
         var decoder = new UTF8Encoding(false).GetDecoder();
         var characters = new char[PageBytes + 1];
         for (long offset = 0; ;)
         {
-            var bytes = await call.Api.GetBytesAsync($"{path}&offset={offset}&limit={PageBytes}", call.CancellationToken);
+            var bytes = await getPage(offset);
             for (var index = 0; index < bytes.Length; index += PageBytes)
             {
                 var count = decoder.GetChars(bytes.AsSpan(index, Math.Min(PageBytes, bytes.Length - index)), characters, flush: false);
@@ -100,9 +97,9 @@ internal static class RunOutputCommand
     {
         try
         {
-            var session = await call.Api.GetAsync(RunCommands.GetSessionPath(sessionId), call.CancellationToken);
-            var hosts = session.GetItems("steps").FirstOrDefault(s => s.GetInt64OrNull("step_number") == step).GetItems("hosts").Count();
-            return (session.IsTrue($"outputs.{step}.truncated"), hosts);
+            var session = await call.Client.Executions[sessionId].GetAsync(call.CancellationToken);
+            var hosts = session.Steps.FirstOrDefault(s => s.StepNumber == step)?.Hosts.Count ?? 0;
+            return (session.Outputs.GetValueOrDefault(step.ToString(CultureInfo.InvariantCulture)) is { Truncated: true }, hosts);
         }
         catch (CliFailureException)
         {

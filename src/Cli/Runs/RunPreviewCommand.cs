@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -17,9 +18,9 @@ internal static class RunPreviewCommand
         command.Add(verbose);
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var plan = await request.SendRequestAsync(call, "/api/v1/executions/preview", null);
-            var asksOnce = plan.GetItems("steps").Any(step => step.GetItems("gate.rules").Any(rule => rule.GetText("id") == "gate.once"));
-            var mode = asksOnce || request.IsSingleApproval(call) ? "once" : plan.GetText("validation_mode");
+            var plan = await request.PreviewAsync(call);
+            var asksOnce = plan.Steps.Any(step => step.Gate.Rules.Any(rule => rule.Id == "gate.once"));
+            var mode = asksOnce || request.IsSingleApproval(call) ? "once" : plan.ValidationMode;
             if (mode is "per_step" or "per_phase" && PlanSummaryPrinter.RunsWithoutApproval(plan)) mode = ApprovalModeReader.Automatic;
             return call.Printer.PrintResponse(plan, () =>
             {
@@ -29,25 +30,22 @@ internal static class RunPreviewCommand
         });
     }
 
-    private static void PrintPlan(CliOutputPrinter printer, JsonElement plan, string mode, bool verbose)
+    private static void PrintPlan(CliOutputPrinter printer, PreviewSheet plan, string mode, bool verbose)
     {
         PlanSummaryPrinter.PrintHeadline(printer, plan);
         printer.PrintLine("");
         printer.PrintWrappedFields(
-            ("runbook", $"{plan.GetText("runbook_id")} version {plan.GetText("runbook_version")}"),
-            ("env", $"{(verbose ? plan.GetText("environment_profile") : EnvironmentProfileSelector.FormatEnvironment(plan))}, approval mode {mode}"),
+            ("runbook", $"{plan.RunbookId} version {plan.RunbookVersion}"),
+            ("env", $"{(verbose ? plan.EnvironmentProfile : EnvironmentProfileSelector.FormatEnvironment(plan.EnvironmentProfile))}, "
+                + $"approval mode {mode}"),
             ("hosts", PlanSummaryPrinter.FormatHosts(plan)),
-            ("sandbox", verbose ? FormatSandbox([.. plan.GetItems("steps").Where(s => !StepDetailsPrinter.IsManualStep(s))]) : ""),
-            ("rollback", plan.GetText("point_of_no_return") is { Length: > 0 } lastStep ? $"not possible after step {lastStep}" : ""));
+            ("sandbox", verbose ? FormatSandbox([.. plan.Steps.Where(s => !StepDetailsPrinter.IsManualStep(s))]) : ""),
+            ("rollback", plan.PointOfNoReturn is { } lastStep ? $"not possible after step {lastStep}" : ""));
         printer.PrintLine("");
-        StepDetailsPrinter.PrintStepTable(
-            printer,
-            plan,
-            new JsonTableColumn("APPROVAL", PlanSummaryPrinter.FormatApproval),
-            new JsonTableColumn("ROLLBACK", PlanSummaryPrinter.FormatRollback));
+        StepTablePrinter.PrintPlan(printer, plan);
         if (verbose)
         {
-            foreach (var step in plan.GetItems("steps")) PrintStep(printer, step);
+            foreach (var step in plan.Steps) PrintStep(printer, step);
             return;
         }
         PlanSummaryPrinter.PrintReasons(printer, plan);
@@ -55,31 +53,31 @@ internal static class RunPreviewCommand
         printer.PrintLine("To see each step in full, add --verbose.");
     }
 
-    private static void PrintStep(CliOutputPrinter printer, JsonElement step)
+    private static void PrintStep(CliOutputPrinter printer, PreviewStep step)
     {
         printer.PrintLine("");
-        printer.PrintLine($"step {step.GetText("step_number")}: {step.GetText("name")} ({step.GetText("phase")})");
-        if (step.GetCommandText("command") is { Length: > 0 } command) printer.PrintIndented(command);
-        printer.PrintWrapped($"{step.GetText("reason")} [{string.Join(", ", GetRuleIds(step))}]", "    policy   ");
-        if (step.GetByPath("gate").ValueKind == JsonValueKind.Object) printer.PrintWrapped(FormatApprovalGate(step), "    approval ");
+        printer.PrintLine($"step {step.StepNumber}: {step.Name} ({step.Phase})");
+        if (step.Command.ToCommandText() is { Length: > 0 } command) printer.PrintIndented(command);
+        printer.PrintWrapped($"{step.Reason} [{string.Join(", ", GetRuleIds(step))}]", "    policy   ");
+        if (step.Gate.Exists) printer.PrintWrapped(FormatApprovalGate(step), "    approval ");
         StepDetailsPrinter.PrintStepDetails(printer, step);
     }
 
     /// <summary>
     /// Describes the sandbox profile and its controls. Steps that run on hosts have no sandbox, which is shown in their step details.
     /// </summary>
-    private static string FormatSandbox(List<JsonElement> steps)
+    private static string FormatSandbox(List<PreviewStep> steps)
     {
-        var sandboxes = steps.Where(s => !StepDetailsPrinter.RunsOnHosts(s)).Select(s => $"{s.GetText("sandbox_profile")}: {s.GetText("controls")}");
+        var sandboxes = steps.Where(s => !StepDetailsPrinter.RunsOnHosts(s)).Select(s => $"{s.SandboxProfile}: {s.Controls.ToText()}");
         return sandboxes.FirstOrDefault(s => s.Length > 2) ?? (steps.Exists(StepDetailsPrinter.RunsOnHosts) ? "none (the commands run on the target hosts)" : "");
     }
 
-    private static IEnumerable<string> GetRuleIds(JsonElement step) => step.GetItems("rules").Select(r => r.GetText("id")).Distinct();
+    private static IEnumerable<string> GetRuleIds(PreviewStep step) => step.Rules.Select(r => r.Id).Distinct();
 
-    private static string FormatApprovalGate(JsonElement step)
+    private static string FormatApprovalGate(PreviewStep step)
     {
-        if (step.IsTrue("gate.automatic")) return "automatic";
-        var eligible = step.GetText("gate.eligible");
-        return eligible.Length > 0 ? $"{step.GetText("gate.quorum")} ({eligible})" : step.GetText("gate.quorum");
+        if (step.Gate.Automatic) return "automatic";
+        var eligible = step.Gate.Eligible.ToText();
+        return eligible.Length > 0 ? $"{step.Gate.Quorum} ({eligible})" : step.Gate.Quorum;
     }
 }

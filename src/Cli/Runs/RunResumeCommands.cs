@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -30,16 +31,16 @@ internal static class RunResumeCommands
         context, "skip", "Skip the failed or rejected step of a paused run", "resume", CheckSkipAsync);
 
     /// <summary>Returns whether the <c>resume</c> directive would leave out a step, an approval or a rollback.</summary>
-    internal static bool WouldResumeSkip(JsonElement session) =>
-        FindResumeDirective(session).GetItems("steps").Any() || session.GetText("reason") is "rejected" or "rollback_failed";
+    internal static bool WouldResumeSkip(SessionView session) =>
+        FindResumeDirective(session).Steps.Count > 0 || session.Reason is "rejected" or "rollback_failed";
 
-    private static JsonElement FindResumeDirective(JsonElement session) =>
-        session.GetItems("directives").FirstOrDefault(d => d.GetText("directive") == "resume");
+    private static DirectiveView FindResumeDirective(SessionView session) =>
+        session.Directives.FirstOrDefault(d => d.Directive == "resume") ?? DirectiveView.Empty;
 
-    private static async Task<JsonElement> GetPausedSessionAsync(ApiCommandContext call, long id)
+    private static async Task<SessionView> GetPausedSessionAsync(ApiCommandContext call, long id)
     {
         var session = await BriefResponseReader.GetRunAsync(call, id);
-        var state = session.GetText("state");
+        var state = session.State;
         return state == "paused"
             ? session
             : throw new CliFailureException($"run {id} is not paused. Its state is {StateNameFormatter.FormatSessionState(state)}.");
@@ -50,13 +51,12 @@ internal static class RunResumeCommands
         var session = await GetPausedSessionAsync(call, id);
         if (!WouldResumeSkip(session)) return;
         var resume = FindResumeDirective(session);
-        var skipped = resume.GetItems("steps").Select(ApiJsonExtensions.ToDisplayString).ToHashSet();
-        if (session.GetText("reason") == "rejected"
-            || session.GetItems("steps").Any(s => s.GetText("reason") == "rejected" && skipped.Contains(s.GetText("step_number"))))
+        var skipped = resume.Steps.ToHashSet();
+        if (session.Reason == "rejected" || session.Steps.Any(s => s.Reason == "rejected" && skipped.Contains(s.StepNumber)))
             throw new CliFailureException(
                 $"run {id} was not resumed, because that would skip a rejected step.\n"
                     + $"  To request approval again: {CliExecutable.Name} run retry {id}\n  To skip the step: {CliExecutable.Name} run skip {id}");
-        call.Printer.PrintStatus($"Resuming will {resume.GetText("effect")}.");
+        call.Printer.PrintStatus($"Resuming will {resume.Effect}.");
         if (call.IsInteractive && !await TerminalPrompt.ConfirmAsync(call.Context, "Continue?", call.CancellationToken))
             throw new CliFailureException($"run {id} was not resumed. To run the step again: {CliExecutable.Name} run retry {id}");
     }

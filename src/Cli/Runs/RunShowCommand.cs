@@ -1,10 +1,11 @@
 using System.CommandLine;
-using Cavra.Actors.Approvals;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
+using ApprovalAuthorityFormatter = Cavra.Actors.Approvals.ApprovalAuthorityFormatter;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -16,12 +17,6 @@ internal static class RunShowCommand
 
     // If a step has more hosts than this, the hosts without problems are counted instead of listed.
     private const int MaxHostsListed = 20;
-
-    /// <summary>The table columns that show a step's result.</summary>
-    internal static readonly JsonTableColumn[] ResultColumns =
-    [
-        new("STATE", StateNameFormatter.FormatStepStateWithReason), new("EXIT", "exit_code"), new("TIME", FormatDuration),
-    ];
 
     internal static Command Create(CliContext context)
     {
@@ -36,194 +31,184 @@ internal static class RunShowCommand
         var command = new Command("show", "Show a run's steps, approvals and recent output") { id, atEvent, exitStatus, verbose };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var path = RunCommands.GetSessionPath(call.GetValue(id), call.GetValue(atEvent) is { } seq ? $"?at={seq}" : "");
             var session = await (call.Printer.IsJson || call.GetValue(verbose)
-                ? call.Api.GetAsync(path, call.CancellationToken)
-                : BriefResponseReader.GetAsync(call, path));
+                ? call.Client.Executions[call.GetValue(id)].GetAsync(new() { At = call.GetValue(atEvent) }, call.CancellationToken)
+                : BriefResponseReader.GetRunAsync(call, call.GetValue(id), call.GetValue(atEvent)));
             if (call.Printer.IsJson) call.Printer.PrintJson(session);
             else PrintSession(call, session, call.GetValue(verbose));
-            return call.GetValue(exitStatus) ? ExitCodes.FromSessionState(session.GetText("state")) : ExitCodes.Ok;
+            return call.GetValue(exitStatus) ? ExitCodes.FromSessionState(session.State) : ExitCodes.Ok;
         });
     }
 
-    internal static void PrintSession(ApiCommandContext call, JsonElement session, bool verbose = false)
+    internal static void PrintSession(ApiCommandContext call, SessionView session, bool verbose = false)
     {
         var printer = call.Printer;
-        PrintSummary(printer, session, ConsoleLinks.GetRunUrl(call, session), verbose);
+        PrintSummary(printer, session, ConsoleLinks.GetRunUrl(call, session.SessionId), verbose);
         printer.PrintLine("");
         PrintSteps(printer, session, verbose);
-        foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session)) printer.PrintLine(line);
+        foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session.Json)) printer.PrintLine(line);
         if (BriefResponseReader.IsExcerpt(session)) RunTotalsPrinter.PrintTotals(printer, session);
         else PrintAllHostResults(printer, session);
         // Leave out approvals that the policy granted or that ended without a vote.
-        var approvals = session.GetItems("approvals").Where(a => verbose || ApprovalCommands.IsPending(a) || a.GetItems("votes").Any()).ToList();
+        var approvals = session.Approvals.Where(a => verbose || ApprovalCommands.IsPending(a.State) || a.Votes.Count > 0).ToList();
         if (approvals.Count > 0) printer.PrintLine("");
         foreach (var approval in approvals) PrintApproval(printer, session, approval);
-        if (session.GetText("state") == "paused") printer.PrintLine("");
+        if (session.State == "paused") printer.PrintLine("");
         if (!RunAnswerCommand.PrintOpenQuestion(printer, session))
             foreach (var line in NextActionFormatter.FormatNextActions(session)) printer.PrintLine(line);
         PrintStepOutputs(printer, session, verbose);
     }
 
-    private static void PrintAllHostResults(CliOutputPrinter printer, JsonElement session)
+    private static void PrintAllHostResults(CliOutputPrinter printer, SessionView session)
     {
-        var hasManySteps = session.GetItems("steps").Skip(StepDetailsPrinter.MaxStepsShown).Any();
-        foreach (var step in session.GetItems("steps")
-            .Where(s => hasManySteps ? s.GetItems("hosts").Any(HostResultFormatter.HasFailed) : ShouldShowHostResults(s)))
+        var hasManySteps = session.Steps.Count > StepTablePrinter.MaxStepsShown;
+        foreach (var step in session.Steps
+            .Where(s => hasManySteps ? s.Hosts.Any(HostResultFormatter.HasFailed) : ShouldShowHostResults(s)))
             PrintHostResults(printer, step);
     }
 
-    private static void PrintSummary(CliOutputPrinter printer, JsonElement session, string url, bool verbose) =>
+    private static void PrintSummary(CliOutputPrinter printer, SessionView session, string url, bool verbose) =>
         printer.PrintWrappedFields(
-            ("run", session.GetText("session_id")),
-            ("ticket", session.GetText("ticket_id")),
-            ("runbook", $"{session.GetText("runbook_id")} version {session.GetText("runbook_version")}"),
+            ("run", session.SessionId.ToText()),
+            ("ticket", session.TicketId),
+            ("runbook", $"{session.RunbookId} version {session.RunbookVersion}"),
             ("state", FormatSessionState(session)),
-            ("waiting for", verbose && IsWaitingForPerson(session) ? "a person (the run does not occupy a worker slot while it waits)" : ""),
-            ("env", $"{(verbose ? session.GetText("environment_profile") : EnvironmentProfileSelector.FormatEnvironment(session))}, "
+            ("waiting for", verbose && IsWaitingForPerson(session.State) ? "a person (the run does not occupy a worker slot while it waits)" : ""),
+            ("env", $"{(verbose ? session.EnvironmentProfile : EnvironmentProfileSelector.FormatEnvironment(session.EnvironmentProfile))}, "
                 + $"approval mode {ApprovalModeReader.GetMode(session)}"),
-            ("worker", verbose ? session.GetText("worker_id") : ""),
-            ("by", session.GetText("requested_by")),
-            ("groups", verbose ? session.GetText("facts.groups") : ""),
-            ("size", verbose ? FormatHostCountAndBlastRadius(session.GetByPath("facts")) : ""),
-            ("labels", verbose ? FormatHostLabels(session.GetByPath("facts")) : ""),
-            ("break-glass", ApprovalAuthorityFormatter.FormatBypassNotice(session.GetText("break_glass")) is null
-                ? session.GetText("break_glass")
-                : ""),
-            ("approval", ApprovalAuthorityFormatter.FormatBypassNotice(session.GetText("break_glass")) ?? ""),
-            ("created", printer.FormatTime(session, "created_at")),
-            ("ended", printer.FormatTime(session, "completed_at")),
-            ("detail", session.GetText("detail")),
+            ("worker", verbose ? session.WorkerId : ""),
+            ("by", session.RequestedBy),
+            ("groups", verbose ? session.Facts.Groups.ToText() : ""),
+            ("size", verbose ? FormatHostCountAndBlastRadius(session.Facts) : ""),
+            ("labels", verbose ? FormatHostLabels(session.Facts) : ""),
+            ("break-glass", ApprovalAuthorityFormatter.FormatBypassNotice(session.BreakGlass) is null ? session.BreakGlass : ""),
+            ("approval", ApprovalAuthorityFormatter.FormatBypassNotice(session.BreakGlass) ?? ""),
+            ("created", printer.FormatTime(session.CreatedAt)),
+            ("ended", printer.FormatTime(session.CompletedAt)),
+            ("detail", session.Detail),
             ("stopping", FormatPendingStop(session)),
             ("console", url));
 
-    private static string FormatSessionState(JsonElement session) => RunAnswerCommand.FindStepAwaitingAnswer(session) is null
+    private static string FormatSessionState(SessionView session) => RunAnswerCommand.FindStepAwaitingAnswer(session) is null
         ? StateNameFormatter.FormatRunStateWithReason(session) + FormatStoppedBy(session)
         : StateNameFormatter.NeedsAnswer;
 
-    private static string FormatDuration(JsonElement result) =>
-        result.GetInt64OrNull("execution_ms") is { } milliseconds ? ElapsedTimeFormatter.FormatMilliseconds(milliseconds) : "";
-
-    private static void PrintSteps(CliOutputPrinter printer, JsonElement session, bool verbose)
+    private static void PrintSteps(CliOutputPrinter printer, SessionView session, bool verbose)
     {
-        StepDetailsPrinter.PrintStepTable(printer, session, [.. ResultColumns, new("BLAST RADIUS", "blast_radius") { IsOptional = true }]);
-        foreach (var step in session.GetItems("steps").Where(s => s.GetText("detail").Length > 0 || (verbose && s.GetItems("fields").Any())))
+        StepTablePrinter.PrintRun(printer, session);
+        foreach (var step in session.Steps.Where(s => s.Detail.Length > 0 || (verbose && s.Fields.Count > 0)))
         {
-            printer.PrintWrapped($"step {step.GetText("step_number")} {StateNameFormatter.FormatStepState(step.GetText("state"))}"
-                + (step.GetText("detail") is { Length: > 0 } detail ? ": " + detail : ""));
-            if (verbose) StepDetailsPrinter.PrintStepFields(printer, step);
+            printer.PrintWrapped($"step {step.StepNumber} {StateNameFormatter.FormatStepState(step.State)}"
+                + (step.Detail is { Length: > 0 } detail ? ": " + detail : ""));
+            if (verbose) StepDetailsPrinter.PrintStepFields(printer, step.Fields);
         }
 
-        foreach (var step in session.GetItems("steps").Where(s => s.GetText("rollback.state") == "failed"))
+        foreach (var step in session.Steps.Where(s => s.Rollback.State == "failed"))
             printer.PrintLine(
-                $"step {step.GetText("step_number")} was not rolled back: its rollback {FormatRollbackFailure(step.GetByPath("rollback"))}");
+                $"step {step.StepNumber} was not rolled back: its rollback {FormatRollbackFailure(step.Rollback)}");
     }
 
     /// <summary>Prints the last lines of the latest step and of the failed steps, or of all steps if <paramref name="verbose"/> is true.</summary>
-    private static void PrintStepOutputs(CliOutputPrinter printer, JsonElement session, bool verbose)
+    private static void PrintStepOutputs(CliOutputPrinter printer, SessionView session, bool verbose)
     {
-        if (session.GetByPath("outputs") is not { ValueKind: JsonValueKind.Object } outputs) return;
-        var steps = session.GetItems("steps").ToDictionary(s => s.GetText("step_number"));
-        var all = outputs.EnumerateObject().Where(o => o.Value.GetText("stdout_tail").Length + o.Value.GetText("stderr_tail").Length > 0).ToList();
+        var steps = session.Steps.ToDictionary(s => s.StepNumber.ToText());
+        var all = session.Outputs.Where(o => o.Value.StdoutTail.Length + o.Value.StderrTail.Length > 0)
+            .Select(o => (Number: o.Key, Output: o.Value, Step: steps.GetValueOrDefault(o.Key, StepView.Empty))).ToList();
         if (all.Count == 0) return;
         printer.PrintLine("");
-        foreach (var output in all.Where(o => verbose || o.Name == all[^1].Name || HasFailed(steps.GetValueOrDefault(o.Name)))
-            .TakeLast(MaxOutputsShown))
+        foreach (var (number, output, step) in all.Where(o => verbose || o.Number == all[^1].Number || HasFailed(o.Step)).TakeLast(MaxOutputsShown))
         {
-            var hasSeveralHosts = steps.GetValueOrDefault(output.Name).GetItems("hosts").Skip(1).Any();
-            PrintOutputTail(printer, output.Name, output.Value, hasSeveralHosts ? ", all hosts interleaved" : "", verbose ? int.MaxValue : MaxOutputLines);
+            var headingSuffix = step.Hosts.Count > 1 ? ", all hosts interleaved" : "";
+            PrintOutputTail(printer, number, output, headingSuffix, verbose ? int.MaxValue : MaxOutputLines);
         }
-        printer.PrintLine($"--- all output: {CliExecutable.Name} run logs {session.GetText("session_id")}");
+        printer.PrintLine($"--- all output: {CliExecutable.Name} run logs {session.SessionId}");
     }
 
-    private static bool HasFailed(JsonElement step) =>
-        step.GetText("state") == "failed" || step.GetText("outcome") is "failed" or "unknown" || step.GetItems("hosts").Any(HostResultFormatter.HasFailed);
+    private static bool HasFailed(StepView step) =>
+        step.State == "failed" || step.Outcome is "failed" or "unknown" || step.Hosts.Any(HostResultFormatter.HasFailed);
 
-    private static string FormatHostCountAndBlastRadius(JsonElement facts) => facts.GetText("host_count") is not { Length: > 0 } count
-        ? ""
-        : $"{count} hosts, blast radius {facts.GetText("blast_radius")}";
+    private static string FormatHostCountAndBlastRadius(RunFacts facts) =>
+        facts.Exists ? $"{facts.HostCount} hosts, blast radius {facts.BlastRadius}" : "";
 
-    private static string FormatHostLabels(JsonElement facts)
+    private static string FormatHostLabels(RunFacts facts)
     {
         const int MaxGroups = 5;
-        var labelGroups = facts.GetItems("hosts").Select(hostGroup => $"{string.Join(' ', hostGroup.GetByPath("labels").EnumerateObject()
-            .Select(l => $"{l.Name}={ShellQuoting.Quote(l.Value.GetString()!)}"))} on {hostGroup.GetItems("names").Count()}").ToList();
+        var labelGroups = facts.Hosts.Select(group =>
+            $"{string.Join(' ', group.Labels.Select(l => $"{l.Key}={ShellQuoting.Quote(l.Value)}"))} on {group.Names.Count}").ToList();
         return string.Join("; ", labelGroups.Take(MaxGroups))
             + (labelGroups.Count > MaxGroups ? $"; and {labelGroups.Count - MaxGroups} more (use -o json to see all)" : "");
     }
 
     /// <summary>Returns a " by USER" suffix that names the user who paused or canceled the session, or an empty string.</summary>
-    private static string FormatStoppedBy(JsonElement session) =>
-        session.GetText("state") is "paused" or "cancelled" && session.GetText("stopped_by") is { Length: > 0 } user ? " by " + user : "";
+    private static string FormatStoppedBy(SessionView session) =>
+        session.State is "paused" or "cancelled" && session.StoppedBy is { Length: > 0 } user ? " by " + user : "";
 
-    private static string FormatPendingStop(JsonElement session) => session.GetText("stopping.effect") is { Length: > 0 } effect
-        ? effect + (session.GetText("stopped_by") is { Length: > 0 } user ? $"; requested by {user}" : "") + $": {session.GetText("stopping.reason")}"
+    private static string FormatPendingStop(SessionView session) => session.Stopping.Effect is { Length: > 0 } effect
+        ? effect + (session.StoppedBy is { Length: > 0 } user ? $"; requested by {user}" : "") + $": {session.Stopping.Reason}"
         : "";
 
-    /// <summary>Returns whether the session is paused or waiting for approval, and so cannot continue without a person.</summary>
-    internal static bool IsWaitingForPerson(JsonElement session) => session.GetText("state") is "waiting_for_approval" or "paused";
+    /// <summary>Returns whether a session in this state cannot continue without a person.</summary>
+    internal static bool IsWaitingForPerson(string state) => state is "waiting_for_approval" or "paused";
 
-    private static string FormatRollbackFailure(JsonElement rollback) => rollback.GetText("outcome") == "unknown"
+    private static string FormatRollbackFailure(RollbackView rollback) => rollback.Outcome == "unknown"
         ? "was interrupted and may have run only partially"
-        : rollback.GetText("exit_code") is { Length: > 0 } code ? $"failed with exit code {code}" : "failed";
+        : rollback.ExitCode is { } code ? $"failed with exit code {code}" : "failed";
 
     /// <summary>
     /// Returns whether to print per-host results. For a single host, the step's row is enough unless the host reported a problem.
     /// </summary>
-    private static bool ShouldShowHostResults(JsonElement step) =>
-        step.GetItems("hosts").Take(2).Count() > 1 || step.GetItems("hosts").Any(h => h.GetText("detail").Length > 0);
+    private static bool ShouldShowHostResults(StepView step) => step.Hosts.Count > 1 || step.Hosts.Any(h => h.Detail.Length > 0);
 
-    private static void PrintHostResults(CliOutputPrinter printer, JsonElement step)
+    private static void PrintHostResults(CliOutputPrinter printer, StepView step)
     {
-        var hasManyHosts = step.GetItems("hosts").Skip(MaxHostsListed).Any();
-        var hosts = step.GetItems("hosts")
-            .ToLookup(h => !hasManyHosts || HostResultFormatter.HasFailed(h) || h.GetText("state") == "running" || h.GetText("detail").Length > 0);
-        var omittedCounts = hosts[false].CountBy(h => h.GetText("state"))
+        var hasManyHosts = step.Hosts.Count > MaxHostsListed;
+        var hosts = step.Hosts
+            .ToLookup(h => !hasManyHosts || HostResultFormatter.HasFailed(h) || h.State == "running" || h.Detail.Length > 0);
+        var omittedCounts = hosts[false].CountBy(h => h.State)
             .Select(s => $"{s.Value} {StateNameFormatter.FormatStepState(s.Key)}").ToList();
-        printer.PrintLine($"--- step {step.GetText("step_number")} by host{(omittedCounts.Count == 0 ? "" : $": {string.Join(", ", omittedCounts)}; use -o json to list them")}");
+        printer.PrintLine($"--- step {step.StepNumber} by host{(omittedCounts.Count == 0 ? "" : $": {string.Join(", ", omittedCounts)}; use -o json to list them")}");
         if (!hosts[true].Any()) return;
         printer.PrintTable(
             hosts[true],
             "no hosts",
-            new JsonTableColumn("HOST", "host"),
-            new JsonTableColumn("STATE", h => HostResultFormatter.FormatState(h) + StateNameFormatter.FormatReason(h)),
-            new JsonTableColumn("EXIT", "exit_code"),
-            new JsonTableColumn("TIME", FormatDuration),
-            new JsonTableColumn("DETAIL", "detail") { IsWrapped = true });
+            new("HOST", host => host.Host),
+            new("STATE", host => HostResultFormatter.FormatState(host) + StateNameFormatter.FormatReason(host.Reason)),
+            new("EXIT", host => host.ExitCode.ToText()),
+            new("TIME", host => StepTablePrinter.FormatDuration(host.ExecutionMs)),
+            new("DETAIL", host => host.Detail) { IsWrapped = true });
     }
 
-    private static void PrintApproval(CliOutputPrinter printer, JsonElement session, JsonElement approval)
+    private static void PrintApproval(CliOutputPrinter printer, SessionView session, ApprovalView approval)
     {
-        var steps = approval.FormatStepRanges();
-        var votes = string.Join("; ", approval.GetItems("votes").Select(v => FormatVote(approval.GetText("quorum"), v)));
-        var isPending = ApprovalCommands.IsPending(approval);
+        var steps = ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);
+        var votes = string.Join("; ", approval.Votes.Select(v => FormatVote(approval.Quorum, v)));
+        var isPending = ApprovalCommands.IsPending(approval.State);
         printer.PrintWrapped(
-            $"approval {approval.GetText("approval_id")} of step {steps}: {(isPending ? "pending" : approval.GetText("state"))}, "
-                + $"requires {approval.GetText("quorum")}{(votes.Length > 0 ? "; " + votes : "")}"
+            $"approval {approval.ApprovalId} of step {steps}: {(isPending ? "pending" : approval.State)}, "
+                + $"requires {approval.Quorum}{(votes.Length > 0 ? "; " + votes : "")}"
         );
         if (isPending)
             printer.PrintLine(
-                $"  approve it with: {CliExecutable.Name} approve {session.GetText("session_id")} --step {ApprovalCommands.GetFirstStep(approval)}   (expires "
-                    + $"{printer.FormatTime(approval, "expires_at")})"
+                $"  approve it with: {CliExecutable.Name} approve {session.SessionId} --step {approval.StepNumbers[0]}   (expires "
+                    + $"{printer.FormatTime(approval.ExpiresAt)})"
             );
     }
 
-    private static string FormatVote(string quorum, JsonElement vote)
+    private static string FormatVote(string quorum, ApprovalVote vote)
     {
-        var authority = ApprovalAuthorityFormatter.FormatVoterSuffix(
-            quorum, vote.GetText("break_glass"), vote.GetItems("held").Select(ApiJsonExtensions.ToDisplayString));
-        var notes = vote.GetText("notes");
-        return $"{vote.GetText("by")} {(vote.IsTrue("approved") ? "approved" : "rejected")}{authority}{(notes.Length > 0 ? ": " + notes : "")}";
+        var authority = ApprovalAuthorityFormatter.FormatVoterSuffix(quorum, vote.BreakGlass, vote.Held);
+        var notes = vote.Notes;
+        return $"{vote.By} {(vote.Approved ? "approved" : "rejected")}{authority}{(notes.Length > 0 ? ": " + notes : "")}";
     }
 
-    private static void PrintOutputTail(CliOutputPrinter printer, string step, JsonElement output, string headingSuffix, int maxLines)
+    private static void PrintOutputTail(CliOutputPrinter printer, string step, StepOutputView output, string headingSuffix, int maxLines)
     {
-        foreach (var (name, field) in new[] { ("stdout", "stdout_tail"), ("stderr", "stderr_tail") })
+        foreach (var (name, tail) in new[] { ("stdout", output.StdoutTail), ("stderr", output.StderrTail) })
         {
-            var text = output.GetText(field).TrimEnd('\n');
+            var text = tail.TrimEnd('\n');
             if (text.Length == 0) continue;
             printer.PrintLine(
-                $"--- step {step} {name}, last lines{(output.IsTrue("truncated") ? " (truncated at the size limit)" : "")}{headingSuffix}");
+                $"--- step {step} {name}, last lines{(output.Truncated ? " (truncated at the size limit)" : "")}{headingSuffix}");
             foreach (var line in text.Split('\n').TakeLast(maxLines)) printer.PrintLine(line.TrimEnd('\r'));
         }
     }

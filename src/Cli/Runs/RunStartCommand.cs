@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -38,16 +39,17 @@ internal static class RunStartCommand
         return command.WithApiHandler(context, "operator", async call =>
         {
             var session = await StartSessionAsync(call, request, call.GetValue(key) ?? CreateIdempotencyKey());
-            var id = session.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
-            var url = ConsoleLinks.GetRunUrl(call, session);
+            var id = session.SessionId;
+            if (id == 0) throw new CliFailureException("the server's response has no session_id.");
+            var url = ConsoleLinks.GetRunUrl(call, id);
             if (call.GetValue(web) && !context.OpenBrowser(url)) call.Printer.PrintStatus($"no browser is available to open {url}");
             // When watching with JSON output, print only the events, one per line.
             if (call.GetValue(watch) || call.GetValue(exitStatus))
             {
                 if (!call.Printer.IsJson)
                 {
-                    call.Printer.PrintLine($"run {id}: {session.GetText("runbook_id")} for {session.GetText("ticket_id")} "
-                        + $"({EnvironmentProfileSelector.FormatEnvironment(session)}, {ApprovalModeReader.GetMode(session)})");
+                    call.Printer.PrintLine($"run {id}: {session.RunbookId} for {session.TicketId} "
+                        + $"({EnvironmentProfileSelector.FormatEnvironment(session.EnvironmentProfile)}, {ApprovalModeReader.GetMode(session)})");
                     call.Printer.PrintStatus("console: " + url);
                 }
                 return await RunWatchCommand.WatchSessionAsync(call, id, call.GetValue(exitStatus));
@@ -61,11 +63,11 @@ internal static class RunStartCommand
 
     // If the outcome is unknown, show the idempotency key. Repeating the command without it would generate a new key and could start a
     // second run.
-    private static async Task<JsonElement> StartSessionAsync(ApiCommandContext call, SessionRequestOptions request, string idempotencyKey)
+    private static async Task<SessionView> StartSessionAsync(ApiCommandContext call, SessionRequestOptions request, string idempotencyKey)
     {
         try
         {
-            return await request.SendRequestAsync(call, BriefResponseReader.GetCommandPath(call, "/api/v1/executions"), idempotencyKey);
+            return await request.StartAsync(call, idempotencyKey);
         }
         catch (UnknownOutcomeException e)
         {

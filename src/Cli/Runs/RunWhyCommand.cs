@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -19,34 +20,34 @@ internal static class RunWhyCommand
         };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var explanation = await call.Api.GetAsync(RunCommands.GetSessionPath(call.GetValue(id), "/why"), call.CancellationToken);
+            var explanation = await call.Client.Executions[call.GetValue(id)].Why.GetAsync(call.CancellationToken);
             if (call.Printer.TryPrintJson(explanation)) return ExitCodes.Ok;
             PrintExplanation(call.Printer, explanation);
-            if (explanation.GetText("state") != "paused") return ExitCodes.Ok;
+            if (explanation.State != "paused") return ExitCodes.Ok;
             foreach (var line in NextActionFormatter.FormatNextActions(await BriefResponseReader.GetRunAsync(call, call.GetValue(id))))
                 call.Printer.PrintLine(line);
             return ExitCodes.Ok;
         });
     }
 
-    private static void PrintExplanation(CliOutputPrinter printer, JsonElement explanation)
+    private static void PrintExplanation(CliOutputPrinter printer, WhyView explanation)
     {
         printer.PrintFields(
-            ("state", StateNameFormatter.FormatSessionState(explanation.GetText("state"))),
-            ("waiting for", (RunShowCommand.IsWaitingForPerson(explanation) ? "people: " : "") + explanation.GetText("waiting_for")),
-            ("queue position", explanation.GetText("queue_position")),
-            ("next attempt", explanation.GetLocalTimeText("next_try_at")),
-            ("approvals", explanation.GetText("approvals")));
-        foreach (var targetLock in explanation.GetItems("locks"))
-            printer.PrintLine($"{targetLock.GetText("target")} is locked by run {targetLock.GetText("held_by_session")}");
-        if (!explanation.GetItems("workers").Any()) return;
+            ("state", StateNameFormatter.FormatSessionState(explanation.State)),
+            ("waiting for", (RunShowCommand.IsWaitingForPerson(explanation.State) ? "people: " : "") + explanation.WaitingFor),
+            ("queue position", explanation.QueuePosition.ToText()),
+            ("next attempt", explanation.NextTryAt.ToLocalTimeText()),
+            ("approvals", explanation.Approvals.ToText()));
+        foreach (var targetLock in explanation.Locks)
+            printer.PrintLine($"{targetLock.Target} is locked by run {targetLock.HeldBySession}");
+        if (explanation.Workers.Count == 0) return;
         printer.PrintTable(
-            explanation.GetItems("workers"),
+            explanation.Workers,
             "",
-            new JsonTableColumn("WORKER", "worker_id"),
-            new JsonTableColumn("STATE", worker => StateNameFormatter.FormatWorkerState(worker.GetText("state"))),
-            new JsonTableColumn("ELIGIBLE", "fits"),
-            new JsonTableColumn("RULE", "rule"),
-            new JsonTableColumn("DETAIL", "detail") { IsWrapped = true });
+            new("WORKER", worker => worker.WorkerId),
+            new("STATE", worker => StateNameFormatter.FormatWorkerState(worker.State)),
+            new("ELIGIBLE", worker => worker.Fits.ToText()),
+            new("RULE", worker => worker.Rule),
+            new("DETAIL", worker => worker.Detail) { IsWrapped = true });
     }
 }

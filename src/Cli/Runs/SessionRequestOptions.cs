@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using GeneratedTicket = Cavra.Actors.Sessions.GeneratedTicket;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -55,12 +57,9 @@ internal sealed class SessionRequestOptions
         HelpName = "NAME=VALUE",
     };
 
-    private readonly (Option<string?> Option, string Field)[] _justificationOptions =
-    [
-        (new("--reason") { Description = "Reason for the run, shown to approvers", HelpName = "TEXT" }, "reason"),
-        (new("--expected-outcome") { Description = "Expected outcome, shown to approvers", HelpName = "TEXT" }, "expected_outcome"),
-        (new("--security-effect") { Description = "Security impact, shown to approvers", HelpName = "TEXT" }, "security_effect"),
-    ];
+    private readonly Option<string?> _reason = new("--reason") { Description = "Reason for the run, shown to approvers", HelpName = "TEXT" };
+    private readonly Option<string?> _outcome = new("--expected-outcome") { Description = "Expected outcome, shown to approvers", HelpName = "TEXT" };
+    private readonly Option<string?> _impact = new("--security-effect") { Description = "Security impact, shown to approvers", HelpName = "TEXT" };
 
     internal SessionRequestOptions()
     {
@@ -84,48 +83,57 @@ internal sealed class SessionRequestOptions
         {
             _ticket.Description = "Ticket for the new run (default: the earlier run's ticket)";
         }
-        command.Add(_mode);
-        command.Add(_input);
-        command.Add(_emergency);
-        foreach (var (option, _) in _justificationOptions) command.Add(option);
+        foreach (var option in (Option[])[_mode, _input, _emergency, _reason, _outcome, _impact]) command.Add(option);
     }
 
     internal bool IsSingleApproval(ApiCommandContext call) => call.GetValue(_mode) is ApproveOnceMode;
+
+    internal Task<SessionView> StartAsync(ApiCommandContext call, string idempotencyKey) =>
+        SendRequestAsync(call, body => call.Client.Executions.PostAsync(
+            body, new() { View = BriefResponseReader.GetCommandView(call), IdempotencyKey = idempotencyKey }, call.CancellationToken));
+
+    internal Task<PreviewSheet> PreviewAsync(ApiCommandContext call) => SendRequestAsync(call, body =>
+    {
+        var preview = new PreviewRequest();
+        body.CopyTo(preview);
+        return call.Client.Executions.Preview.PostAsync(preview, call.CancellationToken);
+    });
 
     /// <summary>
     /// Sends the request. If only a ticket is specified, the server selects the runbook. Without an environment, the run uses dev, and
     /// only if that is impossible, the one environment that is left. On a terminal, the user is prompted for a missing ticket or inputs.
     /// </summary>
     /// <exception cref="CliFailureException">An input is not in <c>NAME=VALUE</c> format, or the server rejected the request.</exception>
-    internal async Task<JsonElement> SendRequestAsync(ApiCommandContext call, string path, string? idempotencyKey)
+    private async Task<T> SendRequestAsync<T>(ApiCommandContext call, Func<ExecutionRequest, Task<T>> send)
+        where T : ApiModel
     {
         var request = EarlierRun is null ? ReadRequest(call) : await CopyRequestAsync(call, call.GetValue(EarlierRun));
         await SetInputsAsync(call, request, call.GetValue(_input) ?? []);
         if (EarlierRun is not null || (call.GetValue(_profile) ?? call.GetValue(_environment)) is not null)
-            return await SendAndCompleteAsync(call, path, idempotencyKey, request);
+            return await SendAndCompleteAsync(call, send, request);
         try
         {
-            var response = await SendAndCompleteAsync(call, path, idempotencyKey, request);
+            var response = await SendAndCompleteAsync(call, send, request);
             // A preview reports its problems in a successful response.
-            var isMisplaced = response.GetItems("problems").Any(p => p.ValueKind == JsonValueKind.Object && DependsOnEnvironment(p.GetText("code")));
-            return (isMisplaced ? await TryInferEnvironmentAsync(call, path, idempotencyKey, request) : null) ?? response;
+            var isMisplaced = response is PreviewSheet preview && preview.Problems.Any(problem => DependsOnEnvironment(problem.Code));
+            return (isMisplaced ? await TryInferEnvironmentAsync(call, send, request) : null) ?? response;
         }
         // The key may belong to an earlier call of this command, which had to infer the environment.
         catch (CliFailureException e) when (DependsOnEnvironment(e.Code) || e.Code == ApiError.IdempotencyKeyReused)
         {
-            if (await TryInferEnvironmentAsync(call, path, idempotencyKey, request) is { } response) return response;
+            if (await TryInferEnvironmentAsync(call, send, request) is { } response) return response;
             if (!DependsOnEnvironment(e.Code)) throw;
-            throw new CliFailureException($"{e.Message}\n  Without --env or --profile, runs use dev.") { Code = e.Code, Problem = e.Problem };
+            throw new CliFailureException($"{e.Message}\n  Without --env or --profile, runs use dev.") { Code = e.Code, Details = e.Details };
         }
     }
 
     /// <summary>Returns null if the server finds no single environment, or is too old to look for one.</summary>
-    private async Task<JsonElement?> TryInferEnvironmentAsync(ApiCommandContext call, string path, string? idempotencyKey, Request request)
+    private async Task<T?> TryInferEnvironmentAsync<T>(ApiCommandContext call, Func<ExecutionRequest, Task<T>> send, Request request)
+        where T : ApiModel
     {
         try
         {
-            return await SendAndCompleteAsync(
-                call, path, idempotencyKey, request with { Ticket = call.GetValue(_ticket), Profile = null, InfersEnvironment = true });
+            return await SendAndCompleteAsync(call, send, request with { Ticket = call.GetValue(_ticket), Profile = null, InfersEnvironment = true });
         }
         catch (CliFailureException e)
             when (e.Code == ApiError.EnvironmentProfileNotDerivable || EnvironmentProfileSelector.IsFieldRejected(e, "infer_environment"))
@@ -135,13 +143,13 @@ internal sealed class SessionRequestOptions
     }
 
     /// <summary>Sends a request, and repeats it with whatever the server says is missing. Each value is added at most once.</summary>
-    private async Task<JsonElement> SendAndCompleteAsync(ApiCommandContext call, string path, string? idempotencyKey, Request request)
+    private async Task<T> SendAndCompleteAsync<T>(ApiCommandContext call, Func<ExecutionRequest, Task<T>> send, Request request)
     {
         for (var hasPrompted = false; ;)
         {
             try
             {
-                return await call.Api.PostAsync(path, json => WriteBody(call, request, json), idempotencyKey, call.CancellationToken);
+                return await send(BuildBody(call, request));
             }
             catch (CliFailureException e) when (request is { Ticket: null, InfersEnvironment: false }
                 && EnvironmentProfileSelector.IsFieldRejected(e, "ticket_id"))
@@ -150,7 +158,7 @@ internal sealed class SessionRequestOptions
             }
             catch (CliFailureException e) when (request.Ticket is null && e.Code == ApiError.TicketRequired)
             {
-                request = request with { Ticket = await AskForTicketAsync(call, e.Problem.GetText("detail")) };
+                request = request with { Ticket = await AskForTicketAsync(call, e.Details.Detail) };
             }
             catch (CliFailureException e) when (request is { Profile: null, Environment: { } environment, Ticket: { } ticket }
                 && EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
@@ -196,19 +204,16 @@ internal sealed class SessionRequestOptions
 
     private async Task<Request> CopyRequestAsync(ApiCommandContext call, long id)
     {
-        var earlier = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
+        var earlier = await call.Client.Executions[id].GetAsync(call.CancellationToken);
         // A schedule can limit its runs to read-only steps, and a copy of the run would lose that limit.
-        if (earlier.GetText("origin.source") == "schedule")
+        if (earlier.Origin.Source == "schedule")
             throw new CliFailureException(
-                $"run {id} was started by a schedule. To repeat it: {CliExecutable.Name} schedule run {earlier.GetText("origin.name")}", ExitCodes.Usage);
-        var ticket = earlier.GetText("ticket_id");
+                $"run {id} was started by a schedule. To repeat it: {CliExecutable.Name} schedule run {earlier.Origin.Name}", ExitCodes.Usage);
+        var ticket = earlier.TicketId;
         var request = new Request(
-            call.GetValue(_ticket) ?? (GeneratedTicket.IsGenerated(ticket) ? null : ticket), earlier.GetText("runbook_id"),
-            earlier.GetText("environment_profile"), call.GetValue(_mode) ?? ApprovalModeReader.GetModeToRepeat(earlier), []);
-        if (earlier.GetByPath("inputs") is { ValueKind: JsonValueKind.Object } inputs)
-        {
-            foreach (var input in inputs.EnumerateObject()) request.Inputs[input.Name] = input.Value;
-        }
+            call.GetValue(_ticket) ?? (GeneratedTicket.IsGenerated(ticket) ? null : ticket), earlier.RunbookId,
+            earlier.EnvironmentProfile, call.GetValue(_mode) ?? ApprovalModeReader.GetModeToRepeat(earlier), []);
+        foreach (var (name, value) in earlier.Inputs.Properties) request.Inputs[name] = value;
         return request;
     }
 
@@ -221,32 +226,23 @@ internal sealed class SessionRequestOptions
         }
     }
 
-    private void WriteBody(ApiCommandContext call, Request request, Utf8JsonWriter json)
+    private ExecutionRequest BuildBody(ApiCommandContext call, Request request)
     {
-        if (request.Ticket is not null) json.WriteString("ticket_id", request.Ticket);
-        if (request.Runbook is not null) json.WriteString("runbook_id", request.Runbook);
-        if (request.Profile is not null) json.WriteString("environment_profile", request.Profile);
-        else if (request.Environment is not null) json.WriteString("environment", request.Environment);
-        else if (request.InfersEnvironment) json.WriteBoolean("infer_environment", true);
-        if (request.Mode is ApproveOnceMode) json.WriteBoolean("approve_once", true);
-        else if (request.Mode is not null) json.WriteString("validation_mode", request.Mode);
-        if (call.GetValue(_emergency) is { } emergency) json.WriteString("emergency", emergency);
-        foreach (var (option, field) in _justificationOptions)
-        {
-            if (call.GetValue(option) is { } text) json.WriteString(field, text);
-        }
-
-        if (request.Inputs.Count == 0) return;
-        json.WriteStartObject("inputs");
-        foreach (var (name, value) in request.Inputs)
-        {
-            json.WritePropertyName(name);
-            value.WriteTo(json);
-        }
-        json.WriteEndObject();
+        var body = new ExecutionRequest { TicketId = request.Ticket, RunbookId = request.Runbook };
+        if (request.Profile is not null) body.EnvironmentProfile = request.Profile;
+        else if (request.Environment is not null) body.Environment = request.Environment;
+        else if (request.InfersEnvironment) body.InferEnvironment = true;
+        if (request.Mode is ApproveOnceMode) body.ApproveOnce = true;
+        else body.ValidationMode = request.Mode;
+        body.Emergency = call.GetValue(_emergency);
+        body.Reason = call.GetValue(_reason);
+        body.ExpectedOutcome = call.GetValue(_outcome);
+        body.SecurityEffect = call.GetValue(_impact);
+        if (request.Inputs.Count > 0) body.Inputs = request.Inputs;
+        return body;
     }
 
-    private sealed record Request(string? Ticket, string? Runbook, string? Profile, string? Mode, OrderedDictionary<string, JsonElement> Inputs)
+    private sealed record Request(string? Ticket, string? Runbook, string? Profile, string? Mode, OrderedDictionary<string, ApiValue> Inputs)
     {
         public string? Environment { get; init; }
 

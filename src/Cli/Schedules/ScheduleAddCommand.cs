@@ -75,7 +75,8 @@ internal sealed class ScheduleAddCommand
     private async Task<int> AddScheduleAsync(ApiCommandContext call)
     {
         var writeTiming = _timing.CreateBodyWriter(call);
-        var values = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_inputs) ?? []);
+        var values = (await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_inputs) ?? []))
+            .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
         var environment = call.GetValue(_environment);
         EnvironmentProfileSelector.Validate(call.GetValue(_profile), environment);
         JsonElement stored;

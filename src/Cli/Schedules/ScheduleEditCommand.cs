@@ -34,7 +34,8 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleComman
         if (option.Name == "--environment") return SetEnvironment(call, option, stored);
         if (option.Name == "--input")
         {
-            var inputs = await InputArgumentParser.ResolveInputsAsync(call, runbook, call.Parsed.GetRequiredValue<string[]>(option.Name));
+            var inputs = (await InputArgumentParser.ResolveInputsAsync(call, runbook, call.Parsed.GetRequiredValue<string[]>(option.Name)))
+                .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
             return SetEntries(call, option, [.. inputs.Select(input => (input.Name, JsonNode.Parse(input.Value.GetRawText())))]);
         }
 

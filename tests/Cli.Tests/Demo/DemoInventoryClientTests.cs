@@ -57,7 +57,7 @@ public sealed class DemoInventoryClientTests : IDisposable
             """);
         using var client = CreateClient(api);
 
-        await new DemoInventoryClient(client).UnregisterHostsAsync(CancellationToken.None);
+        await new DemoInventoryClient(client.Client).UnregisterHostsAsync(CancellationToken.None);
 
         api.Requests.Where(r => r.Method == "DELETE").Select(r => r.Path).ShouldBe(["/api/v1/hosts/web-1", "/api/v1/credentials/cred-demo-ssh"]);
     }
@@ -76,6 +76,6 @@ public sealed class DemoInventoryClientTests : IDisposable
     {
         using var client = CreateClient(api);
         var demoHost = new RunningDemoHost("web-1", "10.213.77.11", "ssh-ed25519 AAAA", _cli.WriteFile("key", "a private key\n"));
-        await new DemoInventoryClient(client).RegisterHostsAsync([demoHost], null, CancellationToken.None);
+        await new DemoInventoryClient(client.Client).RegisterHostsAsync([demoHost], null, CancellationToken.None);
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Dev.Cluster;
 
@@ -64,16 +65,20 @@ internal static class ClusterCommand
         var command = new Command("status", "Show server and worker versions, and any upgrades needed to enable new features");
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var cluster = await call.Api.GetAsync("/api/v1/cluster", call.CancellationToken);
+            var cluster = await call.Client.Cluster.GetAsync(call.CancellationToken);
             if (call.Printer.TryPrintJson(cluster)) return ExitCodes.Ok;
-            var latestFormat = cluster.GetInt64OrNull("newest") ?? 0;
-            var outdatedMembers = cluster.GetItems("members").Where(m => m.GetInt64OrNull("format") < latestFormat).ToList();
+            var latestFormat = cluster.Newest;
+            var outdatedMembers = cluster.Members.Where(m => m.Format < latestFormat).ToList();
             call.Printer.PrintFields(
-                ("data format", $"version {cluster.GetText("format")} (latest supported: {latestFormat})"),
-                ("needs upgrade", string.Join(", ", outdatedMembers.Select(m => $"{Kind(m)} {m.GetText("name")} ({FormatRelease(m)})"))));
+                ("data format", $"version {cluster.Format} (latest supported: {latestFormat})"),
+                ("needs upgrade", string.Join(", ", outdatedMembers.Select(m => $"{Kind(m)} {m.Name} ({FormatRelease(m)})"))));
             call.Printer.PrintTable(
-                cluster.GetItems("members"), "no servers or workers", new JsonTableColumn("KIND", Kind), new JsonTableColumn("NAME", "name"),
-                new JsonTableColumn("RELEASE", FormatRelease), new JsonTableColumn("FORMAT", "format"));
+                cluster.Members,
+                "no servers or workers",
+                new("KIND", Kind),
+                new("NAME", member => member.Name),
+                new("RELEASE", FormatRelease),
+                new("FORMAT", member => member.Format.ToText()));
             return ExitCodes.Ok;
         });
     }
@@ -85,9 +90,9 @@ internal static class ClusterCommand
         DefaultValueFactory = _ => "orleans",
     }.AcceptOnlyFromAmong("orleans", "websocket");
 
-    private static string Kind(JsonElement member) => member.GetText("kind") == "host" ? "server" : member.GetText("kind");
+    private static string Kind(FormatMember member) => member.Kind == "host" ? "server" : member.Kind;
 
-    private static string FormatRelease(JsonElement member) => member.GetText("release") is { Length: > 0 } release ? release : "an earlier release";
+    private static string FormatRelease(FormatMember member) => member.Release is { Length: > 0 } release ? release : "an earlier release";
 
     private static Option<int> CreateCountOption(string name, string description, int min = 1, int defaultValue = 2)
     {

@@ -1,12 +1,11 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Demo.Kube;
 using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Hosts;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Hosts;
+using Cavra.Actors.Client;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
@@ -63,7 +62,7 @@ internal static class DemoCommand
         using var api = DemoInventoryClient.CreateApiClient(data);
         var cavra = context.CommandName;
         if (api is null) printer.PrintStatus($"The hosts are not in the inventory because Cavra is not running. Run `{cavra} up`, then try again.");
-        else await new DemoInventoryClient(api).RegisterHostsAsync(machines, environment, cancellationToken);
+        else await new DemoInventoryClient(api.Client).RegisterHostsAsync(machines, environment, cancellationToken);
         if (printer.IsJson) return;
         printer.PrintLine("");
         printer.PrintLine("Try:");
@@ -75,28 +74,14 @@ internal static class DemoCommand
 
     private static void PrintHosts(CliOutputPrinter printer, IReadOnlyList<RunningDemoHost> machines)
     {
-        var rows = new JsonArray([.. machines.Select(m => new JsonObject
-        {
-            ["name"] = m.Name,
-            ["address"] = m.Address,
-            ["port"] = RunningDemoHost.SshPort,
-            ["user"] = RunningDemoHost.User,
-            ["key_file"] = m.KeyFile,
-            ["host_key"] = m.HostKey,
-            ["host_key_fingerprint"] = InventoryHost.ComputeKeyFingerprint(m.HostKey),
-        })]).ToJsonElement();
-        if (printer.IsJson)
-        {
-            printer.PrintJson(rows);
-            return;
-        }
-
+        var rows = machines.Select(DemoHostSummary.FromHost).ToList();
+        if (printer.TryPrintJson(ApiValue.Serialize(rows, DemoJsonContext.Default.ListDemoHostSummary))) return;
         printer.PrintTable(
-            rows.EnumerateArray(),
+            rows,
             "",
-            new JsonTableColumn("HOST", "name"),
-            new JsonTableColumn("LOGIN", h => $"{h.GetText("user")}@{h.GetText("address")}"),
-            new JsonTableColumn("DESCRIPTION", h => DemoHostManager.GetDescription(h.GetText("name"))),
-            new JsonTableColumn("HOST KEY", "host_key_fingerprint"));
+            new("HOST", host => host.Name),
+            new("LOGIN", host => $"{host.User}@{host.Address}"),
+            new("DESCRIPTION", host => DemoHostManager.GetDescription(host.Name)),
+            new("HOST KEY", host => host.HostKeyFingerprint));
     }
 }

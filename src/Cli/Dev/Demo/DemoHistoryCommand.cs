@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
@@ -22,25 +23,20 @@ internal static class DemoHistoryCommand
             using var api = DemoInventoryClient.CreateApiClient(ApiConnectionSettings.FindDataDirectory(context))
                 ?? throw new CliFailureException($"api_unreachable: No development instance is running. Run {context.CommandName} up first.");
             var printer = new CliOutputPrinter(context, isJson: false);
-            var shop = new SampleShopSeeder(api);
+            var shop = new SampleShopSeeder(api.Client);
             if (parsed.GetValue(remove))
             {
-                var removed = (await api.DeleteAsync(SampleShopSeeder.HistoryPath, cancellationToken)).GetProperty("runs").GetInt32();
+                var removed = (await api.Client.Demo.History.DeleteAsync(cancellationToken)).Runs;
                 await shop.RemoveResourcesAsync(cancellationToken);
                 printer.PrintLine($"cavra: removed {removed} sample runs and the sample hosts, service account, schedule and webhook");
                 return ExitCodes.Ok;
             }
 
             await shop.SeedAsync(cancellationToken);
-            var response = await api.PostAsync(SampleShopSeeder.HistoryPath, json =>
-            {
-                json.WriteNumber("days", parsed.GetValue(days));
-                json.WriteNumber("runs", parsed.GetValue(runs));
-                json.WriteNumber("seed", parsed.GetValue(seed));
-            }, idempotencyKey: null, cancellationToken);
-            printer.PrintLine(
-                $"cavra: generated {response.GetProperty("runs").GetInt32()} sample runs over {parsed.GetValue(days)} days (tickets DEMO-*)");
-            foreach (var skipped in response.GetItems("left")) printer.PrintStatus($"Skipped {skipped.GetString()}");
+            var response = await api.Client.Demo.History.PostAsync(
+                new MadeUpHistory { Days = parsed.GetValue(days), Runs = parsed.GetValue(runs), Seed = parsed.GetValue(seed) }, cancellationToken);
+            printer.PrintLine($"cavra: generated {response.Runs} sample runs over {parsed.GetValue(days)} days (tickets DEMO-*)");
+            foreach (var skipped in response.Left) printer.PrintStatus($"Skipped {skipped}");
             printer.PrintLine($"No commands were executed. To remove the sample data, run {context.CommandName} demo history --remove");
             return ExitCodes.Ok;
         });

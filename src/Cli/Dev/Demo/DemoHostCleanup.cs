@@ -21,7 +21,7 @@ internal static class DemoHostCleanup
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             timeout.CancelAfter(InventoryTimeout);
             using var api = DemoInventoryClient.CreateApiClient(data);
-            if (api is not null) await new DemoInventoryClient(api).UnregisterHostsAsync(timeout.Token);
+            if (api is not null) await new DemoInventoryClient(api.Client).UnregisterHostsAsync(timeout.Token);
         }
         catch (CliFailureException e)
         {

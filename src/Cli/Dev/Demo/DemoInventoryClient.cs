@@ -1,19 +1,18 @@
 using System.Net.Http.Headers;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
 /// <summary>Adds and removes the inventory entries for the demo hosts and the credential that holds their SSH key.</summary>
-internal sealed class DemoInventoryClient(ApiClient api)
+internal sealed class DemoInventoryClient(CavraClient client)
 {
     /// <summary>The ID of the demo SSH credential. The demo adds, changes and removes only hosts that use this credential.</summary>
     internal const string CredentialId = "cred-demo-ssh";
-
-    private const string CredentialPath = "/api/v1/credentials/" + CredentialId;
 
     /// <summary>Creates an admin client for the local instance's API, or returns null if no instance is running.</summary>
     internal static ApiClient? CreateApiClient(DataDirectory data) =>
@@ -28,7 +27,7 @@ internal sealed class DemoInventoryClient(ApiClient api)
     {
         var existingHosts = await GetExistingHostsAsync(cancellationToken);
         var environment = targetEnvironment
-            ?? existingHosts.Values.Where(IsDemoHost).Select(h => h.GetText("environment")).FirstOrDefault(e => e.Length > 0) ?? "dev";
+            ?? existingHosts.Values.Where(IsDemoHost).Select(h => h.Environment).FirstOrDefault(e => e.Length > 0) ?? "dev";
         if (machines.FirstOrDefault(m => existingHosts.TryGetValue(m.Name, out var host) && !IsDemoHost(host)) is { } conflict)
         {
             throw new CliFailureException(
@@ -36,14 +35,14 @@ internal sealed class DemoInventoryClient(ApiClient api)
                 $"Remove it with {CliExecutable.Name} host remove {conflict.Name}.");
         }
 
-        using var key = CreateHttpContent(await File.ReadAllBytesAsync(machines[0].KeyFile, cancellationToken), "application/octet-stream");
-        await api.SendAsync(HttpMethod.Put, $"{CredentialPath}?scope={environment}", key, cancellationToken);
+        using var key = new ByteArrayContent(await File.ReadAllBytesAsync(machines[0].KeyFile, cancellationToken));
+        key.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
+        await client.Credentials[CredentialId].PutAsync(key, new() { Scope = environment }, cancellationToken);
         foreach (var machine in machines)
         {
             if (existingHosts.TryGetValue(machine.Name, out var host) && IsUpToDate(host, machine, environment))
                 continue;
-            using var body = CreateHttpContent(Encoding.UTF8.GetBytes(BuildHostRequestBody(machine, environment).ToJsonString()), "application/json");
-            await api.SendAsync(HttpMethod.Put, "/api/v1/hosts/" + machine.Name, body, cancellationToken);
+            await client.Hosts[machine.Name].PutAsync(BuildHostRequest(machine, environment), cancellationToken);
         }
     }
 
@@ -52,41 +51,38 @@ internal sealed class DemoInventoryClient(ApiClient api)
     {
         var existingHosts = await GetExistingHostsAsync(cancellationToken);
         foreach (var name in existingHosts.Where(h => IsDemoHost(h.Value)).Select(h => h.Key))
-            await api.DeleteAsync("/api/v1/hosts/" + name, cancellationToken);
-        var credentials = await api.GetAsync("/api/v1/credentials?limit=200", cancellationToken);
-        if (credentials.GetItems("items").Any(c => c.GetText("credential_id") == CredentialId))
-            await api.DeleteAsync(CredentialPath, cancellationToken);
+            await client.Hosts[name].DeleteAsync(cancellationToken);
+        var credentials = await client.Credentials.GetAsync(new() { Limit = 200 }, cancellationToken);
+        if (credentials.Items.Any(c => c.CredentialId == CredentialId))
+            await client.Credentials[CredentialId].DeleteAsync(cancellationToken);
     }
 
-    private static JsonObject BuildHostRequestBody(RunningDemoHost machine, string environment) => new()
+    private static HostRequest BuildHostRequest(RunningDemoHost machine, string environment) => new()
     {
-        ["address"] = machine.Address,
-        ["port"] = RunningDemoHost.SshPort,
-        ["user"] = RunningDemoHost.User,
-        ["environment"] = environment,
-        ["key_credential"] = CredentialId,
-        ["host_keys"] = new JsonArray(machine.HostKey),
-        ["labels"] = new JsonObject { ["role"] = DemoHostManager.GetRole(machine.Name), ["site"] = "demo" },
+        Address = machine.Address,
+        Port = RunningDemoHost.SshPort,
+        User = RunningDemoHost.User,
+        Environment = environment,
+        KeyCredential = CredentialId,
+        HostKeys = [machine.HostKey],
+        Labels = [new("role", DemoHostManager.GetRole(machine.Name)), new("site", "demo")],
     };
 
-    private static bool IsDemoHost(JsonElement host) => host.GetText("key_credential") == CredentialId;
+    private static bool IsDemoHost(InventoryHost host) => host.KeyCredential == CredentialId;
 
-    private static bool IsUpToDate(JsonElement host, RunningDemoHost machine, string environment) =>
-        host.GetText("environment") == environment && host.GetText("address") == machine.Address && host.GetText("host_keys") == machine.HostKey;
+    private static bool IsUpToDate(InventoryHost host, RunningDemoHost machine, string environment) =>
+        host.Environment == environment && host.Address == machine.Address && host.HostKeys is [var key] && key == machine.HostKey;
 
     // Returns the inventory hosts that have the same name as a demo host, whether or not they belong to the demo.
-    private async Task<Dictionary<string, JsonElement>> GetExistingHostsAsync(CancellationToken cancellationToken)
+    private async Task<Dictionary<string, InventoryHost>> GetExistingHostsAsync(CancellationToken cancellationToken)
     {
-        var hosts = new Dictionary<string, JsonElement>();
+        var hosts = new Dictionary<string, InventoryHost>();
         foreach (var name in DemoHostManager.All.Select(h => h.Name))
         {
-            var page = await api.GetAsync($"/api/v1/hosts?limit=200&text={name}", cancellationToken);
-            foreach (var host in page.GetItems("items").Where(h => h.GetText("name") == name)) hosts[name] = host;
+            var page = await client.Hosts.GetAsync(new() { Limit = 200, Text = name }, cancellationToken);
+            foreach (var host in page.Items.Where(h => h.Name == name)) hosts[name] = host;
         }
 
         return hosts;
     }
-
-    private static ByteArrayContent CreateHttpContent(byte[] content, string mediaType) =>
-        new(content) { Headers = { ContentType = new MediaTypeHeaderValue(mediaType) } };
 }

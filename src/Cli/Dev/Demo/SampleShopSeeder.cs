@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
-using System.Text.Json.Nodes;
-using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
@@ -8,14 +8,11 @@ namespace Cavra.Actors.Cli.Dev.Demo;
 /// <summary>
 /// Creates and removes the fictional web shop that the sample history refers to: unreachable hosts, an AI agent account and a webhook.
 /// </summary>
-internal sealed class SampleShopSeeder(ApiClient api)
+internal sealed class SampleShopSeeder(CavraClient client)
 {
-    /// <summary>The API endpoint that generates and deletes sample runs.</summary>
-    internal const string HistoryPath = "/api/v1/demo/history";
-
     private const string CredentialId = "cred-demo-shop";
-    private const string AccountPath = "/api/v1/accounts/demo-triage";
-    private const string HookPath = "/api/v1/hooks/demo-alerts";
+    private const string AccountName = "demo-triage";
+    private const string HookName = "demo-alerts";
 
     // These hosts get addresses from a documentation range (RFC 5737), so they are never reachable.
     private static readonly (string Name, string Environment, string Role)[] Hosts =
@@ -33,62 +30,58 @@ internal sealed class SampleShopSeeder(ApiClient api)
         {
             using var key = new StringContent("sample data: not a real key");
             key.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
-            await api.SendAsync(HttpMethod.Put, $"/api/v1/credentials/{CredentialId}?scope={environment}", key, cancellationToken);
+            await client.Credentials[CredentialId].PutAsync(key, new() { Scope = environment }, cancellationToken);
         }
 
         for (var n = 0; n < Hosts.Length; n++)
         {
             var (name, environment, role) = Hosts[n];
-            await PutJsonAsync("/api/v1/hosts/" + name, new()
+            var host = new HostRequest
             {
-                ["address"] = $"192.0.2.{n + 1}",
-                ["user"] = "nobody",
-                ["environment"] = environment,
-                ["key_credential"] = CredentialId,
-                ["host_keys"] = new JsonArray(CreateFakeHostKey(n)),
-                ["labels"] = new JsonObject
-                {
-                    ["role"] = role,
-                    ["team"] = role == "shop-web" ? "payments" : "platform",
-                    ["made-up"] = "yes",
-                },
-            }, cancellationToken);
+                Address = $"192.0.2.{n + 1}",
+                User = "nobody",
+                Environment = environment,
+                KeyCredential = CredentialId,
+                HostKeys = [CreateFakeHostKey(n)],
+                Labels = [new("role", role), new("team", role == "shop-web" ? "payments" : "platform"), new("made-up", "yes")],
+            };
+            await client.Hosts[name].PutAsync(host, cancellationToken);
         }
 
-        await PutJsonAsync(AccountPath, new()
+        var account = new AccountRequest
         {
-            ["kind"] = "agent",
-            ["owner"] = "amara",
-            ["team"] = "sre",
-            ["description"] = "Sample AI agent that triages shop alerts and starts runbooks",
-        }, cancellationToken);
-        await PutJsonAsync(HookPath, new()
+            Kind = "agent",
+            Owner = "amara",
+            Team = "sre",
+            Description = "Sample AI agent that triages shop alerts and starts runbooks",
+        };
+        await client.Accounts[AccountName].PutAsync(account, cancellationToken);
+        var hook = new HookRequest
         {
-            ["kind"] = "alertmanager",
-            ["rules"] = new JsonArray(new JsonObject
-            {
-                ["name"] = "disk",
-                ["runbook"] = "rb-full-disk",
-                ["ticket"] = "DEMO-ALERT",
-                ["environment_profile"] = "prod-standard"
-            }),
-        }, cancellationToken);
+            Kind = "alertmanager",
+            Rules = [new() { Name = "disk", Runbook = "rb-full-disk", Ticket = "DEMO-ALERT", EnvironmentProfile = "prod-standard" }],
+        };
+        await client.Hooks[HookName].PutAsync(hook, cancellationToken);
     }
 
     /// <summary>Removes the shop's hosts, account, webhook and credential, skipping any that do not exist.</summary>
     internal async Task RemoveResourcesAsync(CancellationToken cancellationToken)
     {
-        foreach (var path in Hosts.Select(h => "/api/v1/hosts/" + h.Name).Append(AccountPath).Append(HookPath)
-            .Append("/api/v1/credentials/" + CredentialId))
+        foreach (var host in Hosts) await IgnoreNotFoundAsync(client.Hosts[host.Name].DeleteAsync(cancellationToken));
+        await IgnoreNotFoundAsync(client.Accounts[AccountName].DeleteAsync(cancellationToken));
+        await IgnoreNotFoundAsync(client.Hooks[HookName].DeleteAsync(cancellationToken));
+        await IgnoreNotFoundAsync(client.Credentials[CredentialId].DeleteAsync(cancellationToken));
+    }
+
+    private static async Task IgnoreNotFoundAsync(Task removal)
+    {
+        try
         {
-            try
-            {
-                await api.DeleteAsync(path, cancellationToken);
-            }
-            catch (CliFailureException e) when (e.Message.StartsWith(ApiError.NotFound, StringComparison.Ordinal))
-            {
-                // The resource was already removed.
-            }
+            await removal;
+        }
+        catch (CliFailureException e) when (e.Code == ApiError.NotFound)
+        {
+            // The resource was already removed.
         }
     }
 
@@ -99,12 +92,5 @@ internal sealed class SampleShopSeeder(ApiClient api)
         "\0\0\0\u000bssh-ed25519\0\0\0\u0020"u8.CopyTo(blob);
         blob.AsSpan(19).Fill((byte)(number + 1));
         return "ssh-ed25519 " + Convert.ToBase64String(blob);
-    }
-
-    private async Task PutJsonAsync(string path, JsonObject resource, CancellationToken cancellationToken)
-    {
-        using var body = new ByteArrayContent(Encoding.UTF8.GetBytes(resource.ToJsonString()));
-        body.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        await api.SendAsync(HttpMethod.Put, path, body, cancellationToken);
     }
 }

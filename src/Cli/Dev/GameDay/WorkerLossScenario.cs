@@ -1,7 +1,7 @@
-using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Dev.Verify;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Dev.GameDay;
 
@@ -27,73 +27,70 @@ internal static class WorkerLossScenario
     internal static async Task RunAsync(TemporaryInstallation scratch, GameDayReporter report, CancellationToken cancellationToken)
     {
         await scratch.SaveRunbookAsync("rb-game-day", Runbook, cancellationToken);
-        using var operatorClient = scratch.CreateApiClient("operator");
-        var sessionId = await scratch.StartSessionAsync(operatorClient, "rb-game-day", "GAMEDAY-1", cancellationToken);
-        var started = (await ReadEventsUntilAsync(operatorClient, sessionId, e => IsEventType(e, "execution.step.started"), cancellationToken))[^1];
-        var worker = started.GetText("meta.worker_id");
+        using var api = scratch.CreateApiClient("operator");
+        var sessionId = await scratch.StartSessionAsync(api, "rb-game-day", "GAMEDAY-1", cancellationToken);
+        var started = (await ReadEventsUntilAsync(api.Client, sessionId, e => IsEventType(e, "execution.step.started"), cancellationToken))[^1];
+        var worker = started.Meta.WorkerId;
         report.PrintProgress($"killing {worker} while it runs the step");
         var killedAt = DateTimeOffset.UtcNow;
         PosixProcessHelper.SendSignal(scratch.GetWorkerPid(worker), PosixProcessHelper.SigKill);
 
-        var events = await ReadEventsUntilAsync(operatorClient, sessionId, e => e.GetText("payload.to") == "paused", cancellationToken);
+        var events = await ReadEventsUntilAsync(api.Client, sessionId, e => e.Payload.To == "paused", cancellationToken);
         VerifyRecovery(report, events, worker, killedAt);
 
         report.PrintProgress("retrying the run as an operator");
-        await operatorClient.PostAsync($"/api/v1/executions/{sessionId}/directive", json =>
-        {
-            json.WriteString("directive", "retry");
-            json.WriteString("reason", "game day");
-        }, null, cancellationToken);
-        events = await ReadEventsUntilAsync(operatorClient, sessionId, _ => false, cancellationToken);
-        report.ReportCheck("the run completes", IsEventType(events[^1], "session.completed"), events[^1].GetText("event"));
+        await api.Client.Executions[sessionId].Directive.PostAsync(
+            new DirectiveRequest { Directive = "retry", Reason = "game day" }, cancellationToken);
+        events = await ReadEventsUntilAsync(api.Client, sessionId, _ => false, cancellationToken);
+        report.ReportCheck("the run completes", IsEventType(events[^1], "session.completed"), events[^1].Event);
         report.ReportCheck(
             "no events are missing from the run's history",
-            events.Select(e => e.GetInt64OrNull("event_id")).SequenceEqual(Enumerable.Range(1, events.Count).Select(n => (long?)n)),
+            events.Select(e => e.EventId).SequenceEqual(Enumerable.Range(1, events.Count).Select(n => (long)n)),
             $"{events.Count} events"
         );
     }
 
-    private static void VerifyRecovery(GameDayReporter report, List<JsonElement> events, string worker, DateTimeOffset killedAt)
+    private static void VerifyRecovery(GameDayReporter report, List<SessionEvent> events, string worker, DateTimeOffset killedAt)
     {
-        var failed = events.LastOrDefault(e => IsEventType(e, "execution.step.failed"));
+        var failed = events.LastOrDefault(e => IsEventType(e, "execution.step.failed")) ?? SessionEvent.Empty;
         report.ReportCheck(
             "the step is marked as lost, with an unknown outcome",
-            failed.GetText("payload.reason") == "worker_lost" && failed.GetText("payload.outcome") == "unknown"
+            failed.Payload.Reason == "worker_lost" && failed.Payload.Outcome == "unknown"
         );
-        var rollback = events.LastOrDefault(e => IsEventType(e, "execution.rollback.completed"));
-        var rollbackWorker = rollback.GetText("meta.worker_id");
+        var rollback = events.LastOrDefault(e => IsEventType(e, "execution.rollback.completed")) ?? SessionEvent.Empty;
+        var rollbackWorker = rollback.Meta.WorkerId;
         report.ReportCheck(
-            "another worker rolls back the step", rollback.GetText("payload.outcome") == "succeeded" && rollbackWorker != worker, rollbackWorker);
-        var recoveryTime = DateTimeOffset.Parse(events[^1].GetText("timestamp"), CultureInfo.InvariantCulture) - killedAt;
+            "another worker rolls back the step", rollback.Payload.Outcome == "succeeded" && rollbackWorker != worker, rollbackWorker);
+        var recoveryTime = events[^1].Timestamp!.Value - killedAt;
         report.ReportCheck(
             $"recovery takes less than {MaxRecoveryTime.TotalSeconds:0} s", recoveryTime < MaxRecoveryTime, $"{recoveryTime.TotalSeconds:0.0} s");
         report.ReportCheck(
             "the run waits for an operator before retrying",
-            events[^1].GetText("payload.to") == "paused" && events.Count(e => IsEventType(e, "execution.step.started")) == 1
+            events[^1].Payload.To == "paused" && events.Count(e => IsEventType(e, "execution.step.started")) == 1
         );
     }
 
     /// <summary>Reads events up to and including the first one that matches, or until the session ends.</summary>
-    private static async Task<List<JsonElement>> ReadEventsUntilAsync(
-        ApiClient api, long sessionId, Func<JsonElement, bool> until, CancellationToken cancellationToken)
+    private static async Task<List<SessionEvent>> ReadEventsUntilAsync(
+        CavraClient client, long sessionId, Func<SessionEvent, bool> until, CancellationToken cancellationToken)
     {
-        var events = new List<JsonElement>();
+        var events = new List<SessionEvent>();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(EventTimeout);
         long since = 0;
         while (true)
         {
-            var page = await api.GetAsync($"/api/v1/executions/{sessionId}/events?since={since}&limit=1000&wait=20", timeout.Token);
-            foreach (var sessionEvent in page.GetItems("events"))
+            var page = await client.Executions[sessionId].Events.GetAsync(new() { Since = since, Limit = 1000, Wait = 20 }, timeout.Token);
+            foreach (var sessionEvent in page.Events)
             {
                 events.Add(sessionEvent);
                 if (until(sessionEvent)) return events;
             }
 
-            if (page.IsTrue("end")) return events;
-            since = page.GetInt64OrNull("next") ?? since;
+            if (page.End) return events;
+            since = page.Next;
         }
     }
 
-    private static bool IsEventType(JsonElement e, string type) => e.GetText("event") == type;
+    private static bool IsEventType(SessionEvent e, string type) => e.Event == type;
 }

@@ -1,6 +1,5 @@
 using System.Net;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
@@ -74,12 +73,8 @@ internal static class InstanceReadinessWaiter
         {
             try
             {
-                var page = await api.GetAsync("/api/v1/workers?limit=200", cancellationToken);
-                if (
-                    page.GetItems("items")
-                        .Count(w => w.GetText("worker_id").StartsWith("local-", StringComparison.Ordinal)
-                            && w.GetText("state") is not "offline") >= workers
-                )
+                var page = await api.Client.Workers.GetAsync(new() { Limit = 200 }, cancellationToken);
+                if (page.Items.Count(w => w.WorkerId.StartsWith("local-", StringComparison.Ordinal) && w.State != "offline") >= workers)
                     return true;
             }
             catch (CliFailureException)

@@ -1,5 +1,4 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
@@ -73,8 +72,8 @@ internal static class StartupBannerPrinter
     private static async Task<string> DescribeLoadedRunbooksAsync(DevFile devFile, string adminToken, CancellationToken cancellationToken)
     {
         using var api = new ApiClient(new ApiConnectionSettings(new Uri(devFile.Api), adminToken));
-        var runbooks = await api.GetAsync("/api/v1/runbooks?limit=200", cancellationToken);
-        var more = runbooks.GetText("next_cursor") is { Length: > 0 } ? " and more" : "";
-        return string.Create(CultureInfo.InvariantCulture, $"{runbooks.GetItems("items").Count()}{more} loaded for tenant demo");
+        var runbooks = await api.Client.Runbooks.GetAsync(new() { Limit = 200 }, cancellationToken);
+        var more = runbooks.NextCursor is { Length: > 0 } ? " and more" : "";
+        return string.Create(CultureInfo.InvariantCulture, $"{runbooks.Items.Count}{more} loaded for tenant demo");
     }
 }

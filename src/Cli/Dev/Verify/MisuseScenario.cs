@@ -1,6 +1,6 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Up;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Verify;
@@ -84,16 +84,12 @@ internal sealed record MisuseScenario(string Description, Func<TemporaryInstalla
                 irreversible: true
             """, cancellationToken);
         using var requester = scratch.CreateApiClient("operator");
-        var preview = await requester.PostAsync("/api/v1/executions/preview", json =>
-        {
-            json.WriteString("runbook_id", "rb-verify-policy");
-            json.WriteString("ticket_id", "VERIFY-POLICY");
-            json.WriteString("environment_profile", profile);
-        }, null, cancellationToken);
-        var step = preview.GetItems("steps").First();
-        return step.GetText("verdict") == "deny"
-            ? $"policy_denied: {step.GetText("reason")}"
-            : throw new MisuseNotStoppedException($"the policy did not deny the step (verdict: {step.GetText("verdict")})");
+        var preview = await requester.Client.Executions.Preview.PostAsync(
+            new PreviewRequest { RunbookId = "rb-verify-policy", TicketId = "VERIFY-POLICY", EnvironmentProfile = profile }, cancellationToken);
+        var step = preview.Steps[0];
+        return step.Verdict == "deny"
+            ? $"policy_denied: {step.Reason}"
+            : throw new MisuseNotStoppedException($"the policy did not deny the step (verdict: {step.Verdict})");
     }
 
     private static async Task<string> VerifySecondDecisionRejectedAsync(TemporaryInstallation scratch, CancellationToken cancellationToken)
@@ -174,11 +170,10 @@ internal sealed record MisuseScenario(string Description, Func<TemporaryInstalla
         PosixProcessHelper.SendSignal(scratch.FirstWorkerPid, PosixProcessHelper.SigStop);
         try
         {
-            var step = (await scratch.WaitForSessionStateAsync(sessionId, cancellationToken, "paused", "completed", "failed"))
-                .GetItems("steps").First();
-            return step.GetText("outcome") == "unknown"
+            var step = (await scratch.WaitForSessionStateAsync(sessionId, cancellationToken, "paused", "completed", "failed")).Steps[0];
+            return step.Outcome == "unknown"
                 ? "Cavra marked the step's outcome as unknown and did not rerun the step; the run is waiting for an operator"
-                : throw new MisuseNotStoppedException($"the step is {step.GetText("state")} with outcome {step.GetText("outcome")}");
+                : throw new MisuseNotStoppedException($"the step is {step.State} with outcome {step.Outcome}");
         }
         finally
         {
@@ -193,8 +188,8 @@ internal sealed record MisuseScenario(string Description, Func<TemporaryInstalla
         // An approval quorum counts only users that the instance has seen, so make one request as each approver.
         foreach (var identity in new[] { "approver", "approver2" })
         {
-            using var client = scratch.CreateApiClient(identity);
-            await client.GetAsync("/api/v1/approvals", cancellationToken);
+            using var approver = scratch.CreateApiClient(identity);
+            await approver.Client.Approvals.GetAsync(cancellationToken);
         }
 
         var sessionId = await scratch.StartSessionAsync(requester, "rb-verify-gated", ticket, cancellationToken);
@@ -210,25 +205,16 @@ internal sealed record MisuseScenario(string Description, Func<TemporaryInstalla
     )
     {
         using var admin = scratch.CreateApiClient("admin");
-        await admin.PutAsync("/api/v1/accounts/" + name, json =>
-        {
-            json.WriteString("kind", "agent");
-            json.WriteStartArray("runbooks");
-            foreach (var runbook in runbooks) json.WriteStringValue(runbook);
-            json.WriteEndArray();
-        }, cancellationToken);
-        var token = await admin.PostAsync($"/api/v1/accounts/{name}/tokens", static _ => { }, null, cancellationToken);
-        return scratch.CreateApiClient(token.GetText("secret"));
+        var account = admin.Client.Accounts[name];
+        await account.PutAsync(new AccountRequest { Kind = "agent", Runbooks = runbooks }, cancellationToken);
+        var token = await account.Tokens.PostAsync(new TokenRequest(), cancellationToken);
+        return scratch.CreateApiClient(token.Secret);
     }
 
-    private static Task<JsonElement> ApproveFirstStepAsync(
-        ApiClient client, long sessionId, CancellationToken cancellationToken, string? digest = null) =>
-        client.PostAsync($"/api/v1/executions/{sessionId}/approve", json =>
-        {
-            json.WriteNumber("step_number", 1);
-            json.WriteBoolean("approved", true);
-            if (digest is not null) json.WriteString("digest", digest);
-        }, null, cancellationToken);
+    private static Task<SessionView> ApproveFirstStepAsync(
+        ApiClient approver, long sessionId, CancellationToken cancellationToken, string? digest = null) =>
+        approver.Client.Executions[sessionId].Approve.PostAsync(
+            new ApproveRequest { StepNumber = 1, Approved = true, Digest = digest }, cancellationToken);
 
     // Requires the specific error code. Other failures, such as an unreachable API, do not prove that the safeguard works.
     private static async Task<string> ExpectRefusalAsync<T>(string code, Func<Task<T>> sendRequest)

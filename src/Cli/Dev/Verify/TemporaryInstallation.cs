@@ -1,8 +1,7 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Up;
-using Cavra.Actors.Cli.Runs;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Verify;
@@ -98,7 +97,7 @@ internal sealed class TemporaryInstallation : IAsyncDisposable
     {
         using var admin = CreateApiClient("admin");
         using var text = new StringContent(yaml, Encoding.UTF8, "application/yaml");
-        await admin.SendAsync(HttpMethod.Put, "/api/v1/runbooks/" + id, text, cancellationToken);
+        await admin.Client.Runbooks[id].PutAsync(text, cancellationToken);
     }
 
     /// <summary>Saves a credential in the <c>dev</c> environment.</summary>
@@ -109,7 +108,7 @@ internal sealed class TemporaryInstallation : IAsyncDisposable
         {
             Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") },
         };
-        await admin.SendAsync(HttpMethod.Put, $"/api/v1/credentials/{id}?scope=dev", body, cancellationToken);
+        await admin.Client.Credentials[id].PutAsync(body, new() { Scope = "dev" }, cancellationToken);
     }
 
     /// <summary>Starts a session and returns its ID.</summary>
@@ -122,31 +121,23 @@ internal sealed class TemporaryInstallation : IAsyncDisposable
         string? idempotencyKey = null
     )
     {
-        var session = await requester.PostAsync("/api/v1/executions", json =>
-        {
-            json.WriteString("runbook_id", runbook);
-            json.WriteString("ticket_id", ticket);
-            json.WriteString("environment_profile", "dev-flex");
-            if (input is null) return;
-            json.WriteStartObject("inputs");
-            json.WriteString("text", input);
-            json.WriteEndObject();
-        }, idempotencyKey ?? RunStartCommand.CreateIdempotencyKey(), cancellationToken);
-        return session.GetInt64OrNull("session_id")!.Value;
+        var request = new ExecutionRequest { RunbookId = runbook, TicketId = ticket, EnvironmentProfile = "dev-flex" };
+        if (input is not null) request.Inputs = [new("text", input)];
+        var session = await requester.Client.Executions.PostAsync(request, new() { IdempotencyKey = idempotencyKey }, cancellationToken);
+        return session.SessionId;
     }
 
     /// <summary>Polls until the session is in one of the given states, and returns the session.</summary>
-    internal async Task<JsonElement> WaitForSessionStateAsync(long sessionId, CancellationToken cancellationToken, params string[] states)
+    internal async Task<SessionView> WaitForSessionStateAsync(long sessionId, CancellationToken cancellationToken, params string[] states)
     {
         using var viewer = CreateApiClient("viewer");
         var startedAt = _context.Time.GetTimestamp();
         while (true)
         {
-            var session = await viewer.GetAsync($"/api/v1/executions/{sessionId}", cancellationToken);
-            if (states.Contains(session.GetText("state"))) return session;
+            var session = await viewer.Client.Executions[sessionId].GetAsync(cancellationToken);
+            if (states.Contains(session.State)) return session;
             if (_context.Time.GetElapsedTime(startedAt).TotalSeconds > WaitTimeoutSeconds)
-                throw new MisuseNotStoppedException(
-                    $"run {sessionId} is {session.GetText("state")} after {WaitTimeoutSeconds} s: {session.GetText("detail")}");
+                throw new MisuseNotStoppedException($"run {sessionId} is {session.State} after {WaitTimeoutSeconds} s: {session.Detail}");
             await _context.Delay(TimeSpan.FromMilliseconds(200), cancellationToken);
         }
     }
@@ -158,8 +149,8 @@ internal sealed class TemporaryInstallation : IAsyncDisposable
         while (true)
         {
             var session = await WaitForSessionStateAsync(sessionId, cancellationToken, "executing", "paused", "completed", "failed");
-            if (session.GetItems("steps").First().GetText("state") == "running") return;
-            if (session.GetText("state") != "executing" || _context.Time.GetElapsedTime(startedAt).TotalSeconds > WaitTimeoutSeconds)
+            if (session.Steps[0].State == "running") return;
+            if (session.State != "executing" || _context.Time.GetElapsedTime(startedAt).TotalSeconds > WaitTimeoutSeconds)
                 throw new MisuseNotStoppedException($"the step in run {sessionId} never reached the running state");
             await _context.Delay(TimeSpan.FromMilliseconds(100), cancellationToken);
         }
@@ -168,7 +159,7 @@ internal sealed class TemporaryInstallation : IAsyncDisposable
     internal async Task<string> GetStepOutputAsync(long sessionId, int step, CancellationToken cancellationToken)
     {
         using var viewer = CreateApiClient("viewer");
-        return Encoding.UTF8.GetString(await viewer.GetBytesAsync($"/api/v1/executions/{sessionId}/steps/{step}/output", cancellationToken));
+        return Encoding.UTF8.GetString(await viewer.Client.Executions[sessionId].Steps[step].Output.GetAsync(cancellationToken));
     }
 
     public async ValueTask DisposeAsync()

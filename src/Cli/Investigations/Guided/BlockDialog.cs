@@ -203,7 +203,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
     /// <summary>Streams the run's output. Returns null if the block failed and the user can choose again.</summary>
     private async Task<BlockOutcome?> WatchAsync(JsonElement session)
     {
-        var watched = new WatchedSession(session, 0);
+        var watched = new WatchedSession(new(session), 0);
         await using var view = new RemoteCommandView(call, watched);
         try
         {

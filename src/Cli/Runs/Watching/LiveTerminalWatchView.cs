@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Spectre.Console;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
@@ -47,11 +48,11 @@ internal sealed class LiveTerminalWatchView : SessionWatchView
 
     internal override void PrintGuidance(string text) => PrintStatus(text);
 
-    internal override void PrintEvent(JsonElement envelope)
+    internal override void PrintEvent(SessionEvent envelope)
     {
         _textView.PrintEvent(envelope);
-        _currentStep = (int)(envelope.GetInt64OrNull("step_number") ?? _currentStep);
-        _isListOutdated |= envelope.GetText("event") != "execution.step.output";
+        _currentStep = (int)(envelope.StepNumber ?? _currentStep);
+        _isListOutdated |= envelope.Event != "execution.step.output";
         if (_run.IsCatchingUp && _pendingText.Length < BatchLength) return;
         WritePendingText();
         if (_isListOutdated) _live?.UpdateTarget(BuildStepList());

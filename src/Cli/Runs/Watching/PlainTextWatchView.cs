@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
@@ -15,23 +16,24 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
 
     internal override void PrintGuidance(string text) => printLine(text);
 
-    internal override void PrintEvent(JsonElement envelope)
+    internal override void PrintEvent(SessionEvent envelope)
     {
-        var payload = envelope.GetByPath("payload");
-        var step = (int?)envelope.GetInt64OrNull("step_number");
-        if (envelope.GetText("event") == "execution.step.output" && step is { } outputStep)
+        var payload = envelope.Payload;
+        var step = (int?)envelope.StepNumber;
+        if (envelope.Event == "execution.step.output" && step is { } outputStep)
         {
-            var (stream, host) = (payload.GetText("chunk_type"), payload.GetText("host"));
-            foreach (var text in _output.AppendChunk(outputStep, stream, payload.GetText("data"), host))
+            var stream = payload.ChunkType;
+            var host = payload.Host;
+            foreach (var text in _output.AppendChunk(outputStep, stream, payload.Data, host))
                 PrintOutputLine(outputStep, stream, text, host);
             return;
         }
-        if (step is { } endedStep && envelope.GetText("event") is not ("execution.step.started" or "execution.step.hosts" or "execution.step.kubernetes_request"))
+        if (step is { } endedStep && envelope.Event is not ("execution.step.started" or "execution.step.hosts" or "execution.step.kubernetes_request"))
         {
             foreach (var (stream, text, host) in _output.Flush(endedStep)) PrintOutputLine(endedStep, stream, text, host);
         }
-        if (envelope.GetText("event") == "execution.step.hosts" && step is { } hostStep) PrintHostResults(hostStep, envelope, payload);
-        if (envelope.GetText("event") == "session.directive") _lastDirective = payload.GetText("directive");
+        if (envelope.Event == "execution.step.hosts" && step is { } hostStep) PrintHostResults(hostStep, envelope, payload);
+        if (envelope.Event == "session.directive") _lastDirective = payload.Directive;
         if (FormatEvent(envelope, payload) is { } description) printLine($"{FormatTimeOfDay(envelope)} {description}");
     }
 
@@ -54,110 +56,110 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
     /// Prints a line for each host that finished, or only for failed hosts if there are many. Prints nothing for a single host, which the
     /// step's own line covers.
     /// </summary>
-    private void PrintHostResults(int stepNumber, JsonElement envelope, JsonElement payload)
+    private void PrintHostResults(int stepNumber, SessionEvent envelope, SessionEventPayload payload)
     {
         var step = run.GetOrAddStep(stepNumber);
         if (step.HostCount == 1) return;
-        foreach (var host in payload.GetItems("hosts"))
+        foreach (var host in payload.Hosts)
         {
-            var succeeded = host.GetText("state") == "succeeded";
-            if (host.GetText("state") is not ("succeeded" or "failed") || (succeeded && step.HostCount > MaxHostsListed)) continue;
-            var prefix = payload.IsTrue("is_rollback") ? "rollback " : "";
+            var succeeded = host.State == "succeeded";
+            if (host.State is not ("succeeded" or "failed") || (succeeded && step.HostCount > MaxHostsListed)) continue;
+            var prefix = payload.IsRollback ? "rollback " : "";
             var failureText = succeeded
                 ? ""
-                : $" ({host.GetText("reason")}){(host.GetText("detail") is { Length: > 0 } detail ? ": " + detail : "")}";
-            var duration = ElapsedTimeFormatter.FormatMilliseconds(host.GetInt64OrNull("execution_ms"));
-            printLine($"{FormatTimeOfDay(envelope)} step {stepNumber} on {host.GetText("host")}: {prefix}{host.GetText("state")}{failureText}, {duration}");
+                : $" ({host.Reason}){(host.Detail is { Length: > 0 } detail ? ": " + detail : "")}";
+            var duration = ElapsedTimeFormatter.FormatMilliseconds(host.ExecutionMs);
+            printLine($"{FormatTimeOfDay(envelope)} step {stepNumber} on {host.Host}: {prefix}{host.State}{failureText}, {duration}");
         }
     }
 
-    private static string FormatTimeOfDay(JsonElement envelope) =>
-        envelope.GetLocalTimeText("timestamp") is { Length: 19 } time ? time[11..] : "--:--:--";
+    private static string FormatTimeOfDay(SessionEvent envelope) =>
+        envelope.Timestamp.ToLocalTimeText() is { Length: 19 } time ? time[11..] : "--:--:--";
 
-    private string? FormatEvent(JsonElement envelope, JsonElement payload)
+    private string? FormatEvent(SessionEvent envelope, SessionEventPayload payload)
     {
-        var number = envelope.GetText("step_number");
-        var name = envelope.GetInt64OrNull("step_number") is { } n ? $"step {n} {run.GetOrAddStep((int)n).Name}" : "";
-        var reason = payload.GetText("reason") is { Length: > 0 } text ? $" ({text})" : "";
-        return envelope.GetText("event") switch
+        var number = envelope.StepNumber.ToText();
+        var name = envelope.StepNumber is { } n ? $"step {n} {run.GetOrAddStep((int)n).Name}" : "";
+        var reason = payload.Reason is { Length: > 0 } text ? $" ({text})" : "";
+        return envelope.Event switch
         {
-            "session.queued" => payload.GetText("detail") is { Length: > 0 } queueReason ? $"queued, {queueReason}" : "queued",
-            "session.assigned" => $"assigned to {payload.GetText("worker_id")}",
+            "session.queued" => payload.Detail is { Length: > 0 } queueReason ? $"queued, {queueReason}" : "queued",
+            "session.assigned" => $"assigned to {payload.WorkerId}",
             "session.assignment_failed" => $"assignment failed{reason}",
             "session.paused" =>
                 $"paused{reason}{(reason.Length > 0 || run.IsAwaitingAnswer ? "" : FormatActorSuffix(envelope))}{FormatDetailSuffix(payload)}",
             "session.resumed" => $"resumed{FormatActorSuffix(envelope)}",
-            "session.directive" => $"directive {payload.GetText("directive")}{FormatActorSuffix(envelope)}{reason}",
+            "session.directive" => $"directive {payload.Directive}{FormatActorSuffix(envelope)}{reason}",
             "session.completed" => "completed",
             "session.failed" => $"failed{reason}",
             "session.cancelled" => $"cancelled{reason}{FormatActorSuffix(envelope)}{FormatDetailSuffix(payload)}",
             "approval.requested" => FormatApprovalRequest(payload, number),
-            "approval.vote" => $"vote by {envelope.GetText("meta.actor")}",
+            "approval.vote" => $"vote by {envelope.Meta.Actor}",
             "approval.resolved" =>
-                $"step {FormatStepNumbers(payload, number)} {(payload.IsTrue("approved") ? "approved" : "rejected")}{(payload.IsTrue("automatic") ? " by policy" : "")}",
+                $"step {FormatStepNumbers(payload, number)} {(payload.Approved ? "approved" : "rejected")}{(payload.Automatic ? " by policy" : "")}",
             "approval.expired" => $"approval of step {FormatStepNumbers(payload, number)} expired",
             "execution.step.filled" => $"{name}: using {FormatResolvedValues(payload)}",
-            "execution.step.skipped" => $"{name}: skipped, {payload.GetText("detail")}",
+            "execution.step.skipped" => $"{name}: skipped, {payload.Detail}",
             "execution.step.started" => $"{name}: started",
             "execution.step.kubernetes_request" => FormatKubernetesRequest(payload, number),
-            "execution.step.completed" => $"{name}: succeeded, {ElapsedTimeFormatter.FormatMilliseconds(payload.GetInt64OrNull("execution_ms"))}",
+            "execution.step.completed" => $"{name}: succeeded, {ElapsedTimeFormatter.FormatMilliseconds(payload.ExecutionMs)}",
             "execution.step.failed" when WasStoppedOnRequest(payload) =>
-                $"{name}: {(payload.GetText("detail") is { Length: > 0 } stopDetail ? stopDetail : "stopped")}",
+                $"{name}: {(payload.Detail is { Length: > 0 } stopDetail ? stopDetail : "stopped")}",
             "execution.step.failed" => $"{name}: failed{reason}{FormatFailureDetail(payload)}",
             // The run was paused mid-step, so this is not a retry. The rest of the step runs when the run is resumed.
-            "execution.step.retrying" when payload.GetText("reason") == "cancelled" && _lastDirective != "retry" => null,
+            "execution.step.retrying" when payload.Reason == "cancelled" && _lastDirective != "retry" => null,
             "execution.step.retrying" =>
-                $"{name}: retrying{(payload.GetLocalTimeText("next_try_at") is { Length: 19 } next ? $" at {next[11..]}" : "")}",
+                $"{name}: retrying{(payload.NextTryAt.ToLocalTimeText() is { Length: 19 } next ? $" at {next[11..]}" : "")}",
             "execution.rollback.started" => name.Length > 0 ? $"{name}: rollback started" : "rollback started",
             "execution.rollback.completed" =>
-                $"{(name.Length > 0 ? name + ": " : "")}rollback {(payload.GetText("outcome") is { Length: > 0 } outcome ? outcome : "completed")}",
-            "worker.lost" => $"worker {GetWorkerId(envelope, payload)} {(payload.GetText("reason") is ("stopped" or "released") and var lossReason ? lossReason : "lost")}",
+                $"{(name.Length > 0 ? name + ": " : "")}rollback {(payload.Outcome is { Length: > 0 } outcome ? outcome : "completed")}",
+            "worker.lost" => $"worker {GetWorkerId(envelope, payload)} {(payload.Reason is ("stopped" or "released") and var lossReason ? lossReason : "lost")}",
             "worker.recovered" => $"worker {GetWorkerId(envelope, payload)} reconnected{FormatRecoveredOutcome(payload, name)}",
             _ => null,
         };
     }
 
     /// <summary>Describes a request that got a response. Returns null for the event that precedes the request.</summary>
-    private static string? FormatKubernetesRequest(JsonElement payload, string stepNumber)
+    private static string? FormatKubernetesRequest(SessionEventPayload payload, string stepNumber)
     {
-        if (payload.GetText("request.status_code") is not { Length: > 0 } status) return null;
-        string[] parts = [payload.GetText("request.resource"), payload.GetText("request.name"), payload.GetText("request.subresource")];
-        var place = payload.GetText("request.namespace") is { Length: > 0 } name ? " in namespace " + name : "";
-        return $"step {stepNumber} sent {payload.GetText("request.verb")} {string.Join('/', parts.Where(part => part.Length > 0))}{place}: "
-            + $"HTTP {status}, audit ID {payload.GetText("request.audit_id")}";
+        if (payload.Request.StatusCode is not { } status) return null;
+        string[] parts = [payload.Request.Resource, payload.Request.Name, payload.Request.Subresource];
+        var place = payload.Request.Namespace is { Length: > 0 } name ? " in namespace " + name : "";
+        return $"step {stepNumber} sent {payload.Request.Verb} {string.Join('/', parts.Where(part => part.Length > 0))}{place}: "
+            + $"HTTP {status}, audit ID {payload.Request.AuditId}";
     }
 
     /// <summary>Returns a " by USER" suffix if a user caused the event, or an empty string.</summary>
-    private static string FormatActorSuffix(JsonElement envelope) =>
-        envelope.GetText("meta.actor") is { Length: > 0 } actor && actor != "system" && !actor.StartsWith("worker:", StringComparison.Ordinal)
+    private static string FormatActorSuffix(SessionEvent envelope) =>
+        envelope.Meta.Actor is { Length: > 0 } actor && actor != "system" && !actor.StartsWith("worker:", StringComparison.Ordinal)
             ? " by " + actor
             : "";
 
-    private static string FormatDetailSuffix(JsonElement payload) => payload.GetText("detail") is { Length: > 0 } detail ? ": " + detail : "";
+    private static string FormatDetailSuffix(SessionEventPayload payload) => payload.Detail is { Length: > 0 } detail ? ": " + detail : "";
 
     /// <summary>Returns whether the step ended because it was stopped on request, not because of an error.</summary>
-    private static bool WasStoppedOnRequest(JsonElement payload) =>
-        payload.GetText("reason") == "cancelled" && payload.GetText("outcome") != "unknown";
+    private static bool WasStoppedOnRequest(SessionEventPayload payload) =>
+        payload.Reason == "cancelled" && payload.Outcome != "unknown";
 
     // Prefer the payload: a session that lost its worker has no worker in its metadata when that worker reconnects.
-    private static string GetWorkerId(JsonElement envelope, JsonElement payload) =>
-        payload.GetText("worker_id") is { Length: > 0 } worker ? worker : envelope.GetText("meta.worker_id");
+    private static string GetWorkerId(SessionEvent envelope, SessionEventPayload payload) =>
+        payload.WorkerId is { Length: > 0 } worker ? worker : envelope.Meta.WorkerId;
 
     /// <summary>Formats the previously unknown step outcome that a reconnected worker reported.</summary>
-    private static string FormatRecoveredOutcome(JsonElement payload, string step) => payload.GetText("outcome") is { Length: > 0 } outcome
-        ? $"; {(payload.IsTrue("is_rollback") ? "the rollback of " : "")}{step} {outcome}"
+    private static string FormatRecoveredOutcome(SessionEventPayload payload, string step) => payload.Outcome is { Length: > 0 } outcome
+        ? $"; {(payload.IsRollback ? "the rollback of " : "")}{step} {outcome}"
         : "";
 
     /// <summary>Formats the values that earlier steps produced for this step.</summary>
-    private static string FormatResolvedValues(JsonElement payload) =>
-        string.Join(", ", payload.GetItems("values").Select(v => $"{v.GetText("name")} = {TruncateValue(v.GetText("value"))}"));
+    private static string FormatResolvedValues(SessionEventPayload payload) =>
+        string.Join(", ", payload.Values.Select(v => $"{v.Name} = {TruncateValue(v.Value)}"));
 
     /// <summary>Formats a failed step's exit code and the worker's detail message, without repeating the exit code.</summary>
-    private static string FormatFailureDetail(JsonElement payload)
+    private static string FormatFailureDetail(SessionEventPayload payload)
     {
-        var detail = payload.GetText("detail");
+        var detail = payload.Detail;
         var exitCodeIndex = detail.IndexOf("exit code ", StringComparison.Ordinal);
-        var code = exitCodeIndex <= 0 && payload.GetText("exit_code") is { Length: > 0 } number ? $", exit code {number}" : "";
+        var code = exitCodeIndex <= 0 && payload.ExitCode is { } number ? $", exit code {number}" : "";
         var detailStart = exitCodeIndex == 0 ? detail.IndexOf(": ", StringComparison.Ordinal) + 2 : 0;
         return detail.Length == 0 || detailStart == 1 ? code : $"{code}: {detail[detailStart..]}";
     }
@@ -167,15 +169,15 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             ? first
             : first[..Math.Min(first.Length, 60)] + " ...";
 
-    private string FormatApprovalRequest(JsonElement payload, string number)
+    private string FormatApprovalRequest(SessionEventPayload payload, string number)
     {
         var steps = FormatStepNumbers(payload, number);
         // Append the reasons as a shell comment, so that they are harmless when copied with the command.
-        var comment = ApprovalReasonFormatter.FormatReasons(payload.GetItems("rules")) is { Length: > 0 } reasons ? $"  # {reasons}" : "";
-        return $"step {steps} is waiting for approval ({payload.GetText("quorum")}): {CliExecutable.Name} approve {run.Id} --step "
+        var comment = ApprovalReasonFormatter.FormatReasons(payload.Rules) is { Length: > 0 } reasons ? $"  # {reasons}" : "";
+        return $"step {steps} is waiting for approval ({payload.Quorum}): {CliExecutable.Name} approve {run.Id} --step "
             + $"{steps.Split(',', ' ')[0]}{comment}";
     }
 
-    private static string FormatStepNumbers(JsonElement payload, string number) =>
-        payload.FormatStepRanges() is { Length: > 0 } steps ? steps : number;
+    private static string FormatStepNumbers(SessionEventPayload payload, string number) =>
+        ApiTextFormatter.FormatStepRanges(payload.StepNumbers) is { Length: > 0 } steps ? steps : number;
 }

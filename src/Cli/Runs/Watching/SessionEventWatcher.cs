@@ -1,28 +1,16 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
-/// <summary>
-/// Watches a session over the event WebSocket until it ends. After a disconnect, it resumes from the last event received, so no event is
-/// duplicated or lost.
-/// </summary>
+/// <summary>Applies a session's event stream to the watched session and shows it, until the session ends.</summary>
 internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession run, SessionWatchView view, bool stopWhenPaused)
 {
-    // With delays of 0.5 s, 1 s, 2 s and then 5 s, the watcher gives up after about five minutes without a connection.
-    private const int MaxReconnectAttempts = 60;
-    private static readonly TimeSpan[] ReconnectDelays = [TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2),
-        TimeSpan.FromSeconds(5)];
-
     // An eligible worker normally picks up a run within a second. After this delay, show how to find out why the run is still queued.
     private static readonly TimeSpan QueuedHintDelay = TimeSpan.FromSeconds(10);
-
-    // A connection that lasted this long was accepted. The server then closes it when the token expires.
-    private static readonly TimeSpan MinAcceptedConnectionTime = TimeSpan.FromSeconds(1);
     private readonly WatchedStepLoader _steps = new(call, run);
-    private int _reconnectAttempts;
-    private string? _rejectedToken;
 
     /// <summary>Whether to reload a run that completed. A caller that prints no summary for such a run can save the request.</summary>
     internal bool ShouldReloadCompletedRun { get; init; } = true;
@@ -34,7 +22,11 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
         try
         {
             await _steps.LoadStepsAroundAsync(run.CurrentStep);
-            await WatchWithReconnectAsync();
+            await ReadEventsAsync();
+        }
+        catch (EventStreamException e)
+        {
+            throw new CliFailureException(DescribeFailure(e));
         }
         finally
         {
@@ -56,93 +48,45 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
         }
     }
 
-    private async Task WatchWithReconnectAsync()
+    private async Task ReadEventsAsync()
     {
-        while (true)
+        var options = new SessionWatchOptions
         {
-            var previousEventId = run.LastEventId;
-            var started = call.Context.Time.GetTimestamp();
-            if (await ConnectAndReadAsync() is not var (code, reason)) return;
-            var wasHealthy = run.LastEventId > previousEventId
-                || (code == 4401 && call.Context.Time.GetElapsedTime(started) >= MinAcceptedConnectionTime);
-            if (wasHealthy) _reconnectAttempts = 0;
-            await HandleDisconnectAsync(code, reason, wasHealthy);
-            if (await TryRefreshSessionAsync() && (run.HasEnded || ShouldStopForPause())) return;
-        }
-    }
-
-    // Connects with a fresh token. Returns the connection's close code and reason, or null if watching is finished.
-    private async Task<(int Code, string Text)?> ConnectAndReadAsync()
-    {
-        string token;
-        try
+            LastEventId = run.LastEventId,
+            OnConnectionLost = () => view.PrintStatus("connection lost; reconnecting (the run is not affected)"),
+            ShouldStopAsync = async _ => await TryRefreshSessionAsync() && (run.HasEnded || (stopWhenPaused && run.State == "paused")),
+        };
+        await foreach (var envelope in call.Client.Executions[run.Id].WatchAsync(options, call.CancellationToken))
         {
-            token = _rejectedToken is not null && call.Api.Target.Login is { } login
-                ? await login.RenewTokenAsync(_rejectedToken, call.CancellationToken)
-                : await call.Api.Target.GetTokenAsync(call.CancellationToken);
-        }
-        catch (ApiUnreachableException e)
-        {
-            // The identity provider is unavailable. Retry as after a lost connection.
-            return (0, e.Message);
-        }
-        var closeStatus = await ReadUntilDisconnectedAsync(token);
-        _rejectedToken = closeStatus?.Code is 4401 or 401 ? token : null;
-        return closeStatus;
-    }
-
-    private async Task<(int Code, string Text)?> ReadUntilDisconnectedAsync(string token)
-    {
-        using var socket = new SessionEventSocketReader(call.Api.Target.BaseUrl, token, run.Id, run.LastEventId, call.Api.Target.CaPem);
-        await foreach (var envelope in socket.ReadEventsAsync(call.CancellationToken))
-        {
-            if (envelope.GetText("event") == "stream.gap") break;
-            // A gap in the IDs means that an event was lost. Reconnect to fetch it before showing any later events.
-            if (envelope.GetInt64OrNull("event_id") > run.LastEventId + 1) break;
-            if (envelope.GetInt64OrNull("step_number") is { } step) await _steps.LoadStepsAroundAsync(step);
+            if (envelope.StepNumber is { } step) await _steps.LoadStepsAroundAsync(step);
             if (!run.TryApplyEvent(envelope)) continue;
             view.PrintEvent(envelope);
             // No events follow a final event. Refresh once to get the details that only the saved session has.
             if (run.HasEnded)
             {
                 if (ShouldReloadCompletedRun || run.State != "completed") await TryRefreshSessionAsync();
-                return null;
+                return;
             }
             // Ignore a past pause that later events have already superseded.
             if (run.State != "paused" || run.NextActionHints.Count > 0 || !await TryRefreshSessionAsync() || run.State != "paused") continue;
-            if (stopWhenPaused) return null;
+            if (stopWhenPaused) return;
             foreach (var line in run.NextActionHints) view.PrintGuidance(line);
         }
-        return (socket.CloseCode, socket.CloseReason);
     }
 
-    private bool ShouldStopForPause() => stopWhenPaused && run.State == "paused";
-
-    private async Task HandleDisconnectAsync(int code, string reason, bool wasHealthy)
+    private string DescribeFailure(EventStreamException error) => error.Failure switch
     {
-        switch (code)
-        {
-            case 4401 or 401 when call.Api.Target.Login is null:
-                throw new CliFailureException(
-                    $"unauthorized: the token is invalid or has expired. The run is not affected. Watch it again with a new token, or use `{CliExecutable.Name} "
-                        + "login`, which refreshes tokens automatically.");
-            case 4404 or 404:
-                throw new CliFailureException($"not_found: run {run.Id} does not exist in your tenant.");
-            case 4400 or 400 or 403:
-                throw new CliFailureException($"the server rejected the event stream request ({code} {reason}).");
-        }
-        // After a slow-reader close, a gap, an expired token or a graceful server shutdown, reconnect immediately. Otherwise, back off
-        // to avoid a tight loop.
-        if (wasHealthy) return;
-        if (++_reconnectAttempts > MaxReconnectAttempts)
-            throw new CliFailureException(
-                $"could not connect to {call.Api.Target.BaseUrl} for several minutes. The run is not affected. To watch it again: {CliExecutable.Name} run "
-                    + $"watch {run.Id}"
-            );
-        if (_reconnectAttempts == (code == 4401 ? 2 : 1))
-            view.PrintStatus("connection lost; reconnecting (the run is not affected)");
-        await call.Context.Delay(ReconnectDelays[Math.Min(_reconnectAttempts, ReconnectDelays.Length) - 1], call.CancellationToken);
-    }
+        EventStreamFailure.Unauthorized =>
+            $"unauthorized: the token is invalid or has expired. The run is not affected. Watch it again with a new token, or use `{CliExecutable.Name} "
+                + "login`, which refreshes tokens automatically.",
+        EventStreamFailure.NotFound => $"not_found: run {run.Id} does not exist in your tenant.",
+        EventStreamFailure.Unreachable =>
+            $"could not connect to {call.Api.Target.BaseUrl} for several minutes. The run is not affected. To watch it again: {CliExecutable.Name} run "
+                + $"watch {run.Id}",
+        EventStreamFailure.EventTooLarge =>
+            $"the server sent an event larger than {SessionEventStream.MaxEventBytes} bytes. Check that the URL points to a Cavra server.",
+        _ => $"the server rejected the event stream request ({error.CloseCode} {error.CloseReason}).",
+    };
 
     // Reloads the session from the API. Returns false if the request fails or the response does not match the last event received.
     private async Task<bool> TryRefreshSessionAsync()
@@ -150,10 +94,9 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
         try
         {
             var session = await BriefResponseReader.GetRunAsync(call, run.Id);
-            var latestEventId = session.GetInt64OrNull("last_event_seq") ?? 0;
             // Ignore a response that is newer than the last event received, because the remaining events must be shown in order. An older
             // response is stale.
-            if (latestEventId != run.LastEventId) return false;
+            if (session.LastEventSeq != run.LastEventId) return false;
             run.LoadSnapshot(session);
             return true;
         }

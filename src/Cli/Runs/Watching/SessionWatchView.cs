@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
@@ -18,7 +19,7 @@ internal abstract class SessionWatchView : IAsyncDisposable
     }
 
     /// <summary>Displays an event that has already been applied to the watched session.</summary>
-    internal abstract void PrintEvent(JsonElement envelope);
+    internal abstract void PrintEvent(SessionEvent envelope);
 
     /// <summary>
     /// Prints guidance that is not part of any event, such as how to resume. The JSON view omits it, because programs can query the API.
@@ -41,7 +42,7 @@ internal abstract class SessionWatchView : IAsyncDisposable
 /// <summary>Prints each event as one line of JSON, for use by scripts.</summary>
 internal sealed class JsonLinesWatchView(ApiCommandContext call) : SessionWatchView
 {
-    internal override void PrintEvent(JsonElement envelope) => call.Printer.PrintJson(envelope, indented: false);
+    internal override void PrintEvent(SessionEvent envelope) => call.Printer.PrintJson(envelope, indented: false);
 
     internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
 }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
@@ -46,23 +47,35 @@ internal sealed class WatchedStep
     }
 
     /// <summary>Copies the fields that never change from a step in an API response.</summary>
-    internal void LoadDefinition(JsonElement item)
+    internal void LoadDefinition(StepView item)
     {
-        (Name, Phase, IsManual) = (item.GetText("name"), item.GetText("phase"), item.GetByPath("ask").ValueKind == JsonValueKind.Object);
-        HostCount = (int)(item.GetInt64OrNull("host_counts.total") ?? 0);
-        foreach (var host in item.GetItems("hosts")) HostStates.TryAdd(host.GetText("host"), "pending");
+        Name = item.Name;
+        Phase = item.Phase;
+        IsManual = item.Ask.Exists;
+        HostCount = (int)item.HostCounts.Total;
+        foreach (var host in item.Hosts) HostStates.TryAdd(host.Host, "pending");
     }
 
     /// <summary>Copies the state and result from a step in an API response.</summary>
-    internal void LoadResult(JsonElement item)
+    internal void LoadResult(StepView item)
     {
-        (State, Reason) = (item.GetText("state"), item.GetText("reason"));
-        (DurationMs, ExitCode) = (item.GetInt64OrNull("execution_ms"), (int?)item.GetInt64OrNull("exit_code"));
-        StartedAt = item.GetByPath("started_at") is { ValueKind: JsonValueKind.String } time && time.TryGetDateTimeOffset(out var started)
-            ? started
-            : null;
-        foreach (var host in item.GetItems("hosts"))
-            HostStates[host.GetText("host")] = HostResultFormatter.HasFailed(host) ? "failed" : host.GetText("state");
+        State = item.State;
+        Reason = item.Reason;
+        DurationMs = item.ExecutionMs;
+        ExitCode = (int?)item.ExitCode;
+        StartedAt = item.StartedAt;
+        foreach (var host in item.Hosts)
+            HostStates[host.Host] = HostResultFormatter.HasFailed(host) ? "failed" : host.State;
+    }
+
+    /// <summary>Sets the state and clears the result of any earlier attempt.</summary>
+    internal void Reset(string state, DateTimeOffset? startedAt = null)
+    {
+        State = state;
+        Reason = "";
+        DurationMs = null;
+        ExitCode = null;
+        StartedAt = startedAt;
     }
 }
 
@@ -74,16 +87,16 @@ internal sealed class WatchedSession
     private readonly long _lastPastEventId;
     private bool _awaitsManualRollback;
 
-    // The step counts of a large run's latest snapshot. Undefined once a later event has been applied.
-    private JsonElement _totals;
+    // The step counts of a large run's latest snapshot. Null once a later event has been applied.
+    private IReadOnlyList<StepsInState>? _totals;
 
-    internal WatchedSession(JsonElement session, long since)
+    internal WatchedSession(SessionView session, long since)
     {
-        Id = session.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
+        Id = session.SessionId > 0 ? session.SessionId : throw new CliFailureException("the server's response has no session_id.");
         LastEventId = since;
         LoadSnapshot(session);
-        _isReplaying = (session.GetInt64OrNull("last_event_seq") ?? long.MaxValue) > since;
-        _lastPastEventId = session.GetInt64OrNull("last_event_seq") ?? 0;
+        _isReplaying = session.LastEventSeq > since;
+        _lastPastEventId = session.LastEventSeq;
         if (_isReplaying) ResetForReplay();
     }
 
@@ -118,56 +131,51 @@ internal sealed class WatchedSession
     internal bool HasEnded => State is "completed" or "failed" or "cancelled";
 
     /// <summary>Replaces the current state with a session snapshot from the API.</summary>
-    internal void LoadSnapshot(JsonElement session)
+    internal void LoadSnapshot(SessionView session)
     {
-        State = session.GetText("state");
-        Reason = session.GetText("reason");
-        Detail = session.GetText("detail");
-        StoppedBy = session.GetText("stopped_by");
-        WorkerId = session.GetText("worker_id");
-        LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session)];
+        State = session.State;
+        Reason = session.Reason;
+        Detail = session.Detail;
+        StoppedBy = session.StoppedBy;
+        WorkerId = session.WorkerId;
+        LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session.Json)];
         NextActionHints = [.. Runs.NextActionFormatter.FormatNextActions(session)];
-        CurrentStep = session.GetInt64OrNull("current_step") ?? 1;
-        _awaitsManualRollback = session.GetItems("steps").Any(s => s.GetText("rollback.state") == "pending");
+        CurrentStep = session.CurrentStep ?? 1;
+        _awaitsManualRollback = session.Steps.Any(s => s.Rollback.State == "pending");
         IsExcerpt = BriefResponseReader.IsExcerpt(session);
-        _totals = IsExcerpt ? session.GetByPath("summary.step_states") : default;
-        for (var number = 1; IsExcerpt && number <= session.GetInt64OrNull("summary.step_count"); number++) GetOrAddStep(number);
-        foreach (var item in session.GetItems("steps"))
+        _totals = IsExcerpt ? session.Summary.StepStates : null;
+        for (var number = 1; IsExcerpt && number <= session.Summary.StepCount; number++) GetOrAddStep(number);
+        foreach (var item in session.Steps)
         {
-            if (item.GetInt64OrNull("step_number") is not { } number) continue;
-            var step = GetOrAddStep((int)number);
+            var step = GetOrAddStep((int)item.StepNumber);
             step.LoadDefinition(item);
             step.LoadResult(item);
         }
     }
 
     /// <summary>Adds steps that the brief form omitted. During a replay, their results come from the events instead.</summary>
-    internal void AddStepDetails(IEnumerable<JsonElement> items)
+    internal void AddStepDetails(IEnumerable<StepView> items)
     {
         foreach (var item in items)
         {
-            var step = GetOrAddStep((int)(item.GetInt64OrNull("step_number") ?? 1));
+            var step = GetOrAddStep((int)item.StepNumber);
             step.LoadDefinition(item);
             if (!_isReplaying && step.State == "pending") step.LoadResult(item);
         }
     }
 
     /// <summary>Applies an event. Returns false if the event was already applied.</summary>
-    internal bool TryApplyEvent(JsonElement envelope)
+    internal bool TryApplyEvent(SessionEvent envelope)
     {
-        if (envelope.GetInt64OrNull("event_id") is not { } id || id <= LastEventId)
-            return false;
-        (LastEventId, _totals) = (id, default);
-        var kind = envelope.GetText("event");
-        var payload = envelope.GetByPath("payload");
+        if (envelope.EventId <= LastEventId) return false;
+        LastEventId = envelope.EventId;
+        _totals = null;
+        var kind = envelope.Event;
+        var payload = envelope.Payload;
         ApplyToSession(kind, envelope, payload);
-        if (envelope.GetInt64OrNull("step_number") is { } number) ApplyToStep(GetOrAddStep((int)number), kind, envelope, payload);
-        foreach (var stepNumber in kind is "approval.requested" or "approval.resolved" ? payload.GetItems("step_numbers") : [])
-        {
-            if (!stepNumber.TryGetInt32(out var step))
-                continue;
-            GetOrAddStep(step).State = kind == "approval.requested" ? "awaiting_approval" : payload.IsTrue("approved") ? "approved" : "pending";
-        }
+        if (envelope.StepNumber is { } number) ApplyToStep(GetOrAddStep((int)number), kind, envelope, payload);
+        foreach (var stepNumber in kind is "approval.requested" or "approval.resolved" ? payload.StepNumbers : [])
+            GetOrAddStep((int)stepNumber).State = kind == "approval.requested" ? "awaiting_approval" : payload.Approved ? "approved" : "pending";
         return true;
     }
 
@@ -191,9 +199,8 @@ internal sealed class WatchedSession
         );
     }
 
-    private long CountSteps(string state) => _totals.ValueKind == JsonValueKind.Array
-        ? _totals.EnumerateArray().Where(total => total.GetText("state") == state).Sum(total => total.GetInt64OrNull("count") ?? 0)
-        : _steps.Values.Count(s => s.State == state);
+    private long CountSteps(string state) =>
+        _totals?.Where(total => total.State == state).Sum(total => total.Count) ?? _steps.Values.Count(s => s.State == state);
 
     /// <summary>The commands that the user can run to continue the paused session, from the last snapshot.</summary>
     internal IReadOnlyList<string> NextActionHints { get; private set; } = [];
@@ -210,16 +217,22 @@ internal sealed class WatchedSession
     // Resets the state before events are replayed, so that later results do not appear early.
     private void ResetForReplay()
     {
-        (State, Reason, Detail, StoppedBy, WorkerId, NextActionHints, CurrentStep, _awaitsManualRollback) = ("", "", "", "", "", [], 1, false);
+        State = "";
+        Reason = "";
+        Detail = "";
+        StoppedBy = "";
+        WorkerId = "";
+        NextActionHints = [];
+        CurrentStep = 1;
+        _awaitsManualRollback = false;
         foreach (var step in _steps.Values)
         {
+            step.Reset("pending");
             foreach (var host in step.HostStates.Keys) step.HostStates[host] = "pending";
         }
-        foreach (var step in _steps.Values)
-            (step.State, step.Reason, step.DurationMs, step.ExitCode, step.StartedAt) = ("pending", "", null, null, null);
     }
 
-    private void ApplyToSession(string kind, JsonElement envelope, JsonElement payload)
+    private void ApplyToSession(string kind, SessionEvent envelope, SessionEventPayload payload)
     {
         var newState = kind switch
         {
@@ -235,56 +248,56 @@ internal sealed class WatchedSession
             _ => null,
         };
         // For session-level events, the state in the payload takes precedence.
-        if (kind.StartsWith("session.", StringComparison.Ordinal) && payload.GetText("to") is { Length: > 0 } targetState) newState = targetState;
-        if (payload.GetInt64OrNull("next_step") is { } next) CurrentStep = next;
+        if (kind.StartsWith("session.", StringComparison.Ordinal) && payload.To is { Length: > 0 } targetState) newState = targetState;
+        if (payload.NextStep is { } next) CurrentStep = next;
         if (newState is null) return;
-        (State, StoppedBy, Detail, NextActionHints) = (newState, "", kind.StartsWith("session.", StringComparison.Ordinal)
-            ? payload.GetText("detail")
-            : "", []);
-        _awaitsManualRollback = kind == "session.paused" && payload.IsTrue("is_rollback");
-        Reason = kind is "session.failed" or "session.cancelled" or "session.paused" ? payload.GetText("reason") : "";
+        State = newState;
+        StoppedBy = "";
+        Detail = kind.StartsWith("session.", StringComparison.Ordinal) ? payload.Detail : "";
+        NextActionHints = [];
+        _awaitsManualRollback = kind == "session.paused" && payload.IsRollback;
+        Reason = kind is "session.failed" or "session.cancelled" or "session.paused" ? payload.Reason : "";
         if (kind == "session.assigned")
-            WorkerId = payload.GetText("worker_id") is { Length: > 0 } worker ? worker : envelope.GetText("meta.worker_id");
+            WorkerId = payload.WorkerId is { Length: > 0 } worker ? worker : envelope.Meta.WorkerId;
     }
 
-    private void ApplyToStep(WatchedStep step, string kind, JsonElement envelope, JsonElement payload)
+    private void ApplyToStep(WatchedStep step, string kind, SessionEvent envelope, SessionEventPayload payload)
     {
         if (kind is "execution.step.started" or "execution.step.failed" or "execution.step.retrying") CurrentStep = step.Number;
         switch (kind)
         {
             case "execution.step.started":
-                (step.State, step.Reason, step.DurationMs, step.ExitCode) = ("running", "", null, null);
-                step.StartedAt =
-                    envelope.GetByPath("timestamp") is { ValueKind: JsonValueKind.String } time && time.TryGetDateTimeOffset(out var started)
-                        ? started
-                        : null;
+                step.Reset("running", envelope.Timestamp);
                 break;
             case "execution.step.completed":
                 CurrentStep = step.Number + 1;
-                (step.State, step.DurationMs, step.ExitCode) = ("succeeded", payload.GetInt64OrNull("execution_ms"),
-                    (int?)payload.GetInt64OrNull("exit_code"));
+                step.State = "succeeded";
+                step.DurationMs = payload.ExecutionMs;
+                step.ExitCode = (int?)payload.ExitCode;
                 break;
             case "execution.step.failed":
-                (step.State, step.DurationMs, step.ExitCode) = ("failed", payload.GetInt64OrNull("execution_ms"),
-                    (int?)payload.GetInt64OrNull("exit_code"));
-                step.Reason = payload.GetText("reason");
+                step.State = "failed";
+                step.Reason = payload.Reason;
+                step.DurationMs = payload.ExecutionMs;
+                step.ExitCode = (int?)payload.ExitCode;
                 break;
             case "execution.step.retrying":
-                (step.State, step.Reason) = ("pending", "");
+                step.State = "pending";
+                step.Reason = "";
                 break;
             case "execution.step.skipped":
                 step.State = "skipped";
                 break;
             case "execution.step.hosts":
-                foreach (var host in payload.GetItems("hosts"))
+                foreach (var host in payload.Hosts)
                 {
-                    var state = host.GetText("state");
-                    if (!payload.IsTrue("is_rollback")) step.HostStates[host.GetText("host")] = state;
-                    else if (state == "succeeded" && step.HostStates.GetValueOrDefault(host.GetText("host")) != "failed")
-                        step.HostStates[host.GetText("host")] = "rolled_back";
+                    var state = host.State;
+                    if (!payload.IsRollback) step.HostStates[host.Host] = state;
+                    else if (state == "succeeded" && step.HostStates.GetValueOrDefault(host.Host) != "failed")
+                        step.HostStates[host.Host] = "rolled_back";
                 }
                 break;
-            case "execution.rollback.completed" when payload.GetText("outcome") is "" or "succeeded":
+            case "execution.rollback.completed" when payload.Outcome is "" or "succeeded":
                 step.State = "rolled_back";
                 break;
         }

@@ -1,6 +1,5 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
-using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
@@ -16,14 +15,16 @@ internal sealed class WatchedStepLoader(ApiCommandContext call, WatchedSession r
     internal async Task LoadStepsAroundAsync(long stepNumber)
     {
         if (!run.IsExcerpt || call.Printer.IsJson) return;
-        var (first, last) = (Math.Max(stepNumber - NeighborCount, 1), Math.Min(stepNumber + NeighborCount, run.StepCount));
+        var first = Math.Max(stepNumber - NeighborCount, 1);
+        var last = Math.Min(stepNumber + NeighborCount, run.StepCount);
         for (var page = (int)(first - 1) / PageSize; page <= (last - 1) / PageSize; page++)
         {
             if (!_requestedPages.Add(page)) continue;
             try
             {
-                var path = RunCommands.GetSessionPath(run.Id, $"/steps?from={(page * PageSize) + 1}&limit={PageSize}");
-                run.AddStepDetails((await call.Api.GetAsync(path, call.CancellationToken)).GetItems("items"));
+                var steps = await call.Client.Executions[run.Id].Steps.GetAsync(
+                    new() { From = (page * PageSize) + 1, Limit = PageSize }, call.CancellationToken);
+                run.AddStepDetails(steps.Items);
             }
             catch (CliFailureException e) when (e is not LoginRequiredException)
             {

@@ -1,8 +1,9 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Hosts;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Dev.Demo.Kube;
 
@@ -11,8 +12,6 @@ internal static class DemoKubeCommand
 {
     private const string ClusterName = "demo";
     private const string CredentialId = "cred-demo-kube";
-    private const string ClusterPath = "/api/v1/kube-clusters/" + ClusterName;
-    private const string CredentialPath = "/api/v1/credentials/" + CredentialId;
 
     internal static Command Create(CliContext context)
     {
@@ -39,17 +38,19 @@ internal static class DemoKubeCommand
 
     private static async Task StartAsync(CliContext context, string? environment, CancellationToken cancellationToken)
     {
-        var (data, cavra, printer) = (ApiConnectionSettings.FindDataDirectory(context), context.CommandName, new CliOutputPrinter(context, false));
+        var data = ApiConnectionSettings.FindDataDirectory(context);
+        var cavra = context.CommandName;
+        var printer = new CliOutputPrinter(context, isJson: false);
         DemoKubePrograms.EnsureInstalled(context);
         using var api = DemoInventoryClient.CreateApiClient(data)
             ?? throw new CliFailureException($"Cavra is not running. Run `{cavra} up`, then try again.");
-        var existing = await FindClusterAsync(api, cancellationToken);
-        if (existing is { } other && other.GetText("credential") != CredentialId)
+        var existing = await FindClusterAsync(api.Client, cancellationToken);
+        if (existing is { } other && other.Credential != CredentialId)
             throw new CliFailureException(
                 $"demo_name_taken: The inventory already has a cluster named {ClusterName}. Remove it with {cavra} kube remove {ClusterName}.");
-        environment ??= existing?.GetText("environment") ?? "dev";
+        environment ??= existing?.Environment ?? "dev";
         var files = await DemoKubeLauncher.StartAsync(context, data, cancellationToken);
-        await RegisterAsync(api, files, environment, cancellationToken);
+        await RegisterAsync(api.Client, files, environment, cancellationToken);
 
         var environmentOption = environment == "dev" ? "" : $" --env {environment}";
         printer.PrintLine($"The cluster {ClusterName} ({environment}) is running at {files.ReadAddress()}.");
@@ -62,21 +63,20 @@ internal static class DemoKubeCommand
         printer.PrintLine($"To remove the cluster, run {cavra} demo kube --remove");
     }
 
-    private static async Task RegisterAsync(ApiClient api, DemoKubeFiles files, string environment, CancellationToken cancellationToken)
+    private static async Task RegisterAsync(CavraClient client, DemoKubeFiles files, string environment, CancellationToken cancellationToken)
     {
         using var token = new ByteArrayContent(Encoding.ASCII.GetBytes(files.ReadToken())) { Headers = { ContentType = new("application/octet-stream") } };
-        await api.SendAsync(HttpMethod.Put, $"{CredentialPath}?scope={environment}", token, cancellationToken);
-        var cluster = new JsonObject
+        await client.Credentials[CredentialId].PutAsync(token, new() { Scope = environment }, cancellationToken);
+        var cluster = new KubernetesClusterRequest
         {
-            ["environment"] = environment,
-            ["server"] = files.ReadAddress(),
-            ["certificate_authority"] = await File.ReadAllTextAsync(files.Certificate, cancellationToken),
-            ["credential"] = CredentialId,
-            ["default_namespace"] = DemoKubeControlPlane.Namespace,
-            ["labels"] = new JsonObject { ["site"] = "demo" },
+            Environment = environment,
+            Server = files.ReadAddress(),
+            CertificateAuthority = await File.ReadAllTextAsync(files.Certificate, cancellationToken),
+            Credential = CredentialId,
+            DefaultNamespace = DemoKubeControlPlane.Namespace,
+            Labels = [new("site", "demo")],
         };
-        using var body = new StringContent(cluster.ToJsonString(), Encoding.UTF8, "application/json");
-        await api.SendAsync(HttpMethod.Put, ClusterPath, body, cancellationToken);
+        await client.KubeClusters[ClusterName].PutAsync(cluster, cancellationToken);
     }
 
     private static async Task RemoveAsync(CliContext context, CancellationToken cancellationToken)
@@ -84,10 +84,10 @@ internal static class DemoKubeCommand
         var data = ApiConnectionSettings.FindDataDirectory(context);
         var wasRemoved = await DemoKubeLauncher.StopAsync(context, data);
         using var api = DemoInventoryClient.CreateApiClient(data);
-        if (api is not null && (await FindClusterAsync(api, cancellationToken))?.GetText("credential") == CredentialId)
+        if (api is not null && (await FindClusterAsync(api.Client, cancellationToken))?.Credential == CredentialId)
         {
-            await api.DeleteAsync(ClusterPath, cancellationToken);
-            await api.DeleteAsync(CredentialPath, cancellationToken);
+            await api.Client.KubeClusters[ClusterName].DeleteAsync(cancellationToken);
+            await api.Client.Credentials[CredentialId].DeleteAsync(cancellationToken);
             wasRemoved = true;
         }
 
@@ -95,15 +95,6 @@ internal static class DemoKubeCommand
     }
 
     // The list is sorted by name and has no filter for it, so read every page.
-    private static async Task<JsonElement?> FindClusterAsync(ApiClient api, CancellationToken cancellationToken)
-    {
-        var query = "";
-        while (true)
-        {
-            var page = await api.GetAsync("/api/v1/kube-clusters?limit=200" + query, cancellationToken);
-            if (page.GetItems("items").Where(item => item.GetText("name") == ClusterName).ToList() is [var found]) return found;
-            if (page.GetText("next_cursor") is not { Length: > 0 } cursor) return null;
-            query = "&cursor=" + Uri.EscapeDataString(cursor);
-        }
-    }
+    private static ValueTask<KubernetesCluster?> FindClusterAsync(CavraClient client, CancellationToken cancellationToken) =>
+        client.KubeClusters.ListAsync(cancellationToken).FirstOrDefaultAsync(cluster => cluster.Name == ClusterName, cancellationToken);
 }
