@@ -22,6 +22,7 @@ internal sealed class OrchestratorStandIn
     private readonly Lock _lock = new();
     private readonly List<AgentFrame> _receivedFrames = [];
     private TaskCompletionSource<IWorkerLink> _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _lastSend = Task.CompletedTask;
     private int _messageCount;
 
     internal bool AcknowledgesFrames { get; set; } = true;
@@ -163,8 +164,9 @@ internal sealed class OrchestratorStandIn
                 _assigned.Remove(cancel.AssignmentId);
         }
 
-        await (await WaitForConnectionAsync()).SendFramesAsync(
-            [frame with { MessageId = frame.MessageId ?? $"down-{Interlocked.Increment(ref _messageCount)}" }],
+        await SendInTurnAsync(
+            await WaitForConnectionAsync(),
+            frame with { MessageId = frame.MessageId ?? $"down-{Interlocked.Increment(ref _messageCount)}" },
             CancellationToken.None
         );
     }
@@ -216,7 +218,22 @@ internal sealed class OrchestratorStandIn
             _ => null,
         };
         if (reply is not null)
-            await link.SendFramesAsync([reply], cancellationToken);
+            await SendInTurnAsync(link, reply, cancellationToken);
+    }
+
+    // A link supports one sender at a time, but a test can send its next frame while the previous one is being acknowledged.
+    private async Task SendInTurnAsync(IWorkerLink link, AgentFrame frame, CancellationToken cancellationToken)
+    {
+        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Interlocked.Exchange(ref _lastSend, sent.Task);
+        try
+        {
+            await link.SendFramesAsync([frame], cancellationToken);
+        }
+        finally
+        {
+            sent.SetResult();
+        }
     }
 
     internal static AssignFrame CreateAssignment(int sessionId, params PlannedStep[] steps) => new()
