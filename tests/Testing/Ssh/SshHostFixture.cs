@@ -12,6 +12,9 @@ public sealed class SshHostFixture : IAsyncDisposable
 {
     private const string FolderPrefix = "cavra-hosts-";
     private const int FirstHostNumber = 11;
+
+    // OpenSSH's default key exchange takes most of a login's CPU time. The tests that use the demo hosts still cover it.
+    private const string FastKeyExchangeConfig = "KexAlgorithms -sntrup761*";
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(60);
     private readonly string _folder;
     private readonly IDisposable _ownerLock;
@@ -115,7 +118,8 @@ public sealed class SshHostFixture : IAsyncDisposable
         Shell = options.Shell,
         FullDisks = options.HasFullDisks ? ["/data", "/tmp"] : [],
         HasWebServer = options.HasWebServer,
-        ExtraSshdConfig = options.ExtraSshdConfig,
+        // sshd uses the first value of a setting, so a test can override the default.
+        ExtraSshdConfig = $"{options.ExtraSshdConfig}\n{FastKeyExchangeConfig}",
         Sudoers = options.Sudoers,
         DoasConfig = options.DoasConfig,
         Password = options.Password,
