@@ -63,7 +63,7 @@ public sealed class TestScriptTests : IDisposable
         var (code, output) = await RunTestScriptAsync("--slow", FailsOnce);
 
         code.ShouldBe(0, output);
-        output.ShouldContain("UNSTEADY Some.Test");
+        output.ShouldEndWith("UNSTEADY Some.Test\n1 passed, 0 failed, 0 skipped\n");
     }
 
     [Theory]
