@@ -169,7 +169,7 @@ public sealed class HandoffEndpointsTests(ApiFixture fixture)
 
     private static async Task<JsonElement> WaitForEvidenceAsync(TestTenant tenant, string id)
     {
-        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.Zero);
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(20));
         return await poller.ReadUntilAsync(async () =>
         {
             var rows = await tenant.Operator.GetAsync(AssuranceServerFixture.DrillsPath + "?metadata_kind=go-backend-rollback-drill-worker-handoff-readiness");
@@ -179,7 +179,7 @@ public sealed class HandoffEndpointsTests(ApiFixture fixture)
 
     private static async Task<JsonElement> WaitForFirstCheckRunAsync(TestTenant tenant, string id)
     {
-        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.Zero);
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(20));
         return await poller.ReadUntilAsync(
             async () => (await tenant.Operator.GetAsync($"{BasePath}/{id}"))["checks"][0],
             check => check.GetProperty("last_run_at").ValueKind != JsonValueKind.Null,

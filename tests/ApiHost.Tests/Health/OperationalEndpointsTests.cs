@@ -56,7 +56,7 @@ public sealed class OperationalEndpointsTests(ApiFixture fixture)
         var anonymous = host.CreateClient(null);
         (await anonymous.GetAsync("/readyz"))["checks"].GetProperty("policy").GetString().ShouldBe("ok");
         await File.WriteAllTextAsync(file, validPolicy + "rulez: 1\n");
-        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.Zero);
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(20));
         // The server checks the file once per second.
         var ready = await poller.ReadUntilAsync(() => anonymous.GetAsync("/readyz"), response => response["checks"].GetProperty("policy").GetString() != "ok");
         ready.Status.ShouldBe(200);

@@ -74,7 +74,7 @@ public sealed class McpIncidentBudgetTests(ApiFixture fixture)
 
     private static async Task ApproveWaitingSessionAsync(TestTenant tenant)
     {
-        var poller = new Poller(TestApiServer.WaitTimeout, TimeSpan.Zero);
+        var poller = new Poller(TestApiServer.WaitTimeout, TimeSpan.FromMilliseconds(20));
         var sessionId = await poller.ReadUntilAsync(() => FindSessionAwaitingApprovalAsync(tenant), id => id != 0, "a run that waits for approval");
         await tenant.Viewer.WaitForEventAsync(sessionId, "approval.notified");
         var approval = (await tenant.Approver.GetAsync("/api/v1/approvals"))["items"].EnumerateArray().ShouldHaveSingleItem("one decision covers the plan");

@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Testing.Collections;
 using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.Configuration;
@@ -10,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
 /// <summary>
-/// A real server shared by this project's tests, with Kestrel, embedded grains and PostgreSQL. Each test uses its own tenant.
+/// A real server shared by the tests of one shard, with Kestrel, embedded grains and PostgreSQL. Each test uses its own tenant.
 /// </summary>
 public sealed class ApiFixture : IAsyncLifetime
 {
@@ -28,6 +29,7 @@ public sealed class ApiFixture : IAsyncLifetime
 }
 
 [CollectionDefinition(Name)]
+[Shards(3)]
 public sealed class ApiCollection : ICollectionFixture<ApiFixture>
 {
     public const string Name = "api";
