@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -11,6 +12,7 @@ namespace Cavra.Actors.Cli.Tests.SampleRunbooks;
 public sealed class SampleRunbookFileTests
 {
     private static readonly string SamplesDirectory = Path.Combine(AppContext.BaseDirectory, "Samples");
+    private static readonly ConcurrentDictionary<string, RunbookLoadResult> SamplesByName = new(StringComparer.Ordinal);
 
     public static TheoryData<string> SampleNames => new(ListSampleNames());
 
@@ -90,5 +92,6 @@ public sealed class SampleRunbookFileTests
     private static List<string> ListSampleNames() =>
         [.. Directory.GetFiles(SamplesDirectory, "*.yaml").Select(f => Path.GetFileNameWithoutExtension(f)).Order(StringComparer.Ordinal)];
 
-    private static RunbookLoadResult LoadSample(string name) => RunbookLoader.Load(File.ReadAllText(Path.Combine(SamplesDirectory, name + ".yaml")));
+    private static RunbookLoadResult LoadSample(string name) =>
+        SamplesByName.GetOrAdd(name, static key => RunbookLoader.Load(File.ReadAllText(Path.Combine(SamplesDirectory, key + ".yaml"))));
 }

@@ -84,8 +84,10 @@ public sealed class KnownValuePropertyTests
         }
 
         pairs.Count.ShouldBeGreaterThan(1_000);
-        pairs.Where(pair => IsWeaker(pair.Written, pair.Moved, EnvironmentProfile.DevFlex)
-            || IsWeaker(pair.Written, pair.Moved, EnvironmentProfile.ProdStandard)).Select(pair => pair.Moved + "\n").ShouldBeEmpty();
+        pairs.GroupBy(pair => pair.Written, pair => pair.Moved, StringComparer.Ordinal)
+            .SelectMany(forms => FindWeakerForms(forms.Key, forms, EnvironmentProfile.DevFlex)
+                .Union(FindWeakerForms(forms.Key, forms, EnvironmentProfile.ProdStandard), StringComparer.Ordinal))
+            .Select(moved => moved + "\n").ShouldBeEmpty();
     }
 
     /// <summary>Bash confirms that each form really passes the word, and the analysis must find the same arguments.</summary>
@@ -109,13 +111,16 @@ public sealed class KnownValuePropertyTests
                 .ShouldContain(command => command.Arguments.SequenceEqual(words.Skip(1).Select(text => new ShellWord(text))), script);
     }
 
-    private static bool IsWeaker(string written, string moved, EnvironmentProfile profile)
+    private static IEnumerable<string> FindWeakerForms(string written, IEnumerable<string> forms, EnvironmentProfile profile)
     {
-        var (before, after) = (Evaluate(written, profile), Evaluate(moved, profile));
+        var before = Evaluate(written, profile);
         // A denial for another reason, such as a nested shell, must not hide a missed rule. Only a word that cannot be analyzed as
         // written may match fewer rules.
         var isAnalyzable = CommandAnalyzer.Analyze(CreateCommand(written)).Commands.All(command => !command.Arguments.Any(word => word.Dynamic));
-        return DecisionStrictnessComparer.GetStrictnessLevel(after) < DecisionStrictnessComparer.GetStrictnessLevel(before)
+        return forms.Where(moved => IsWeaker(Evaluate(moved, profile)));
+
+        bool IsWeaker(PolicyDecision after) =>
+            DecisionStrictnessComparer.GetStrictnessLevel(after) < DecisionStrictnessComparer.GetStrictnessLevel(before)
             || (isAnalyzable && before.Rules.Any(hit => hit.Id != PolicyEvaluator.InScopeRule && after.Rules.All(other => other.Id != hit.Id)));
     }
 
