@@ -53,28 +53,38 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
         var parents = BuildMemberToGroupLookup(g => g.Children);
         var directGroups = BuildMemberToGroupLookup(g => g.Hosts);
         var order = new LabelRanker(_groups.Where(g => g.Key != AllGroup).Select(g => g.Value.Variables), _hosts.Values.Select(h => h.Variables));
+        // Check the limit for all hosts first, because merging that many variables takes seconds.
+        foreach (var (name, host) in _hosts.DistinctBy(pair => GetScopeKey(pair.Key), StringComparer.Ordinal))
+            CountInheritedOrThrow(FindInheritedGroups(directGroups[name], parents).Sum(group => 1 + _groups[group].Variables.Count), host);
+
         var scopes = new Dictionary<string, AnsibleGroupScope>(StringComparer.Ordinal);
         foreach (var (name, host) in _hosts)
         {
-            var scopeKey = string.Join('\n', directGroups[name].Order(StringComparer.Ordinal));
-            if (!scopes.TryGetValue(scopeKey, out var scope)) scopes[scopeKey] = scope = BuildScope(directGroups[name], parents, depths, order, host);
+            var scopeKey = GetScopeKey(name);
+            if (!scopes.TryGetValue(scopeKey, out var scope))
+                scopes[scopeKey] = scope = BuildScope(FindInheritedGroups(directGroups[name], parents), depths, order);
             AnsibleHostConverter.AddHost(builder, name, host.Line, host.Variables, scope, order);
         }
+
+        string GetScopeKey(string hostName) => string.Join('\n', directGroups[hostName].Order(StringComparer.Ordinal));
     }
 
-    private AnsibleGroupScope BuildScope(
-        IEnumerable<string> directGroups, ILookup<string, string> parents, Dictionary<string, int> depths, LabelRanker order, InventoryHostEntry host)
+    private HashSet<string> FindInheritedGroups(IEnumerable<string> directGroups, ILookup<string, string> parents)
     {
         var groups = new HashSet<string>(StringComparer.Ordinal);
         var pending = new Stack<string>(directGroups.Append(AllGroup));
         while (pending.TryPop(out var group))
         {
-            if (!_groups.TryGetValue(group, out var definition) || !groups.Add(group))
+            if (!_groups.ContainsKey(group) || !groups.Add(group))
                 continue;
-            CountInheritedOrThrow(1 + definition.Variables.Count, host);
             foreach (var parent in parents[group]) pending.Push(parent);
         }
 
+        return groups;
+    }
+
+    private AnsibleGroupScope BuildScope(HashSet<string> groups, Dictionary<string, int> depths, LabelRanker order)
+    {
         // Use Ansible's precedence: a child group overrides its parent, the later name wins at equal depth, and host variables override all
         // groups.
         var ordered = groups.OrderBy(g => depths[g]).ThenBy(g => g, StringComparer.Ordinal).Select(g => _groups[g].Variables).ToList();
