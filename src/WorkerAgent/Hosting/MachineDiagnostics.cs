@@ -2,16 +2,14 @@ using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
 /// <summary>Explains the detected sandbox controls, with a command that fixes each missing one.</summary>
 internal static class MachineDiagnostics
 {
-    private const string SettingsFile = "/etc/cavra/worker.env";
-
     // The kernel settings that disable user namespaces when they are 0, each with a value that enables them.
     private static readonly (string Name, string Value)[] NamespaceSettings =
         [("user.max_user_namespaces", "16384"), ("kernel.unprivileged_userns_clone", "1")];
@@ -27,7 +25,7 @@ internal static class MachineDiagnostics
     {
         var sandbox = machine.DetectedControls[SandboxControlNames.Namespaces];
         var namespaces = sandbox.Ok ? DiagnosticCheck.ForSuccess("user_namespaces", "available") : DescribeUserNamespaces(settingsFolder);
-        DiagnosticCheck Describe(string name, string control, Func<string> getFix)
+        DiagnosticCheck Describe(string name, string control, string? fix = null)
         {
             var (isAvailable, detail) = machine.DetectedControls[control];
             var blocked = SandboxProfile.Names.Where(profile => SandboxProfile.FindByName(profile)!.Required.Contains(control)).ToList();
@@ -35,22 +33,33 @@ internal static class MachineDiagnostics
                 return DiagnosticCheck.ForSuccess(name, detail);
             var isFatal = environments.Any(environment => WorkerSandboxRules.ListProfiles(environment).All(blocked.Contains));
             var effect = blocked.Count == SandboxProfile.Names.Length ? "No step can run" : $"Steps cannot run under {string.Join(", ", blocked)}";
-            return new(name, isFatal ? DiagnosticStatus.Failed : DiagnosticStatus.Warning, $"{GetCause(detail)}. {effect}", getFix());
+            return new(name, isFatal ? DiagnosticStatus.Failed : DiagnosticStatus.Warning, $"{GetCause(detail)}. {effect}",
+                fix ?? SandboxFixCatalog.GetFix(control, detail));
         }
 
         return
         [
             DiagnosticCheck.ForSuccess(WorkerReport.BubblewrapCheck, "a supported version is installed"),
-            Describe(WorkerReport.SandboxCheck, SandboxControlNames.Namespaces, () => namespaces.Fix ?? GetSandboxFix(sandbox.Detail)),
+            Describe(WorkerReport.SandboxCheck, SandboxControlNames.Namespaces, namespaces.Fix),
             namespaces,
-            Describe("step_user", SandboxControlNames.UidMapping, () => $"sudoedit {SettingsFile}  # set CAVRA_SANDBOX__UID, then restart"),
-            Describe("seccomp", SandboxControlNames.Seccomp, () => "sudo apt-get install linux-image-generic  # then reboot"),
-            Describe("cgroups", SandboxControlNames.Cgroup, GetCgroupFix),
-            Describe("apparmor", SandboxControlNames.Mac, () => AppArmorProfileManager.IsEnabled
-                ? AppArmorProfileManager.LoadCommand
-                : $"echo CAVRA_SANDBOX__MAC=available | sudo tee -a {SettingsFile}  # only if other access control confines it; then restart"),
+            Describe("step_user", SandboxControlNames.UidMapping),
+            Describe("seccomp", SandboxControlNames.Seccomp),
+            Describe("cgroups", SandboxControlNames.Cgroup),
+            Describe("apparmor", SandboxControlNames.Mac),
         ];
     }
+
+    /// <summary>Returns a failed check for each profile that has all of its controls but did not pass its escape probes.</summary>
+    internal static IEnumerable<DiagnosticCheck> DescribeProbes(
+        MachineSandboxSupport machine, IReadOnlyDictionary<string, SandboxProbeResult> failures)
+    {
+        foreach (var profile in machine.SupportedProfiles)
+            if (failures.TryGetValue(profile, out var probe))
+                yield return new("escape_probes", DiagnosticStatus.Failed, $"{GetCause(probe)}. Steps cannot run under {profile}",
+                    SandboxFixCatalog.GetFix(probe.Control, probe.Failure!));
+    }
+
+    internal static string GetCause(SandboxProbeResult probe) => $"probe {probe.Name} failed: {GetCause(probe.Failure!)}";
 
     /// <summary>Returns a control's detail without the command that fixes it.</summary>
     internal static string GetCause(string detail) =>
@@ -73,23 +82,4 @@ internal static class MachineDiagnostics
                 AppArmorProfileManager.LoadCommand)
             : new(name, DiagnosticStatus.Skipped, "no kernel setting disables them, but the sandbox did not start");
     }
-
-    private static string GetSandboxFix(string detail)
-    {
-        if (IsContainer())
-            return "docker run --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined IMAGE";
-        // The kernel refuses a fresh /proc while parts of the existing one are covered.
-        return detail.Contains("mount proc", StringComparison.Ordinal)
-            ? "sudo systemctl edit cavra-worker@.service  # set ProtectKernelTunables=no, ProtectKernelLogs=no and ProtectHostname=no"
-            : "sudo apt-get install --reinstall bubblewrap";
-    }
-
-    private static string GetCgroupFix() =>
-        IsContainer() ? "docker run --privileged --cgroupns=private IMAGE"
-        : Environment.GetEnvironmentVariable("SYSTEMD_EXEC_PID") == Environment.ProcessId.ToString(CultureInfo.InvariantCulture)
-            ? "sudo systemctl edit cavra-worker@.service  # set Delegate=yes, then restart"
-        : $"sudo {(Environment.GetEnvironmentVariable("CAVRA_HOME") is { } home ? ShellQuoting.Quote(home + "/cavra") : "cavra")} up";
-
-    private static bool IsContainer() =>
-        File.Exists("/.dockerenv") || File.Exists("/run/.containerenv") || Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is not null;
 }

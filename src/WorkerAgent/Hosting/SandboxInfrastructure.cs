@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
@@ -16,6 +17,9 @@ internal sealed class SandboxInfrastructure
     private readonly BubblewrapSandboxLauncher _launcher;
     private readonly string _probeFolder;
     private readonly string _label;
+    private readonly Channel<bool> _checkRequests =
+        System.Threading.Channels.Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
     private (bool Ok, string Detail) _mac;
     private string _cgroupDetail = "";
 
@@ -30,10 +34,18 @@ internal sealed class SandboxInfrastructure
         {
             GatewayPorts = options.GatewayPorts,
         };
-        Proofs = new SandboxVerifier(_launcher, _probeFolder, _label, macActive: false, hasCgroups: false, options.ProofMaxAge, time);
+        Proofs = new SandboxVerifier(_launcher, _probeFolder, _label, macActive: false, hasCgroups: false, options.ProofMaxAge, time)
+        {
+            OnFailuresChanged = RequestCheck,
+        };
+        Launcher = new MonitoredSandboxLauncher(_launcher, RequestCheck);
     }
 
-    internal ISandboxLauncher Launcher => _launcher;
+    /// <summary>The launcher for steps. Test sandboxes bypass it, so that a failed check does not request another.</summary>
+    internal ISandboxLauncher Launcher { get; }
+
+    /// <summary>Has an item if a sandbox did not start, or a verification had a new outcome, since the last item was read.</summary>
+    internal ChannelReader<bool> CheckRequests => _checkRequests.Reader;
 
     internal MachineSandboxSupport Machine { get; } = new(ImmutableDictionary<string, (bool Ok, string Detail)>.Empty);
 
@@ -53,24 +65,52 @@ internal sealed class SandboxInfrastructure
         if (await BubblewrapVersionChecker.CheckVersionAsync(bubblewrap) is { } problem)
             throw new WorkerStartupException(problem);
         var setup = new SandboxInfrastructure(options, bubblewrap, time);
-        await setup.DetectMissingControlsAsync();
+        await setup.DetectControlsAsync(shouldRetest: true);
         return setup;
     }
 
     /// <summary>Checks the controls that are not known to work, and starts to use those that do. Must not be called concurrently.</summary>
-    internal async Task DetectMissingControlsAsync()
+    /// <param name="shouldRetest">Whether to start a test sandbox even if the last one worked.</param>
+    internal async Task DetectControlsAsync(bool shouldRetest)
     {
         var before = Proofs.ActiveControls;
-        if (!_mac.Ok)
-            _mac = AppArmorProfileManager.EnsureProfilesLoaded();
-        if (Cgroups is null)
-            (Cgroups, _cgroupDetail) = CgroupHierarchy.CreateIfSupported($"{CgroupHierarchy.GetFolderName(Environment.ProcessId)}-{_label[^8..]}");
+        var test = Machine.DetectedControls.GetValueOrDefault(SandboxControlNames.Namespaces);
+        // A sandbox also fails if its AppArmor profile or parent control group has been removed, so both are set up again. A control that
+        // was in use is never given up, because steps that passed their checks rely on it.
+        if (!_mac.Ok || !test.Ok)
+        {
+            var mac = AppArmorProfileManager.EnsureProfilesLoaded();
+            if (!_mac.Ok) _mac = mac;
+        }
+
+        if (Cgroups is null || !test.Ok)
+        {
+            var cgroups = CgroupHierarchy.CreateIfSupported($"{CgroupHierarchy.GetFolderName(Environment.ProcessId)}-{_label[^8..]}");
+            if (Cgroups is null) (Cgroups, _cgroupDetail) = cgroups;
+        }
+
         _launcher.UseControls(Cgroups, _mac.Ok ? AppArmorProfileManager.SandboxProfileName : null);
         Proofs.ActiveControls = (_mac.Ok, Cgroups is not null);
-        var test = Machine.DetectedControls.GetValueOrDefault(SandboxControlNames.Namespaces);
         var detected = await MachineSandboxSupport.DetectControlsAsync(
             _launcher, _cgroupDetail, Cgroups is not null, _mac, _options.MacAssumed, _probeFolder, _label,
-            test.Ok && before == Proofs.ActiveControls ? test : null);
+            !shouldRetest && test.Ok && before == Proofs.ActiveControls ? test : null);
         Machine.DetectedControls = detected.DetectedControls;
     }
+
+    /// <summary>Returns why each profile cannot run, sorted by name. The others can run.</summary>
+    internal ImmutableSortedDictionary<string, string> FindProfileProblems()
+    {
+        var problems = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
+        foreach (var name in SandboxProfile.Names)
+        {
+            if (Machine.FindMissingControl(SandboxProfile.FindByName(name)!) is { } missing)
+                problems[name] = MachineDiagnostics.GetCause(missing.Detail);
+            else if (Proofs.Failures.TryGetValue(name, out var probe))
+                problems[name] = MachineDiagnostics.GetCause(probe);
+        }
+
+        return problems.ToImmutable();
+    }
+
+    private void RequestCheck() => _checkRequests.Writer.TryWrite(true);
 }

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
 /// <summary>
-/// Reports which sandbox profiles the worker can run, to the server and in its <see cref="WorkerReport"/>. While a profile of the worker's
-/// environments cannot run, it checks the machine again, so that a repair needs no restart.
+/// Reports which sandbox profiles the worker can run, to the server and in its <see cref="WorkerReport"/>. It checks the machine again when
+/// a sandbox fails, and periodically while a profile cannot run, so that a repair needs no restart. A healthy worker does no work here.
 /// </summary>
 internal sealed partial class WorkerHealthMonitor(
     WorkerAgentOptions options, SandboxInfrastructure setup, TimeProvider time, ILogger<WorkerHealthMonitor> log)
@@ -18,12 +18,13 @@ internal sealed partial class WorkerHealthMonitor(
     private readonly Lock _lock = new();
     private TaskCompletionSource _change = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ImmutableArray<DiagnosticCheck> _machineChecks = [];
+    private ImmutableSortedDictionary<string, string> _problems = setup.FindProfileProblems();
     private DiagnosticCheck? _connection;
 
-    /// <summary>Completes when the supported profiles change. Read it before <see cref="Profiles"/>.</summary>
+    /// <summary>Completes when the profiles that can run change. Read it before <see cref="Profiles"/>.</summary>
     internal Task NextChange => Volatile.Read(ref _change).Task;
 
-    internal ImmutableArray<string> Profiles => setup.Machine.SupportedProfiles;
+    internal ImmutableArray<string> Profiles => [.. SandboxProfile.Names.Except(_problems.Keys, StringComparer.Ordinal)];
 
     /// <summary>Creates the sandbox components and the first report. If bubblewrap is unusable, the report says so.</summary>
     internal static async Task<(SandboxInfrastructure Setup, WorkerHealthMonitor Health)> CreateAsync(
@@ -44,12 +45,8 @@ internal sealed partial class WorkerHealthMonitor(
     }
 
     /// <summary>Returns a registration label for each profile that cannot run.</summary>
-    internal IEnumerable<KeyValuePair<string, string>> CreateLabels()
-    {
-        foreach (var name in SandboxProfile.Names)
-            if (setup.Machine.FindMissingControl(SandboxProfile.FindByName(name)!) is { } missing)
-                yield return WorkerSandboxRules.CreateLabel(name, MachineDiagnostics.GetCause(missing.Detail));
-    }
+    internal IEnumerable<KeyValuePair<string, string>> CreateLabels() =>
+        _problems.Select(problem => WorkerSandboxRules.CreateLabel(problem.Key, problem.Value));
 
     /// <summary>Records the result of a connection attempt.</summary>
     /// <param name="problem">Why the attempt failed, or null if the worker is connected.</param>
@@ -67,29 +64,59 @@ internal sealed partial class WorkerHealthMonitor(
         }
     }
 
-    /// <summary>Checks the machine with increasing delays, and returns once every profile of the worker's environments can run.</summary>
-    internal async Task RunUntilHealthyAsync(CancellationToken cancellationToken)
+    /// <summary>Checks the machine on request, and with increasing delays while it needs a repair. Runs until canceled.</summary>
+    internal async Task RunAsync(CancellationToken cancellationToken)
     {
         var delay = FirstRetryDelay;
-        while (options.Environments.SelectMany(WorkerSandboxRules.ListProfiles).Except(Profiles, StringComparer.Ordinal).Any())
+        while (true)
         {
-            await Task.Delay(delay, time, cancellationToken);
-            delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
-            var (profiles, controls) = (Profiles, setup.Machine.DetectedControls);
-            try
+            var needsRepair = setup.Proofs.Failures.Count > 0
+                || options.Environments.SelectMany(WorkerSandboxRules.ListProfiles).Any(_problems.ContainsKey);
+            var isRequested = await WaitForRequestAsync(needsRepair ? delay : Timeout.InfiniteTimeSpan, cancellationToken);
+            var profiles = Profiles;
+            var controls = setup.Machine.DetectedControls;
+            await CheckMachineAsync(isRequested);
+            _problems = setup.FindProfileProblems();
+            var hasChanged = !Profiles.SequenceEqual(profiles, StringComparer.Ordinal);
+            if (hasChanged || controls.Except(setup.Machine.DetectedControls).Any()) ReportMachine(shouldLog: hasChanged);
+            if (!hasChanged)
             {
-                await setup.DetectMissingControlsAsync();
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
-            {
-                LogCheckFailed(log, error);
+                if (!isRequested) delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
+                continue;
             }
 
-            var hasChanged = !Profiles.SequenceEqual(profiles, StringComparer.Ordinal);
-            if (controls.Except(setup.Machine.DetectedControls).Any()) ReportMachine(shouldLog: hasChanged);
-            if (!hasChanged) continue;
+            delay = FirstRetryDelay;
             LogProfilesChanged(log, string.Join(',', Profiles));
             Interlocked.Exchange(ref _change, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        }
+    }
+
+    /// <summary>Returns true if a check was requested, or false after the timeout.</summary>
+    private async Task<bool> WaitForRequestAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var timeoutCts = new CancellationTokenSource(timeout, time);
+        using var waitCts = CancellationTokenSource.CreateLinkedTokenSource(timeoutCts.Token, cancellationToken);
+        try
+        {
+            return await setup.CheckRequests.ReadAsync(waitCts.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    private async Task CheckMachineAsync(bool isRequested)
+    {
+        try
+        {
+            await setup.DetectControlsAsync(shouldRetest: isRequested);
+            foreach (var name in setup.Machine.SupportedProfiles.Where(setup.Proofs.Failures.ContainsKey))
+                await setup.Proofs.RefreshVerificationAsync(SandboxProfile.FindByName(name)!);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
+        {
+            LogCheckFailed(log, error);
         }
     }
 
@@ -107,7 +134,8 @@ internal sealed partial class WorkerHealthMonitor(
 
     private void ReportMachine(bool shouldLog)
     {
-        var checks = MachineDiagnostics.DescribeControls(setup.Machine, options.Environments);
+        var checks = MachineDiagnostics.DescribeControls(setup.Machine, options.Environments)
+            .AddRange(MachineDiagnostics.DescribeProbes(setup.Machine, setup.Proofs.Failures));
         lock (_lock)
         {
             _machineChecks = checks;

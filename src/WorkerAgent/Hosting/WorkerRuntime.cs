@@ -26,7 +26,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
     // timeout.
     private static readonly TimeSpan DrainUnreachableTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The delay before sandbox verification is retried after any failure.</summary>
+    /// <summary>The delay before sandbox verification is retried after a timeout. The health monitor retries failures.</summary>
     private static readonly TimeSpan VerificationRetryDelay = TimeSpan.FromSeconds(10);
 
     // The interval between attempts to unregister during a drain.
@@ -188,7 +188,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
         {
             SharedLogins = credentials.SharedLogins,
         };
-        agent._verificationTask = Task.WhenAll(health.RunUntilHealthyAsync(agent._shutdownCts.Token), RunSandboxVerificationLoopAsync(
+        agent._verificationTask = Task.WhenAll(health.RunAsync(agent._shutdownCts.Token), RunSandboxVerificationLoopAsync(
             setup.Proofs, setup.Machine, options, time, loggerFactory.CreateLogger<WorkerRuntime>(), agent._shutdownCts.Token));
         return agent;
     }
@@ -232,7 +232,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
                     LogVerificationInconclusive(log, profile.Name, unfinishedProbe.Failure!);
                 else
                     LogVerificationFailed(log, profile.Name, proof.FirstFailure.Control, proof.FirstFailure.Name, proof.FirstFailure.Failure!);
-                if (proof.FirstFailure is not null && delay > VerificationRetryDelay)
+                if (proof.FirstFailure is { IsInconclusive: true } && delay > VerificationRetryDelay)
                     delay = VerificationRetryDelay;
             }
 

@@ -4,7 +4,9 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
+using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Hosting;
 
@@ -32,6 +34,70 @@ public sealed class WorkerHealthTests : WorkerTestBase
         Orchestrator.Registration.Labels.ShouldNotContainKey("cannot_run.dev-flex");
         ReadCheck(WorkerReport.SandboxCheck).Status.ShouldBe(DiagnosticStatus.Ok);
         ReadCheck(WorkerReport.ConnectionCheck).Status.ShouldBe(DiagnosticStatus.Ok);
+    }
+
+    [Fact]
+    public async Task Step_SandboxBrokeAfterHealthyStart_WithdrawsProfilesUntilRepaired()
+    {
+        var marker = Path.Combine(Folder, "broken");
+        var program = WriteScript($"""
+            [ -e {marker} ] || exec {MachineSandboxSupport.FindProgram("bwrap", null)} "$@"
+            echo "bwrap: setting up uid map: Permission denied" >&2; exit 1
+            """);
+        await StartWorkerAsync(options => options with { BubblewrapPath = program });
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "true"));
+        (await Orchestrator.AssignSessionAsync(assignment)).Ok.ShouldBeTrue();
+
+        await File.WriteAllTextAsync(marker, "");
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
+
+        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).Reason.ShouldBe(StepReason.SandboxError);
+        await Poller.UntilAsync(() => Orchestrator.Registration!.Sandbox.IsEmpty);
+        Orchestrator.Registration!.Labels["cannot_run.dev-flex"].ShouldContain("setting up uid map");
+        ReadCheck(WorkerReport.SandboxCheck).Status.ShouldBe(DiagnosticStatus.Failed);
+        File.Delete(marker);
+        await Poller.UntilAsync(() => Orchestrator.Registration.Sandbox.Contains("dev-flex"));
+        ReadCheck(WorkerReport.SandboxCheck).Status.ShouldBe(DiagnosticStatus.Ok);
+    }
+
+    [Fact]
+    public async Task Verification_ProbeFails_WithdrawsOnlyProbedProfilesUntilItPasses()
+    {
+        var marker = Path.Combine(Folder, "broken");
+        var bubblewrap = MachineSandboxSupport.FindProgram("bwrap", null);
+        var program = WriteScript($"""
+            case "$*" in *{SandboxProbeProgram.ModeArgument}*)
+              [ ! -e {marker} ] || exec {bubblewrap} "$1" "$2" -- printf 'root_write\tthe file was written\n'
+            esac
+            exec /usr/bin/env -i {bubblewrap} "$@"
+            """);
+        await File.WriteAllTextAsync(marker, "");
+
+        await StartWorkerAsync(options => options with { BubblewrapPath = program, Environments = [TargetEnvironment.Prod] });
+
+        Assert.SkipUnless(Worker!.Profiles.Contains("prod-standard"), "prod profiles need control groups");
+        await Poller.UntilAsync(() => Orchestrator.Registration!.Labels.ContainsKey("cannot_run.prod-standard"));
+        Orchestrator.Registration!.Labels["cannot_run.prod-standard"].ShouldContain("root_write");
+        Orchestrator.Registration.Sandbox.ShouldNotContain("prod-standard");
+        Orchestrator.Registration.Sandbox.ShouldContain("dev-flex");
+        WorkerReport.Read(Options.DataFolder)!.Checks.ShouldContain(check => check.Name == "escape_probes" && check.Fix != null);
+        File.Delete(marker);
+        await Poller.UntilAsync(() => Orchestrator.Registration.Sandbox.SequenceEqual(Worker.Profiles));
+        WorkerReport.Read(Options.DataFolder)!.Checks.ShouldNotContain(check => check.Name == "escape_probes");
+    }
+
+    [Fact]
+    public async Task GetFix_EveryControlAndSupervisor_IsACompleteCommand()
+    {
+        var fixes = Enum.GetValues<WorkerSupervisor>().SelectMany(supervisor => SandboxProfile.FindByName("prod-critical")!.Required
+            .Select(control => SandboxFixCatalog.GetFix(control, "cannot mount proc", supervisor))).Distinct().ToList();
+
+        using var parser = System.Diagnostics.Process.Start("sh", ["-n", "-c", string.Join('\n', fixes)]);
+        await parser.WaitForExitAsync(TestContext.Current.CancellationToken);
+
+        parser.ExitCode.ShouldBe(0);
+        // Neither an editor nor a placeholder.
+        fixes.ForEach(fix => fix.Split("  # ")[0].ShouldNotMatch(@"edit\b| [A-Z]+( |$)"));
     }
 
     [Fact]

@@ -43,6 +43,13 @@ internal sealed class SandboxVerifier(
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<string, SandboxVerificationResult> _results = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Task<SandboxVerificationResult>> _inFlight = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, SandboxProbeResult> _failures = new(StringComparer.Ordinal);
+
+    /// <summary>Called when a profile is added to or removed from <see cref="Failures"/>.</summary>
+    internal Action? OnFailuresChanged { get; init; }
+
+    /// <summary>The first failed probe of each profile whose last conclusive verification failed.</summary>
+    internal IReadOnlyDictionary<string, SandboxProbeResult> Failures => _failures;
 
     /// <summary>Whether mandatory access control is active and sandboxes have cgroups. Both can become true after a repair.</summary>
     internal (bool IsMacActive, bool HasCgroups) ActiveControls { get; set; } = (macActive, hasCgroups);
@@ -80,13 +87,24 @@ internal sealed class SandboxVerifier(
         var proof = CreateFailedResult("the sandbox test could not be run");
         try
         {
-            return _results[profile.Name] = proof = await RunProbesAsync(profile);
+            _results[profile.Name] = proof = await RunProbesAsync(profile);
+            RecordOutcome(profile, proof.FirstFailure);
+            return proof;
         }
         finally
         {
             _inFlight.TryRemove(profile.Name, out _);
             completion.SetResult(proof);
         }
+    }
+
+    private void RecordOutcome(SandboxProfile profile, SandboxProbeResult? failure)
+    {
+        if (failure is { IsInconclusive: true }) return;
+        var hadFailed = _failures.ContainsKey(profile.Name);
+        if (failure is null) _failures.TryRemove(profile.Name, out _);
+        else _failures[profile.Name] = failure;
+        if (hadFailed != (failure is not null)) OnFailuresChanged?.Invoke();
     }
 
     private async Task<SandboxVerificationResult> RunProbesAsync(SandboxProfile profile)

@@ -1,0 +1,97 @@
+using Cavra.Actors.Installation.Runtime;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Wire;
+using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.WorkerAgent.Sandbox.Native;
+
+namespace Cavra.Actors.WorkerAgent.Hosting;
+
+/// <summary>What runs the worker, which decides how its settings and privileges are changed.</summary>
+internal enum WorkerSupervisor
+{
+    Shell,
+    Systemd,
+    Container,
+    Pod,
+}
+
+/// <summary>The commands that repair a sandbox control. Each can be pasted as it is.</summary>
+internal static class SandboxFixCatalog
+{
+    private const string UnitFile = "/usr/lib/systemd/system/cavra-worker@.service";
+    private const string DropInFolder = "/etc/systemd/system/cavra-worker@.service.d";
+    private const string RestartCommand = "sudo systemctl try-restart 'cavra-worker@*'";
+    private const string ReinstallCommand = "sudo apt-get install --reinstall bubblewrap";
+
+    private static string StatefulSet => "statefulset/" + Environment.MachineName.TrimEnd("0123456789".ToCharArray()).TrimEnd('-');
+
+    /// <param name="detail">What failed.</param>
+    /// <param name="supervisor">Null to detect it.</param>
+    internal static string GetFix(string control, string detail, WorkerSupervisor? supervisor = null)
+    {
+        var runner = supervisor ?? DetectSupervisor();
+        // A test sandbox fails as a whole if its control group cannot be created.
+        if (control == SandboxControlNames.Cgroup || detail.Contains("/sys/fs/cgroup", StringComparison.Ordinal)) return GetCgroupFix(runner);
+        return control switch
+        {
+            SandboxControlNames.UidMapping => FormatSetting(runner, $"CAVRA_SANDBOX__UID={FindUnusedUserId()}", "an unused user ID"),
+            SandboxControlNames.Seccomp => "sudo apt-get install linux-image-generic  # then reboot",
+            SandboxControlNames.Mac when AppArmorProfileManager.IsEnabled => AppArmorProfileManager.LoadCommand,
+            SandboxControlNames.Mac => FormatSetting(runner, "CAVRA_SANDBOX__MAC=available", "only if other access control confines the worker"),
+            _ => GetSandboxFix(runner, detail),
+        };
+    }
+
+    private static string GetSandboxFix(WorkerSupervisor runner, string detail) => runner switch
+    {
+        WorkerSupervisor.Pod =>
+            $"kubectl rollout restart {StatefulSet}  # after preparing the nodes: docs/guides/kubernetes.md#worker-node-requirements",
+        WorkerSupervisor.Container =>
+            FormatDockerRun("--security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined"),
+        // The kernel refuses a fresh /proc while parts of the existing one are covered.
+        WorkerSupervisor.Systemd when detail.Contains("mount proc", StringComparison.Ordinal) =>
+            FormatDropIn("proc", "ProtectKernelTunables=no ProtectKernelLogs=no ProtectHostname=no"),
+        _ => AppArmorProfileManager.IsEnabled && !AppArmorProfileManager.EnsureProfilesLoaded().Ok
+            ? AppArmorProfileManager.LoadCommand
+            : ReinstallCommand,
+    };
+
+    private static string GetCgroupFix(WorkerSupervisor runner) => runner switch
+    {
+        WorkerSupervisor.Pod => FormatSetting(runner, "CAVRA_WORKER__ENVIRONMENTS=dev,staging", "pods have no writable control group"),
+        WorkerSupervisor.Container => FormatDockerRun("--privileged --cgroupns=private"),
+        WorkerSupervisor.Systemd => FormatDropIn("cgroups", "Delegate=yes ProtectControlGroups=no"),
+        _ => $"sudo {(Environment.GetEnvironmentVariable("CAVRA_HOME") is { } home ? ShellQuoting.Quote(home + "/cavra") : "cavra")} up",
+    };
+
+    private static string FormatSetting(WorkerSupervisor runner, string setting, string remark) => runner switch
+    {
+        WorkerSupervisor.Pod => $"kubectl set env {StatefulSet} {setting}  # {remark}",
+        WorkerSupervisor.Container => $"{FormatDockerRun("--env " + setting)}; {remark}",
+        _ when runner == WorkerSupervisor.Systemd || File.Exists(UnitFile) =>
+            $"echo {setting} | sudo tee -a /etc/cavra/worker.env && {RestartCommand}  # {remark}",
+        _ => $"export {setting}  # {remark}; then start the worker again",
+    };
+
+    // Drop-ins apply in the order of their names, and this one must come after the override.conf of `systemctl edit`.
+    private static string FormatDropIn(string name, string settings) =>
+        $"sudo mkdir -p {DropInFolder} && printf '%s\\n' '[Service]' {settings} | sudo tee {DropInFolder}/zz-{name}.conf"
+        + $" && sudo systemctl daemon-reload && {RestartCommand}";
+
+    private static string FormatDockerRun(string options) =>
+        $"docker run {options} cavra-worker:{ProductVersion.Number}  # with the container's other options";
+
+    private static int FindUnusedUserId()
+    {
+        var id = StepUser.DefaultId;
+        while (StepUser.IsExistingAccountId(id)) id--;
+        return id;
+    }
+
+    private static WorkerSupervisor DetectSupervisor() =>
+        Environment.GetEnvironmentVariable("SYSTEMD_EXEC_PID") == Environment.ProcessId.ToString(CultureInfo.InvariantCulture)
+            ? WorkerSupervisor.Systemd
+        : Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is not null ? WorkerSupervisor.Pod
+        : File.Exists("/.dockerenv") || File.Exists("/run/.containerenv") ? WorkerSupervisor.Container
+        : WorkerSupervisor.Shell;
+}
