@@ -196,7 +196,7 @@ public sealed class RunningCluster : IAsyncDisposable
         if (prepare.ExitCode != 0) throw new InvalidOperationException($"prepare ended with {prepare.ExitCode}");
     }
 
-    private string GetSupervisorOutput()
+    public string GetSupervisorOutput()
     {
         lock (_outputLines) return string.Join('\n', _outputLines);
     }

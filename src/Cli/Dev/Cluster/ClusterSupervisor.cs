@@ -40,7 +40,8 @@ internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster
                 ProgramRole.Api, () => cluster.CreateApiServerProgram(apiNumber), LocalCluster.GetApiServerName(apiNumber), cancellationToken));
             cluster.RecordPorts(LocalCluster.GetApiServerName(apiNumber), apiServers[^1]);
         }
-        StartWorkers(apiServers, cancellationToken);
+        if (StartWorkers(apiServers, cancellationToken) is { } firstWorker)
+            (await LocalSandboxChecker.CheckAsync(_context, Data, firstWorker, WorkerJoinTimeout, cancellationToken)).ForEach(PrintStatus);
         var started = Enumerable.Range(1, engines)
             .Select(number => (Number: number, Watch: StartProcess(ProgramRole.Engine, () => cluster.CreateEngineProgram(number))));
         foreach (var (number, engine) in started.ToList())
@@ -52,14 +53,19 @@ internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster
         foreach (var server in apiServers.Skip(1)) PrintStatus($"additional API host: CAVRA_API={server.Api}");
     }
 
-    private void StartWorkers(List<DevFile> apiServers, CancellationToken cancellationToken)
+    /// <summary>Returns the first worker's process, or null if there are no workers.</summary>
+    private LocalChildProcess? StartWorkers(List<DevFile> apiServers, CancellationToken cancellationToken)
     {
+        LocalChildProcess? first = null;
         for (var number = 1; number <= cluster.Installation.Settings.WorkerCount; number++)
         {
             var workerNumber = number;
-            StartProcess(ProgramRole.Worker, () => cluster.CreateWorkerProgram(workerNumber, [.. apiServers.Select(server => server.Agent)]))
-                .StartSupervising(cancellationToken);
+            var worker = StartProcess(
+                ProgramRole.Worker, () => cluster.CreateWorkerProgram(workerNumber, [.. apiServers.Select(server => server.Agent)]));
+            first ??= worker.Current;
+            worker.StartSupervising(cancellationToken);
         }
+        return first;
     }
 
     private Task<DevFile> StartServerAsync(
