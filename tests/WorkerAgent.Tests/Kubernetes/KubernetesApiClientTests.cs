@@ -1,9 +1,25 @@
+using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Kubernetes;
 
 public sealed class KubernetesApiClientTests
 {
+    [Theory]
+    [InlineData("root", true)]
+    [InlineData("intermediate", true)]
+    [InlineData("sibling", false)]
+    public async Task Get_ServerUnderIntermediateCa_TrustsOnlyItsOwnChain(string ca, bool isTrusted)
+    {
+        await using var server = await IntermediateCaServer.StartAsync();
+        using var client = new KubernetesApiClient(new(server.Address) { CaPem = server.GetCaPem(ca) });
+
+        var error = await Record.ExceptionAsync(() => client.GetAsync("/version", TestContext.Current.CancellationToken));
+
+        if (isTrusted) error.ShouldBeNull();
+        else error.ShouldBeOfType<KubernetesConnectionException>().Message.ShouldContain("certificate");
+    }
+
     [Fact]
     public void FormatUserAgent_LongClientName_KeepsTheRunWithinTheAuditLogLimit()
     {
