@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.IO.Compression;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Backups;
@@ -21,20 +22,21 @@ internal static class BackupCommand
             file, settings,
         };
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
-        command.SetAction(async parsed =>
+        command.SetAction(parsed => RunWithFileErrorsAsync(async () =>
         {
             var path = Path.GetFullPath(parsed.GetValue(file)!, context.CurrentDirectory);
-            if (Path.Exists(path)) throw new CliFailureException($"{path} already exists. Choose another name.");
+            if (Path.Exists(path))
+                throw CliFailureException.WithCode("backup_path_invalid", $"{path} already exists. Choose another name.");
             var printer = new CliOutputPrinter(context, isJson: false);
             void Warn(string warning) => printer.PrintStatus("warning: " + warning);
             var locations = FindInstallation(context, parsed.GetValue(settings), Warn);
             if (new[] { locations.Data.Root, locations.SettingsDirectory }
                 .Any(d => d is not null && path.StartsWith(d + "/", StringComparison.Ordinal)))
-                throw new CliFailureException($"{path} is in a directory that is backed up. Choose another directory.");
+                throw CliFailureException.WithCode("backup_path_invalid", $"{path} is in a directory that is backed up. Choose another directory.");
             await WriteBackupAsync(context, locations, path, Warn);
             printer.PrintLine($"Saved {locations.Data.Root} and its database in {path}. The file contains keys, so store it like a password.");
             return ExitCodes.Ok;
-        });
+        }));
         return command;
     }
 
@@ -43,6 +45,19 @@ internal static class BackupCommand
         Description = "The server's directory with host.env and settings.json (default: /etc/cavra)",
         HelpName = "DIR",
     };
+
+    /// <summary>Runs a command's action, and gives a code to its file system errors, whose messages name the path.</summary>
+    internal static async Task<int> RunWithFileErrorsAsync(Func<Task<int>> action)
+    {
+        try
+        {
+            return await action();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw CliFailureException.WithCode("file_error", $"{error.Message.TrimEnd('.')}. Fix this, and run the command again.");
+        }
+    }
 
     private static BackupLocations FindInstallation(CliContext context, string? settings, Action<string> warn)
     {
@@ -60,38 +75,40 @@ internal static class BackupCommand
         var locations = isLocal ? local : BackupLocations.ForServer(context, settings);
         return Directory.Exists(locations.Data.Root) && (locations.Database ?? locations.FindEmbeddedHome()) is not null
             ? locations
-            : throw new CliFailureException($"there is no Cavra installation in {locations.Data.Root}. Set CAVRA_DATA, or pass --settings DIR. "
+            : throw CliFailureException.WithCode("installation_not_found",
+                $"there is no Cavra installation in {locations.Data.Root}. Set CAVRA_DATA, or pass --settings DIR. "
                 + "For a local instance with an external database, set CAVRA_DATABASE.");
     }
 
     private static async Task WriteBackupAsync(CliContext context, BackupLocations locations, string path, Action<string> warn)
     {
-        var tools = new BackupTools(context.CancellationToken);
+        var runner = new ProgramRunner(context.CancellationToken);
         var work = $"{path}.{Guid.NewGuid():N}.partial";
-        if (!Directory.Exists(Path.GetDirectoryName(path))) throw new CliFailureException($"{Path.GetDirectoryName(path)} does not exist");
+        if (!Directory.Exists(Path.GetDirectoryName(path)))
+            throw CliFailureException.WithCode("backup_path_invalid", $"{Path.GetDirectoryName(path)} does not exist. Create it first.");
         Directory.CreateDirectory(work, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         try
         {
             // The database comes first, so that the keys are at least as new as the secrets that they decrypt.
             var dump = Path.Combine(work, BackupManifest.DumpPath);
-            var roles = await DumpAsync(tools, locations, dump);
+            var roles = await DumpAsync(runner, locations, dump);
             var partial = Path.Combine(work, "backup");
             await using (var stream = BackupWriter.CreatePrivateFile(partial))
             {
                 await using (var archive = new ZipArchive(stream, ZipArchiveMode.Create, leaveOpen: true))
                 {
-                    var writer = new BackupWriter(archive, tools, warn);
+                    var writer = new BackupWriter(archive, runner, warn);
                     writer.AddFile(BackupManifest.DumpPath, dump, 0b110_000_000, "root:root");
                     await writer.AddDirectoryAsync(BackupManifest.DataPrefix, locations.Data.Root);
                     if (locations.SettingsDirectory is { } settings) await writer.AddDirectoryAsync(BackupManifest.SettingsPrefix, settings);
-                    writer.WriteManifest(new(BackupManifest.CurrentFormat, context.Time.GetUtcNow(), await locations.FindPackageVersionAsync(tools),
-                        locations.Database is null, roles, await locations.ListUnitsAsync(tools, includesEnabled: true), []));
+                    writer.WriteManifest(new(BackupManifest.CurrentFormat, context.Time.GetUtcNow(), await locations.FindPackageVersionAsync(runner),
+                        locations.Database is null, roles, await locations.ListUnitsAsync(runner, includesEnabled: true), []));
                 }
 
                 await stream.FlushAsync(context.CancellationToken);
             }
 
-            await tools.RunAsync(["sync", partial]);
+            await runner.RunOrFailAsync(["sync", partial]);
             BackupReader.OpenVerified(partial).Dispose();
             File.Move(partial, path);
             WarnAboutExternalFiles(context, locations, warn);
@@ -102,10 +119,10 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task<string[]> DumpAsync(BackupTools tools, BackupLocations locations, string dump)
+    private static async Task<string[]> DumpAsync(ProgramRunner runner, BackupLocations locations, string dump)
     {
-        if (locations.Database is { } database) return await DatabaseClient.FromConnectionString(tools, database).DumpAsync(dump);
-        await using var embedded = await EmbeddedDatabase.OpenAsync(tools, locations.FindEmbeddedHome()!);
+        if (locations.Database is { } database) return await DatabaseClient.FromConnectionString(runner, database).DumpAsync(dump);
+        await using var embedded = await EmbeddedDatabase.OpenAsync(runner, locations.FindEmbeddedHome()!);
         return await embedded.Client.DumpAsync(dump);
     }
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Backups;
@@ -29,11 +30,14 @@ internal sealed record BackupLocations(DataDirectory Data, string? SettingsDirec
     {
         var directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settingsDirectory ?? PackageSettings, context.CurrentDirectory));
         if (directory == PackageSettings && !Environment.IsPrivilegedProcess)
-            throw new CliFailureException($"only root can access the files in {PackageSettings}. Run the command with sudo.");
+            throw CliFailureException.WithCode("root_required", $"only root can access the files in {PackageSettings}. Run the command with sudo.");
         var settings = ServerSettingsFiles.FromDirectory(directory);
         var data = context.GetVariable("CAVRA_DATA") ?? settings.GetValue("DATA") ?? PackageData;
         return new(DataDirectory.FromConfiguredPath(data, context.CurrentDirectory), directory, context.GetVariable("CAVRA_DATABASE") ?? settings.Database);
     }
+
+    /// <summary>Formats the time for the names of what a restore stages or sets aside.</summary>
+    internal static string FormatStamp(DateTimeOffset time) => time.ToString("yyyyMMddHHmmss", CultureInfo.InvariantCulture);
 
     /// <summary>Returns whether a top-level entry is left out of backups, because it is temporary or the dump replaces it.</summary>
     internal static bool IsExcluded(string prefix, string name) =>
@@ -44,15 +48,15 @@ internal sealed record BackupLocations(DataDirectory Data, string? SettingsDirec
     internal string? FindEmbeddedHome() => PrivateDatabaseLocation.FromDataDirectory(Data.Root) is { OtherOwner: null } location
         && Directory.Exists(Path.Combine(location.HomeDirectory, "pgdata")) ? location.HomeDirectory : null;
 
-    internal async Task<string?> FindPackageVersionAsync(BackupTools tools) =>
-        IsPackaged && await tools.TryRunAsync(["dpkg-query", "-W", "-f", "${Version}", "cavra"]) is (0, var version, _) ? version : null;
+    internal async Task<string?> FindPackageVersionAsync(ProgramRunner runner) =>
+        IsPackaged && await runner.RunAsync(["dpkg-query", "-W", "-f", "${Version}", "cavra"]) is (0, var version, _) ? version : null;
 
     /// <summary>Lists Cavra's running or restarting systemd units in the order in which they start.</summary>
     /// <param name="includesEnabled">Whether to add the stopped units that start at boot.</param>
-    internal async Task<string[]> ListUnitsAsync(BackupTools tools, bool includesEnabled = false)
+    internal async Task<string[]> ListUnitsAsync(ProgramRunner runner, bool includesEnabled = false)
     {
         if (!IsPackaged || !Directory.Exists("/run/systemd/system")) return [];
-        var units = await tools.RunAsync(["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating", .. UnitPatterns]);
+        var units = await runner.RunOrFailAsync(["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating", .. UnitPatterns]);
         var names = units.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(line => line.Split(' ')[0]);
         if (includesEnabled && Directory.Exists(EnabledUnitsDirectory))
             names = names.Union(UnitPatterns.SelectMany(pattern => Directory.GetFiles(EnabledUnitsDirectory, pattern))

@@ -32,7 +32,8 @@ internal sealed partial class BackupReader(ZipArchive archive, BackupManifest ma
         catch (Exception error) when (error is InvalidDataException or JsonException)
         {
             archive?.Dispose();
-            throw new CliFailureException($"{file} is damaged or is not a Cavra backup: {error.Message.TrimEnd('.')}. Nothing was changed.");
+            throw CliFailureException.WithCode("backup_invalid",
+                $"{file} is damaged or is not a Cavra backup: {error.Message.TrimEnd('.')}. Nothing was changed.");
         }
     }
 
@@ -79,6 +80,8 @@ internal sealed partial class BackupReader(ZipArchive archive, BackupManifest ma
                 throw new InvalidDataException($"{entry.Path} does not match its checksum");
         }
 
+        if (manifest.Links?.Any(link => link?.Path.StartsWith(BackupManifest.DataPrefix, StringComparison.Ordinal) != true) == true)
+            throw new InvalidDataException("it names a link outside of the data directory");
         if (!paths.Contains(BackupManifest.DumpPath)) throw new InvalidDataException("it has no database");
         if (archive.Entries.Count != manifest.Entries.Count(entry => entry.Sha256 is not null) + 2)
             throw new InvalidDataException("it has entries that its manifest does not list");

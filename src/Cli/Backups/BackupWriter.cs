@@ -1,15 +1,17 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Backups;
 
 /// <summary>Writes the entries and the manifest of a backup file.</summary>
-internal sealed class BackupWriter(ZipArchive archive, BackupTools tools, Action<string> warn)
+internal sealed class BackupWriter(ZipArchive archive, ProgramRunner runner, Action<string> warn)
 {
     private const string PackageWorkerData = "/var/lib/cavra";
 
     private readonly List<BackupEntry> _entries = [];
+    private readonly List<BackupLink> _links = [];
 
     internal static FileStream CreatePrivateFile(string path) => new(path, new FileStreamOptions
     {
@@ -41,21 +43,22 @@ internal sealed class BackupWriter(ZipArchive archive, BackupTools tools, Action
         // Only root can create links among the settings. A link in the data directory could expose a file that the server cannot read.
         var links = prefix == BackupManifest.SettingsPrefix ? "-L" : "-P";
         // Lock files and the working directories of local workers are recreated at startup.
-        var listing = await tools.RunAsync(["find", links, .. roots, "-ignore_readdir_race",
+        var listing = await runner.RunOrFailAsync(["find", links, .. roots, "-ignore_readdir_race",
             "(", "-name", "*.lock", "-o", "-regex", ".*/workers/[^/]*/data", ")", "-prune", "-o", "-printf", @"%y\t%m\t%u:%g\t%p\0"]);
         foreach (var fields in listing.Split('\0', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('\t', 4)))
         {
             var name = prefix + Path.GetRelativePath(directory, fields[3]);
             var mode = Convert.ToInt32(fields[1], 8) & 0b111_111_111;
             if (fields[0] == "d") _entries.Add(new(name, mode, fields[2], null));
-            else if (fields[0] == "l") warn($"{fields[3]} is a symbolic link and is not in the backup. Back up its target separately.");
+            else if (fields[0] == "l") SkipLink(name, fields[3]);
             else if (fields[0] == "f" && File.Exists(fields[3])) AddFile(name, FindRenewal(name, fields[3]) ?? fields[3], mode, fields[2]);
         }
     }
 
     internal void WriteManifest(BackupManifest manifest)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(manifest with { Entries = [.. _entries] }, BackupJsonContext.Default.BackupManifest);
+        var json = JsonSerializer.SerializeToUtf8Bytes(
+            manifest with { Entries = [.. _entries], Links = [.. _links] }, BackupJsonContext.Default.BackupManifest);
         WriteEntry(BackupReader.ManifestPath, json);
         WriteEntry(BackupReader.ManifestChecksumPath, Encoding.UTF8.GetBytes(Convert.ToHexStringLower(SHA256.HashData(json))));
     }
@@ -70,6 +73,13 @@ internal sealed class BackupWriter(ZipArchive archive, BackupTools tools, Action
         string[] directories = root + "/" == BackupManifest.SettingsPrefix ? [Path.Combine(PackageWorkerData, worker)] : [];
         return directories.Append(Path.Combine(Path.GetDirectoryName(file)!, "data")).Select(directory => Path.Combine(directory, "renewed.crt"))
             .FirstOrDefault(renewed => File.Exists(renewed) && CertificateFileMonitor.IsRenewalOf(File.ReadAllText(file), File.ReadAllText(renewed)));
+    }
+
+    private void SkipLink(string name, string path)
+    {
+        var target = new FileInfo(path).LinkTarget ?? "";
+        warn($"{path} is a symbolic link to {target} and is not in the backup. Back up its target separately.");
+        if (name.StartsWith(BackupManifest.DataPrefix, StringComparison.Ordinal)) _links.Add(new(name, target));
     }
 
     private void WriteEntry(string name, byte[] content)

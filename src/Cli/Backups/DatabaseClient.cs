@@ -1,10 +1,11 @@
 using System.Data.Common;
+using Cavra.Actors.Cli.Processes;
 
 namespace Cavra.Actors.Cli.Backups;
 
 /// <summary>Runs PostgreSQL's client programs against one database. The password is passed in the environment, never as an argument.</summary>
 /// <param name="SystemUser">The operating system user that runs the programs, or null for the current one.</param>
-internal sealed record DatabaseClient(BackupTools Tools, ImmutableDictionary<string, string> Variables, string? SystemUser = null)
+internal sealed record DatabaseClient(ProgramRunner Runner, ImmutableDictionary<string, string> Variables, string? SystemUser = null)
 {
     private static readonly (string Variable, string[] Keywords)[] Keywords =
     [
@@ -20,7 +21,7 @@ internal sealed record DatabaseClient(BackupTools Tools, ImmutableDictionary<str
     internal bool IsLocal => Variables.GetValueOrDefault("PGHOST") is "localhost" or "127.0.0.1" or "::1" or "/run/postgresql" or "/var/run/postgresql";
 
     /// <summary>Translates an Npgsql connection string to libpq's environment variables.</summary>
-    internal static DatabaseClient FromConnectionString(BackupTools tools, string connectionString)
+    internal static DatabaseClient FromConnectionString(ProgramRunner runner, string connectionString)
     {
         var parsed = new DbConnectionStringBuilder();
         try
@@ -29,7 +30,8 @@ internal sealed record DatabaseClient(BackupTools Tools, ImmutableDictionary<str
         }
         catch (ArgumentException)
         {
-            throw new CliFailureException("the Database setting is not a connection string such as Host=localhost;Database=cavra;Username=cavra_owner");
+            throw CliFailureException.WithCode("settings_invalid",
+                "the Database setting is not a connection string such as Host=localhost;Database=cavra;Username=cavra_owner");
         }
 
         var variables = new Dictionary<string, string>(StringComparer.Ordinal) { ["PGCONNECT_TIMEOUT"] = "15", ["PGPORT"] = "5432" };
@@ -46,7 +48,7 @@ internal sealed record DatabaseClient(BackupTools Tools, ImmutableDictionary<str
         variables["PGHOST"] = string.Join(',', hosts.Select(host => host.Name));
         variables["PGPORT"] = string.Join(',', hosts.Select(host => host.Port));
         if (hosts.Count > 1) variables["PGTARGETSESSIONATTRS"] = "primary";
-        return new(tools, variables.ToImmutableDictionary(StringComparer.Ordinal));
+        return new(runner, variables.ToImmutableDictionary(StringComparer.Ordinal));
     }
 
     internal static string QuoteName(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
@@ -56,9 +58,9 @@ internal sealed record DatabaseClient(BackupTools Tools, ImmutableDictionary<str
 
     internal DatabaseClient WithDatabase(string name) => this with { Variables = Variables.SetItem("PGDATABASE", name) };
 
-    internal Task<string> QueryAsync(string sql) => Tools.RunAsync(
-        BackupTools.AsUser(SystemUser, BackupTools.FindPostgresProgram("psql"), "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"),
-        sql, Variables);
+    internal Task<string> QueryAsync(string sql) => Runner.RunOrFailAsync(
+        PostgresProgramLocator.AsUser(SystemUser, PostgresProgramLocator.Find("psql"), "-XqAtw", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"),
+        sql, Variables!);
 
     /// <summary>Dumps one snapshot of the database, and returns the roles that its row security policies refer to.</summary>
     internal async Task<string[]> DumpAsync(string file)
@@ -67,22 +69,23 @@ internal sealed record DatabaseClient(BackupTools Tools, ImmutableDictionary<str
             SELECT DISTINCT rolname FROM pg_policy p JOIN pg_class c ON c.oid = p.polrelid JOIN pg_roles r ON r.oid = ANY (p.polroles)
             WHERE c.relname = 'execution_events'
             """);
-        if (roles.Length == 0) throw new CliFailureException($"the database {Name} has no Cavra tables. Check the Database setting.");
+        if (roles.Length == 0)
+            throw CliFailureException.WithCode("installation_not_found", $"the database {Name} has no Cavra tables. Check the Database setting.");
         // Only a superuser could restore other extensions or publications, and a restored server must not contact the original's silos.
-        var dump = BackupTools.AsUser(SystemUser, await FindProgramAsync("pg_dump"), "--no-password", "--format=custom", "--extension=plpgsql",
+        var dump = PostgresProgramLocator.AsUser(SystemUser, await FindProgramAsync("pg_dump"), "--no-password", "--format=custom", "--extension=plpgsql",
             "--exclude-table-data=orleans.orleansmembershiptable");
         // The shell opens the file, to which the system user may have no access.
-        await Tools.RunAsync(["sh", "-c", "exec \"$@\" >\"$0\"", file, .. dump], "", Variables);
+        await Runner.RunOrFailAsync(["sh", "-c", "exec \"$@\" >\"$0\"", file, .. dump], "", Variables!);
         return roles.Split('\n');
     }
 
     /// <summary>Loads a dump in one transaction. The login becomes the owner of every object.</summary>
-    internal async Task LoadAsync(string file) => await Tools.RunAsync(
-        [await FindProgramAsync("pg_restore"), "--no-password", "--single-transaction", "--no-owner", "--dbname=", file], "", Variables);
+    internal async Task LoadAsync(string file) => await Runner.RunOrFailAsync(
+        [await FindProgramAsync("pg_restore"), "--no-password", "--single-transaction", "--no-owner", "--dbname=", file], "", Variables!);
 
     // The programs of a newer version write settings that an older server rejects.
     private async Task<string> FindProgramAsync(string name) =>
-        BackupTools.FindPostgresProgram(name, await QueryAsync("SELECT current_setting('server_version_num')::int / 10000"));
+        PostgresProgramLocator.Find(name, await QueryAsync("SELECT current_setting('server_version_num')::int / 10000"));
 
     private static (string Name, string Port) SplitPort(string host, string defaultPort)
     {

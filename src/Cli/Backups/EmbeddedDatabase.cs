@@ -1,3 +1,5 @@
+using Cavra.Actors.Cli.Processes;
+
 namespace Cavra.Actors.Cli.Backups;
 
 /// <summary>A connection to the PostgreSQL of a data directory. If it is stopped, it runs on a private socket until this is disposed.</summary>
@@ -17,33 +19,33 @@ internal sealed class EmbeddedDatabase(DatabaseClient client, Func<Task>? stop) 
     }
 
     /// <summary>Creates an empty cluster in a new directory, with the options that the server uses.</summary>
-    internal static async Task CreateAsync(BackupTools tools, string home, string user)
+    internal static async Task CreateAsync(ProgramRunner runner, string home, string user)
     {
-        await tools.RunAsync(["install", "-d", "-m", "0700", "-o", user, home]);
-        await tools.RunAsync(BackupTools.AsUser(user, BackupTools.FindPostgresProgram("initdb"), "-D", Path.Combine(home, "pgdata"), "-U", Owner,
+        await runner.RunOrFailAsync(["install", "-d", "-m", "0700", "-o", user, home]);
+        await runner.RunOrFailAsync(PostgresProgramLocator.AsUser(user, PostgresProgramLocator.Find("initdb"), "-D", Path.Combine(home, "pgdata"), "-U", Owner,
             "-E", "UTF8", "--locale=C.UTF-8", "--data-checksums", "--auth-local=peer", "--auth-host=reject"));
     }
 
-    internal static async Task<EmbeddedDatabase> OpenAsync(BackupTools tools, string home)
+    internal static async Task<EmbeddedDatabase> OpenAsync(ProgramRunner runner, string home)
     {
         var data = Path.Combine(home, "pgdata");
-        var user = await tools.RunAsync(["stat", "-c", "%U", data]);
+        var user = await runner.RunOrFailAsync(["stat", "-c", "%U", data]);
         // Peer authentication always accepts the cluster's own user, but accepts root only if root started the server.
-        if (FindSocketDirectory(home) is { } running) return new(CreateClient(tools, running) with { SystemUser = user }, null);
+        if (FindSocketDirectory(home) is { } running) return new(CreateClient(runner, running) with { SystemUser = user }, null);
         var version = (await File.ReadAllTextAsync(Path.Combine(data, "PG_VERSION"))).Trim();
-        var control = BackupTools.AsUser(user, BackupTools.FindPostgresProgram("pg_ctl", version), "-D", data, "-w", "-t", "600");
+        var control = PostgresProgramLocator.AsUser(user, PostgresProgramLocator.Find("pg_ctl", version), "-D", data, "-w", "-t", "600");
         // The socket directory has mode 0700, so only its owner and root can use the trusted login.
         var socket = Directory.CreateTempSubdirectory("cavra-pg-").FullName;
         await File.WriteAllTextAsync(Path.Combine(socket, "hba"), "local all all trust\n");
-        var database = new EmbeddedDatabase(CreateClient(tools, socket), async () =>
+        var database = new EmbeddedDatabase(CreateClient(runner, socket), async () =>
         {
-            await BackupTools.Uninterruptible.TryRunAsync([.. control, "-m", "fast", "stop"]);
+            await ProgramRunner.Uninterruptible.RunAsync([.. control, "-m", "fast", "stop"]);
             Directory.Delete(socket, recursive: true);
         });
         try
         {
-            await tools.RunAsync(["chown", "-R", user, socket]);
-            await tools.RunAsync(
+            await runner.RunOrFailAsync(["chown", "-R", user, socket]);
+            await runner.RunOrFailAsync(
                 [.. control, "-l", $"{socket}/log", "-o", $"-c listen_addresses= -p 5432 -k '{socket}' -c hba_file='{socket}/hba'", "start"]);
             return database;
         }
@@ -59,6 +61,6 @@ internal sealed class EmbeddedDatabase(DatabaseClient client, Func<Task>? stop) 
         if (stop is not null) await stop();
     }
 
-    private static DatabaseClient CreateClient(BackupTools tools, string socket) =>
-        DatabaseClient.FromConnectionString(tools, $"Host=\"{socket}\";Database=cavra;Username={Owner}");
+    private static DatabaseClient CreateClient(ProgramRunner runner, string socket) =>
+        DatabaseClient.FromConnectionString(runner, $"Host=\"{socket}\";Database=cavra;Username={Owner}");
 }

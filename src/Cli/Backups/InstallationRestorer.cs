@@ -1,6 +1,8 @@
 using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Backups;
 
@@ -9,10 +11,13 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
 {
     private const string ExternalDatabaseRoot = "/var/lib/cavra-actors";
 
-    private readonly BackupTools _tools = new(context.CancellationToken);
+    private readonly ProgramRunner _runner = new(context.CancellationToken);
     private readonly CliOutputPrinter _printer = new(context, isJson: false);
-    private readonly string _stamp = context.Time.GetUtcNow().ToString("yyyyMMddHHmmss", CultureInfo.InvariantCulture);
+    private readonly DateTimeOffset _now = context.Time.GetUtcNow();
     private readonly ServerSettingsFiles _saved = ServerSettingsFiles.Read(name => backup.ReadTextOrNull(BackupManifest.SettingsPrefix + name));
+
+    // The directory of a new embedded database, if PostgreSQL's user cannot reach the data directory.
+    private string? _externalHome;
 
     internal async Task RestoreAsync(bool shouldReplace)
     {
@@ -20,18 +25,41 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
         var isNew = !Directory.Exists(locations.Data.Root);
         var hadLockFile = File.Exists(locations.Data.LockFile);
         using var instanceLock = DataDirectoryLock.TryAcquire(locations.Data)
-            ?? throw new CliFailureException($"an instance is running in {locations.Data.Root}. Stop it first: {context.CommandName} down");
-        if (isNew && locations.IsPackaged) await _tools.RunAsync(["chown", "cavra:cavra", locations.Data.Root]);
+            ?? throw CliFailureException.WithCode("instance_running",
+                $"an instance is running in {locations.Data.Root}. Stop it first: {context.CommandName} down");
+        if (isNew && locations.IsPackaged) await _runner.RunOrFailAsync(["chown", "cavra:cavra", locations.Data.Root]);
         if (!hadLockFile) await AdoptOwnerAsync(locations.Data.LockFile);
-        using var data = new StagedDirectory(locations.Data.Root, _stamp);
+        using var data = new StagedDirectory(locations.Data.Root, BackupLocations.FormatStamp(_now), ListObsoleteNames(isEmbedded: database is null));
         backup.Extract(BackupManifest.DataPrefix, data.Root);
         foreach (var entry in Directory.GetFileSystemEntries(data.Root)) await AdoptOwnerAsync(entry);
         using var settings = await StageSettingsAsync();
-        var externalHome = await RestoreDatabaseAsync(database, data);
-        string[] embeddedNames = database is null ? ["postgres", PrivateDatabaseLocation.LocationFileName] : [];
-        foreach (var previous in new[] { data.Commit(["keys", "anchors", "credentials", .. embeddedNames]), settings?.Commit() }.OfType<string>())
+        StagedDirectory[] directories = settings is null ? [data] : [data, settings];
+        await ReplaceInstallationAsync(database, directories);
+        if (_externalHome is not null) PrivateDatabaseLocation.ClaimOwnership(_externalHome, locations.Data.Root);
+        foreach (var previous in directories.Select(directory => directory.PreviousDirectory).OfType<string>())
             _printer.PrintLine($"The previous files are in {previous}.");
-        if (externalHome is not null) PrivateDatabaseLocation.ClaimOwnership(externalHome, locations.Data.Root);
+        WarnAboutMissingLinks();
+    }
+
+    /// <summary>Lists what must not outlive the database. A link stays if the backup left it out, because its target is still needed.</summary>
+    private string[] ListObsoleteNames(bool isEmbedded)
+    {
+        string[] names = ["keys", "anchors", "credentials"];
+        string[] embeddedNames = isEmbedded ? ["postgres", PrivateDatabaseLocation.LocationFileName] : [];
+        bool IsKeptLink(string name) => new FileInfo(Path.Combine(locations.Data.Root, name)).LinkTarget is not null
+            && Array.Exists(backup.Manifest.Links ?? [], link => link.Path == BackupManifest.DataPrefix + name);
+        return [.. names.Where(name => !IsKeptLink(name)), .. embeddedNames];
+    }
+
+    private void WarnAboutMissingLinks()
+    {
+        foreach (var link in backup.Manifest.Links ?? [])
+        {
+            var path = Path.Join(locations.Data.Root, link.Path[BackupManifest.DataPrefix.Length..]);
+            if (Path.Exists(path)) continue;
+            _printer.PrintStatus($"warning: {path} was a symbolic link, so it is not in the backup. Restore its target, then run: "
+                + $"ln -s -- {ShellQuoting.Quote(link.Target)} {ShellQuoting.Quote(path)}");
+        }
     }
 
     /// <summary>Checks that the restore can proceed. Returns the external database, or null for an embedded one.</summary>
@@ -39,31 +67,35 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
     {
         if (locations.SettingsDirectory is not null && (_saved.GetValue("DATA") ?? BackupLocations.PackageData) is var savedData
             && Path.TrimEndingDirectorySeparator(savedData) != Path.TrimEndingDirectorySeparator(locations.Data.Root))
-            throw new CliFailureException($"the backup's data directory is {savedData}, not {locations.Data.Root}. To restore there, set CAVRA_DATA.");
+            throw CliFailureException.WithCode("settings_invalid",
+                $"the backup's data directory is {savedData}, not {locations.Data.Root}. To restore there, set CAVRA_DATA.");
         if (locations.IsPackaged && !Directory.Exists(BackupLocations.PackageSettings))
-            throw new CliFailureException("this is a backup of a server. Install the Cavra package first, or pass --settings DIR.");
+            throw CliFailureException.WithCode("package_required",
+                "this is a backup of a server. Install the Cavra package first, or pass --settings DIR.");
         var connectionString = locations.Database ?? _saved.Database;
         if (connectionString is null && !backup.Manifest.IsEmbedded)
-            throw new CliFailureException("the backup does not name its database. Set CAVRA_DATABASE to the connection string.");
+            throw CliFailureException.WithCode("settings_invalid",
+                "the backup does not name its database. Set CAVRA_DATABASE to the connection string.");
         var database = connectionString is null
             ? null
-            : await DatabaseRestorer.InspectAsync(DatabaseClient.FromConnectionString(_tools, connectionString), locations.IsPackaged);
+            : await DatabaseRestorer.InspectAsync(DatabaseClient.FromConnectionString(_runner, connectionString), locations.IsPackaged);
         var existing = database is { HasData: true } ? database.Description
             : Directory.Exists(locations.Data.KeysDirectory) || locations.FindEmbeddedHome() is not null ? locations.Data.Root : null;
         return existing is null || shouldReplace
             ? database
-            : throw new CliFailureException($"{existing} already has data. Nothing was changed. To set it aside and restore, pass --replace.");
+            : throw CliFailureException.WithCode("replace_required",
+                $"{existing} already has data. Nothing was changed. To set it aside and restore, pass --replace.");
     }
 
     private async Task AdoptOwnerAsync(string path)
     {
-        if (Environment.IsPrivilegedProcess) await _tools.RunAsync(["chown", "-hR", $"--reference={locations.Data.Root}", path]);
+        if (Environment.IsPrivilegedProcess) await _runner.RunOrFailAsync(["chown", "-hR", $"--reference={locations.Data.Root}", path]);
     }
 
     private async Task<StagedDirectory?> StageSettingsAsync()
     {
         if (locations.SettingsDirectory is not { } directory) return null;
-        var staged = new StagedDirectory(directory, _stamp);
+        var staged = new StagedDirectory(directory, BackupLocations.FormatStamp(_now));
         try
         {
             backup.Extract(BackupManifest.SettingsPrefix, staged.Root);
@@ -77,7 +109,7 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
             foreach (var entry in backup.Manifest.Entries.Where(e => e.Path.StartsWith(BackupManifest.SettingsPrefix, StringComparison.Ordinal)))
             {
                 var path = Path.Combine(staged.Root, entry.Path[BackupManifest.SettingsPrefix.Length..]);
-                if (Environment.IsPrivilegedProcess && (await _tools.TryRunAsync(["chown", "-h", entry.Owner, path])).ExitCode != 0)
+                if (Environment.IsPrivilegedProcess && (await _runner.RunAsync(["chown", "-h", entry.Owner, path])).ExitCode != 0)
                     _printer.PrintStatus($"warning: {entry.Path} now belongs to root, because {entry.Owner} does not exist on this machine");
             }
 
@@ -90,46 +122,64 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
         }
     }
 
-    /// <summary>Returns the directory of a new embedded database if it is outside the data directory.</summary>
-    private async Task<string?> RestoreDatabaseAsync(DatabaseRestorer? database, StagedDirectory data)
+    /// <summary>Stops the services, and replaces the database and the files. After a failure, the previous installation runs again.</summary>
+    /// <param name="directories">The staged data directory, followed by the settings of a server.</param>
+    private async Task ReplaceInstallationAsync(DatabaseRestorer? database, StagedDirectory[] directories)
     {
-        var dump = Path.Combine(data.Root, BackupLocations.StagingPrefix + BackupManifest.DumpPath);
+        var dump = Path.Combine(directories[0].Root, BackupLocations.StagingPrefix + BackupManifest.DumpPath);
         backup.ExtractFile(BackupManifest.DumpPath, dump);
-        await _tools.RunAsync([BackupTools.FindPostgresProgram("pg_restore"), "--list", dump]);
-        var units = await locations.ListUnitsAsync(_tools);
+        await _runner.RunOrFailAsync([PostgresProgramLocator.Find("pg_restore"), "--list", dump]);
+        var units = await locations.ListUnitsAsync(_runner);
+        void CommitFiles() => Array.ForEach(directories, directory => directory.Commit());
+        void UndoFiles() => Array.ForEach(directories, directory => directory.Undo());
         try
         {
-            foreach (var unit in Enumerable.Reverse(units)) await _tools.RunAsync(["systemctl", "stop", unit]);
-            if (database is null) return await RestoreEmbeddedAsync(dump, data);
-            if (await database.RestoreAsync(dump, backup.Manifest.Roles, _stamp) is { } previous)
+            foreach (var unit in Enumerable.Reverse(units)) await _runner.RunOrFailAsync(["systemctl", "stop", unit]);
+            if (database is null)
+            {
+                await RestoreEmbeddedAsync(dump, directories[0]);
+                CommitFiles();
+                return;
+            }
+
+            if (database.IsLoadedInPlace)
+            {
+                // This load cannot be undone, so the renames are tried before it.
+                CommitFiles();
+                UndoFiles();
+            }
+
+            foreach (var name in await database.DropLeftoversAsync()) _printer.PrintLine($"Dropped {name}, which an interrupted restore left.");
+            if (await database.RestoreAsync(dump, backup.Manifest, _now, CommitFiles) is { } previous)
                 _printer.PrintLine($"The previous database is now named {previous}.");
-            return null;
         }
         catch
         {
-            foreach (var unit in units) await BackupTools.Uninterruptible.TryRunAsync(["systemctl", "start", unit]);
+            UndoFiles();
+            if (Directory.Exists(_externalHome)) Directory.Delete(_externalHome, recursive: true);
+            foreach (var unit in units) await ProgramRunner.Uninterruptible.RunAsync(["systemctl", "start", unit]);
             throw;
-        }
-        finally
-        {
-            File.Delete(dump);
         }
     }
 
-    private async Task<string?> RestoreEmbeddedAsync(string dump, StagedDirectory data)
+    private async Task RestoreEmbeddedAsync(string dump, StagedDirectory data)
     {
         if (locations.FindEmbeddedHome() is { } current && EmbeddedDatabase.FindSocketDirectory(current) is not null)
-            throw new CliFailureException($"PostgreSQL is running in {current}. Stop it first: {context.CommandName} down");
-        var user = Environment.IsPrivilegedProcess ? await _tools.RunAsync(["stat", "-Lc", "%U", locations.Data.Root]) : Environment.UserName;
-        if (user == "root") user = (await _tools.TryRunAsync(["id", "postgres"])).ExitCode == 0 ? "postgres" : "nobody";
-        var isReachable = (await _tools.TryRunAsync(BackupTools.AsUser(user, "test", "-x", data.Root))).ExitCode == 0;
+            throw CliFailureException.WithCode("instance_running", $"PostgreSQL is running in {current}. Stop it first: {context.CommandName} down");
+        var user = Environment.IsPrivilegedProcess ? await _runner.RunOrFailAsync(["stat", "-Lc", "%U", locations.Data.Root]) : Environment.UserName;
+        if (user == "root") user = (await _runner.RunAsync(["id", "postgres"])).ExitCode == 0 ? "postgres" : "nobody";
+        var isReachable = (await _runner.RunAsync(PostgresProgramLocator.AsUser(user, "test", "-x", data.Root))).ExitCode == 0;
         var home = isReachable ? Path.Combine(data.Root, "postgres") : Path.Combine(ExternalDatabaseRoot, Guid.NewGuid().ToString("N"));
-        await EmbeddedDatabase.CreateAsync(_tools, home, user);
-        await using (var embedded = await EmbeddedDatabase.OpenAsync(_tools, home))
-            await (await DatabaseRestorer.InspectAsync(embedded.Client, canUseSuperuser: false)).RestoreAsync(dump, backup.Manifest.Roles, _stamp);
+        _externalHome = isReachable ? null : home;
+        await EmbeddedDatabase.CreateAsync(_runner, home, user);
+        await using (var embedded = await EmbeddedDatabase.OpenAsync(_runner, home))
+        {
+            var database = await DatabaseRestorer.InspectAsync(embedded.Client, canUseSuperuser: false);
+            await database.RestoreAsync(dump, backup.Manifest, _now, commitFiles: () => { });
+        }
+
         var locationFile = Path.Combine(data.Root, PrivateDatabaseLocation.LocationFileName);
         await File.WriteAllTextAsync(locationFile, (isReachable ? Path.Combine(locations.Data.Root, "postgres") : home) + "\n");
         await AdoptOwnerAsync(locationFile);
-        return isReachable ? null : home;
     }
 }

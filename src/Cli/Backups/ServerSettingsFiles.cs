@@ -46,7 +46,8 @@ internal sealed record ServerSettingsFiles(string? Variables, string? Json)
         }
         catch (JsonException error)
         {
-            throw new CliFailureException($"{JsonName} is not a valid JSON object (line {error.LineNumber + 1}). Fix it, or move it away.");
+            throw CliFailureException.WithCode("settings_invalid",
+                $"{JsonName} is not a valid JSON object (line {error.LineNumber + 1}). Fix it, or move it away.");
         }
     }
 }

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Doctor;
 
@@ -32,18 +33,21 @@ internal static class DoctorCommand
 
     private static (ApiConnectionSettings? Target, DiagnosticCheck? NotConnected) FindServer(CliContext context, ConnectionArguments arguments)
     {
-        var login = $"{context.CommandName} login SERVER";
+        var login = $"{context.CommandName} login";
         try
         {
             return (new ConnectionResolver(context, arguments, "admin").Resolve(), null);
         }
         catch (ApiUnreachableException)
         {
-            return (null, new("login", DiagnosticStatus.Skipped, $"not logged in, so the installation was not checked. Run `{login}`"));
+            return (null, new("login", DiagnosticStatus.Skipped, $"not logged in, so the installation was not checked. Run `{login} SERVER`"));
         }
         catch (LoginRequiredException error)
         {
-            return (null, new("login", DiagnosticStatus.Warning, error.Message, login));
+            return (null, new("login", DiagnosticStatus.Warning, error.Message,
+                arguments.ContextName is { } name ? $"{login} --context {ShellQuoting.Quote(name)}"
+                : arguments.Api is { } api ? $"{login} {ShellQuoting.Quote(api)}"
+                : login));
         }
     }
 }

@@ -1,7 +1,6 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Installation.Runtime;
 
@@ -12,7 +11,7 @@ internal static class MachineChecker
 {
     private const int MinPostgresVersion = 15;
     private const string PostgresFolder = "/usr/lib/postgresql";
-    private static readonly TimeSpan ProgramTimeout = TimeSpan.FromSeconds(60);
+    internal static readonly TimeSpan ProgramTimeout = TimeSpan.FromSeconds(60);
 
     /// <param name="usesRemoteServer">Whether the user has selected a server that is not a local instance.</param>
     internal static async Task<List<DiagnosticCheck>> RunChecksAsync(CliContext context, bool usesRemoteServer, CancellationToken cancellationToken)
@@ -24,33 +23,6 @@ internal static class MachineChecker
         if (usesRemoteServer && !Directory.Exists(ApiConnectionSettings.FindDataDirectory(context).KeysDirectory))
             return [new(WorkerReport.SandboxCheck, DiagnosticStatus.Skipped, "this machine is only a client")];
         return [.. await TestSandboxAsync(context, cancellationToken), CheckPostgres()];
-    }
-
-    /// <summary>Runs a program and returns its output, or why it could not be run.</summary>
-    internal static async Task<(string Output, string Error)> RunProgramAsync(ProcessStartInfo startInfo, CancellationToken cancellationToken)
-    {
-        startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(ProgramTimeout);
-        try
-        {
-            using var process = Process.Start(startInfo)!;
-            try
-            {
-                var texts = await Task.WhenAll(
-                    process.StandardOutput.ReadToEndAsync(timeout.Token), process.StandardError.ReadToEndAsync(timeout.Token));
-                return (texts[0], texts[1].Trim());
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                process.Kill(entireProcessTree: true);
-                return ("", "it did not finish in time");
-            }
-        }
-        catch (Win32Exception error)
-        {
-            return ("", error.Message);
-        }
     }
 
     /// <summary>Runs the worker's own checks with the settings that <c>cavra up</c> gives its workers.</summary>
@@ -66,9 +38,12 @@ internal static class MachineChecker
             return [new(WorkerReport.SandboxCheck, DiagnosticStatus.Skipped, "the worker program is not installed")];
         }
 
-        var startInfo = new ProcessStartInfo(argv[0], [.. argv[1..], WorkerReport.ModeArgument]);
-        startInfo.Environment["CAVRA_SANDBOX__MAC"] = context.GetVariable("CAVRA_SANDBOX__MAC") ?? "available";
-        var (output, error) = await RunProgramAsync(startInfo, cancellationToken);
+        var runner = new ProgramRunner(cancellationToken, ProgramTimeout) { WorkingDirectory = context.CurrentDirectory };
+        var variables = new Dictionary<string, string?>(StringComparer.Ordinal)
+        {
+            ["CAVRA_SANDBOX__MAC"] = context.GetVariable("CAVRA_SANDBOX__MAC") ?? "available",
+        };
+        var (_, output, error) = await runner.RunAsync([.. argv, WorkerReport.ModeArgument], variables: variables);
         return WorkerReport.Parse(output)?.Checks
             ?? [new(WorkerReport.SandboxCheck, DiagnosticStatus.Failed, $"the test did not run: {error}", $"{context.CommandName} worker --check")];
     }

@@ -1,7 +1,9 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Cli.Processes;
+using Cavra.Actors.Cli.Setup;
 using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Doctor;
 
@@ -12,7 +14,6 @@ namespace Cavra.Actors.Cli.Doctor;
 /// <param name="root">The folder that contains <c>etc</c> and <c>var</c>.</param>
 internal sealed class ServiceChecker(CliContext context, string root = "/")
 {
-    private const string RenewalCommand = "sudo cavra setup  # add --cert FILE --key FILE unless the certificate is generated";
     private const string HostUnit = "cavra-host.service";
     private const string WorkerUnitPrefix = "cavra-worker@";
     private const int MaxReportPolls = 60;
@@ -23,15 +24,15 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
     {
         if (!Directory.Exists(Path.Combine(root, "run/systemd/system"))) return [];
         // The pattern matches only loaded units, so stopped workers are found through their folders.
-        var startInfo = new ProcessStartInfo("systemctl",
+        var result = await new ProgramRunner(cancellationToken, MachineChecker.ProgramTimeout).RunAsync(
         [
-            "show", "--property=Id,ActiveState,SubState,UnitFileState,MainPID", "--", HostUnit, WorkerUnitPrefix + "*",
+            "systemctl", "show", "--property=Id,ActiveState,SubState,UnitFileState,MainPID", "--", HostUnit, WorkerUnitPrefix + "*",
             .. ListEntries("etc/cavra/workers", "*").Where(folder => !IsUnfinishedJoin(folder))
                 .Select(folder => $"{WorkerUnitPrefix}{Path.GetFileName(folder)}.service"),
             // Only root can list those folders, but anyone can see which workers are enabled.
             .. ListEntries("etc/systemd/system/multi-user.target.wants", WorkerUnitPrefix + "*.service").Select(link => Path.GetFileName(link)),
         ]);
-        return await CheckUnitsAsync((await MachineChecker.RunProgramAsync(startInfo, cancellationToken)).Output, cancellationToken);
+        return await CheckUnitsAsync(result.Output, cancellationToken);
     }
 
     /// <param name="properties">The output of <c>systemctl show</c>.</param>
@@ -45,7 +46,7 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
             if (unit.Id == HostUnit && isWanted)
             {
                 checks.Add(CheckUnit(unit));
-                checks.AddRange(ListEntries("etc/cavra/tls", "server.pem").Select(file => CheckCertificate(file, RenewalCommand)));
+                checks.AddRange(ListEntries("etc/cavra/tls", "server.pem").Select(file => CheckCertificate(file, GetRenewalCommand())));
             }
             else if (unit.Id.StartsWith(WorkerUnitPrefix, StringComparison.Ordinal))
             {
@@ -72,7 +73,7 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
         "active" => DiagnosticCheck.ForSuccess("service", "is running"),
         "inactive" => new DiagnosticCheck("service", DiagnosticStatus.Failed, "is stopped", $"sudo systemctl enable --now {unit.Id}"),
         _ => new DiagnosticCheck("service", DiagnosticStatus.Failed, $"is not running: {unit.State} ({unit.SubState})",
-            $"sudo journalctl -u {unit.Id} -n 20  # shows why; then: sudo systemctl restart {unit.Id}"),
+            $"sudo systemctl reset-failed {unit.Id} && sudo systemctl restart {unit.Id}  # for the cause: sudo journalctl -u {unit.Id} -n 20"),
     }) with
     { Subject = unit.Id };
 
@@ -103,9 +104,31 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
 
         // Renewed certificates are in the data folder, so the one that expires last is in use.
         var certificate = ListEntries($"etc/cavra/workers/{name}", "worker.crt").Concat(ListEntries($"var/lib/cavra/{name}", "renewed.crt"))
-            .Select(file => CheckCertificate(file, $"sudo cavra worker join  # with a token from: cavra worker token {name} --env ENV"))
+            .Select(file => CheckCertificate(file, GetJoinCommand(name)))
             .OrderBy(check => check.Status).Take(1);
         return checks.Concat(certificate).Select(check => check with { Subject = name });
+    }
+
+    private string GetRenewalCommand() => ListEntries("etc/letsencrypt/renewal-hooks/deploy", "cavra-setup").Length > 0
+        ? "sudo certbot renew"
+        : "sudo cavra setup  # renews a generated certificate; to install your own, add --cert and --key";
+
+    /// <summary>Returns the command that enrolls a worker again with its current environments and policy.</summary>
+    private string GetJoinCommand(string name)
+    {
+        var settings = new EnvironmentFile("");
+        try
+        {
+            settings = new(File.ReadAllText(Path.Combine(root, "etc/cavra/workers", name, "worker.env")));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The worker's defaults apply.
+        }
+
+        var environments = ShellQuoting.Quote(settings["CAVRA_WORKER__ENVIRONMENTS"] ?? "dev");
+        var policy = settings["CAVRA_WORKER__POLICY"] is ("team" or "accepted") and var source ? " --policy " + source : "";
+        return $"cavra worker token {ShellQuoting.Quote(name)} --env {environments}{policy} | sudo cavra worker join --force  # logged in as an admin";
     }
 
     private static bool IsConnected(WorkerReport report) =>

@@ -28,7 +28,7 @@ internal static class SetupCommand
         if (!Environment.IsPrivilegedProcess)
             throw CliFailureException.WithCode("root_required", "setup requires root. Run `sudo cavra setup`.", ExitCodes.Usage);
         await using var exclusive = AcquireLock();
-        var files = new ServerConfigurationFiles(SettingsFolder, path => context.RunOrFailAsync(["chgrp", "cavra", path]));
+        var files = new ServerConfigurationFiles(SettingsFolder, path => context.CreateRunner().RunOrFailAsync(["chgrp", "cavra", path]));
         var answers = await new SetupQuestionnaire(context, options, parsed, files).AskAsync();
         try
         {

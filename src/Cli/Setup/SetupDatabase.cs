@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Setup;
@@ -29,6 +30,8 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
 
     private bool NeedsCreation => files.Database is null || files.State["DATABASE"] == Creating;
 
+    private ProgramRunner Runner => context.CreateRunner();
+
     /// <summary>Fails if the database cannot be used. Its only changes are to install PostgreSQL, if allowed, and to start it.</summary>
     internal async Task CheckAsync(string? existing, bool canInstall)
     {
@@ -39,10 +42,10 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
         }
 
         if (!NeedsCreation) return;
-        if ((await context.RunAsync(LocalPsql, "SELECT 1")).Code != 0) await StartPostgresAsync(canInstall);
-        CheckVersion(await context.RunOrFailAsync(LocalPsql, "SHOW server_version_num"));
+        if ((await Runner.RunAsync(LocalPsql, "SELECT 1")).ExitCode != 0) await StartPostgresAsync(canInstall);
+        CheckVersion(await Runner.RunOrFailAsync(LocalPsql, "SHOW server_version_num"));
         const string ConflictSql = "SELECT 1 FROM pg_database WHERE datname = 'cavra' UNION SELECT 1 FROM pg_roles WHERE rolname = 'cavra_owner'";
-        if (files.State["DATABASE"] != Creating && (await context.RunOrFailAsync(LocalPsql, ConflictSql)).Length > 0)
+        if (files.State["DATABASE"] != Creating && (await Runner.RunOrFailAsync(LocalPsql, ConflictSql)).Length > 0)
             throw CliFailureException.WithCode(
                 "database_exists",
                 "PostgreSQL already has the database cavra or the role cavra_owner. To use them, pass their connection string with --database-file.",
@@ -64,13 +67,13 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
         files.State["DATABASE"] = Creating;
         await files.SaveStateAsync();
         var password = RandomNumberGenerator.GetHexString(48, lowercase: true);
-        await context.RunOrFailAsync(LocalPsql, $"""
+        await Runner.RunOrFailAsync(LocalPsql, $"""
             SELECT 'CREATE ROLE cavra_owner' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'cavra_owner') \gexec
             ALTER ROLE cavra_owner LOGIN CREATEROLE PASSWORD '{ComputeScramVerifier(password)}';
             SELECT 'CREATE DATABASE cavra OWNER cavra_owner TEMPLATE template0 ENCODING UTF8 LOCALE "C.UTF-8"'
             WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'cavra') \gexec
             """);
-        var port = await context.RunOrFailAsync(LocalPsql, "SHOW port");
+        var port = await Runner.RunOrFailAsync(LocalPsql, "SHOW port");
         await files.SaveDatabaseAsync($"Host=127.0.0.1;Port={port};Database=cavra;Username=cavra_owner;Password={password}");
         files.State["DATABASE"] = null;
         await files.SaveStateAsync();
@@ -122,7 +125,7 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
 
     private async Task StartPostgresAsync(bool canInstall)
     {
-        if (!File.Exists("/usr/bin/pg_ctlcluster") || (await context.RunAsync(["pg_lsclusters", "--no-header"])).Output.Length == 0)
+        if (!File.Exists("/usr/bin/pg_ctlcluster") || (await Runner.RunAsync(["pg_lsclusters", "--no-header"])).Output.Length == 0)
         {
             if (!canInstall && !(TerminalPrompt.IsAvailable(context)
                 && await TerminalPrompt.ConfirmAsync(context, "PostgreSQL is not installed. Install it?", context.CancellationToken)))
@@ -131,15 +134,15 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
                     "PostgreSQL is not installed. Add --install-postgresql, or use a database with --database-file.", ExitCodes.Usage);
             context.Report("Installing PostgreSQL");
             // A new machine has no package lists, and its first automatic upgrade holds the lock. If the update fails, the old lists may do.
-            await context.RunAsync(["apt-get", "update"]);
-            await context.RunOrFailAsync(
+            await Runner.RunAsync(["apt-get", "update"]);
+            await Runner.RunOrFailAsync(
                 ["apt-get", "install", "-y", "-o", "DPkg::Lock::Timeout=300", "postgresql"],
-                variables: new() { ["DEBIAN_FRONTEND"] = "noninteractive" });
+                variables: new Dictionary<string, string?>(StringComparer.Ordinal) { ["DEBIAN_FRONTEND"] = "noninteractive" });
         }
 
-        await context.RunOrFailAsync(["systemctl", "start", "postgresql"]);
+        await Runner.RunOrFailAsync(["systemctl", "start", "postgresql"]);
         // That unit only groups the clusters, so it reports success whatever their state.
-        for (var check = 1; await context.RunAsync(LocalPsql, "SELECT 1") is { Code: not 0 } failed; check++)
+        for (var check = 1; await Runner.RunAsync(LocalPsql, "SELECT 1") is { ExitCode: not 0 } failed; check++)
         {
             if (check == MaxStartChecks)
                 throw CliFailureException.WithCode(
@@ -162,7 +165,7 @@ internal sealed class SetupDatabase(CliContext context, ServerConfigurationFiles
         if ((Get("SSL Certificate", "SslCertificate", "Passfile") ?? files.Host["PGPASSFILE"]) is null
             && (password is not null || !hosts[0].Name.StartsWith('/')))
         {
-            var (code, output, error) = await context.RunAsync(Psql, InspectionSql, new()
+            var (code, output, error) = await Runner.RunAsync(Psql, InspectionSql, new Dictionary<string, string?>(StringComparer.Ordinal)
             {
                 ["PGHOST"] = string.Join(',', hosts.Select(h => h.Name)),
                 ["PGPORT"] = string.Join(',', hosts.Select(h => h.Port)),

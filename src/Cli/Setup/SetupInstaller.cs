@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Setup;
@@ -19,6 +20,8 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         files.HttpPort).Uri;
 
     private string[] CaArguments => File.Exists(files.ClientCaPath) ? ["--ca-file", files.ClientCaPath] : [];
+
+    private ProgramRunner Runner => context.CreateRunner();
 
     internal async Task<int> InstallAsync(bool canInstallPostgres, bool shouldLogIn)
     {
@@ -50,7 +53,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
     // Another program on the HTTP port, such as a trial from `cavra up`, would even answer the readiness check in the server's place.
     private async Task CheckPortsAreFreeAsync()
     {
-        var isRunning = (await context.RunAsync(["systemctl", "is-active", "--quiet", ServerUnit])).Code == 0;
+        var isRunning = (await Runner.RunAsync(["systemctl", "is-active", "--quiet", ServerUnit])).ExitCode == 0;
         if (!isRunning || files.Host["CAVRA_API_TLS__PORT"] != answers.Url.Port.ToString(CultureInfo.InvariantCulture))
             CheckPortIsFree(IPAddress.Any, answers.Url.Port, "pass another --port");
         if (isRunning) return;
@@ -79,15 +82,15 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         // A restart disconnects users, so do it only for settings that the running server has not read.
         var digest = files.ComputeDigest();
         context.Report("Starting the server");
-        await context.RunOrFailAsync(["systemctl", "enable", ServerUnit]);
-        await context.RunOrFailAsync(["systemctl", files.State["STARTED_WITH"] == digest ? "start" : "restart", ServerUnit]);
+        await Runner.RunOrFailAsync(["systemctl", "enable", ServerUnit]);
+        await Runner.RunOrFailAsync(["systemctl", files.State["STARTED_WITH"] == digest ? "start" : "restart", ServerUnit]);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
         var (started, restarts) = (context.Time.GetTimestamp(), await CountRestartsAsync());
         while (!await IsReadyAsync(http))
         {
             if (context.Time.GetElapsedTime(started) > StartTimeout || await CountRestartsAsync() > restarts + 1)
             {
-                var log = await context.RunAsync(["journalctl", "-u", ServerUnit, "-n", "12", "-o", "cat", "--no-pager"]);
+                var log = await Runner.RunAsync(["journalctl", "-u", ServerUnit, "-n", "12", "-o", "cat", "--no-pager"]);
                 throw CliFailureException.WithCode(
                     "server_start_failed", $"the server did not start. Fix the cause, then run `sudo cavra setup` again.\n{log.Output}");
             }
@@ -100,7 +103,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
     }
 
     private async Task<int> CountRestartsAsync() => int.TryParse(
-        (await context.RunAsync(["systemctl", "show", "--value", "-p", "NRestarts", ServerUnit])).Output, CultureInfo.InvariantCulture, out var count)
+        (await Runner.RunAsync(["systemctl", "show", "--value", "-p", "NRestarts", ServerUnit])).Output, CultureInfo.InvariantCulture, out var count)
         ? count
         : 0;
 
@@ -123,7 +126,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         // Joining writes the key last, so a worker without one was interrupted.
         if (File.Exists(files.GetPath($"workers/{LocalWorkerName}/worker.key")))
         {
-            await context.RunOrFailAsync(["systemctl", "enable", "--now", "cavra-worker@" + LocalWorkerName]);
+            await Runner.RunOrFailAsync(["systemctl", "enable", "--now", "cavra-worker@" + LocalWorkerName]);
             return;
         }
 
@@ -152,7 +155,9 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         var code = await CliApplication.RunAsync(
             ["worker", "token", name, "--env", answers.Environments, "--tenant", answers.Tenant, "--worker-url", url.AbsoluteUri, .. policy],
             CreateContext(new() { ["CAVRA_DATA"] = files.Host["CAVRA_DATA"] }) with { Out = output, Error = error, IsTerminal = false });
-        return code == ExitCodes.Ok ? output.ToString().Trim() : throw new CliFailureException($"cannot create a join token for {name}:\n{error}");
+        return code == ExitCodes.Ok
+            ? output.ToString().Trim()
+            : throw CliFailureException.WithCode("worker_join_failed", $"cannot create a join token for {name}:\n{error}");
     }
 
     private async Task PrintJoinTokenAsync(string name)
@@ -180,18 +185,18 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         // The CLI accepts a provider without HTTPS only from a server without HTTPS.
         var server = answers.Provider.Issuer.StartsWith("http:", StringComparison.Ordinal) ? ServerUrlParser.Format(LocalUrl) : answers.Address;
         var user = context.GetVariable("SUDO_USER") ?? "root";
-        var home = (await context.RunOrFailAsync(["getent", "passwd", "--", user])).Split(':')[5];
+        var home = (await Runner.RunOrFailAsync(["getent", "passwd", "--", user])).Split(':')[5];
         var store = new ContextStore(CreateContext(new() { ["HOME"] = home }));
         string[] cavra = ["runuser", "-u", user, "--", "cavra"];
         Dictionary<string, string?> variables = new() { ["XDG_CONFIG_HOME"] = null };
         if (store.Read().FindLoginForServer(new Uri(server)) is { } existing
-            && (await context.RunAsync([.. cavra, "whoami", "--context", existing.Name], variables: variables)).Code == ExitCodes.Ok)
+            && (await Runner.RunAsync([.. cavra, "whoami", "--context", existing.Name], variables: variables)).ExitCode == ExitCodes.Ok)
             return store.Read().Find(existing.Name)?.Tokens?.Bearer;
 
         string[] login = ["login", server, .. CaArguments];
         context.Report("");
         context.Report($"Logging {user} in. To skip this step, pass --no-login.");
-        var (code, output, _) = await context.RunAsync([.. cavra, .. login], variables: variables, showsErrors: true);
+        var (code, output, _) = await Runner.RunAsync([.. cavra, .. login], variables: variables, showsErrors: true);
         foreach (var line in output.Split('\n', StringSplitOptions.RemoveEmptyEntries)) context.Report(line);
         if (code != ExitCodes.Ok)
         {

@@ -78,7 +78,7 @@ internal static class WorkerEnrollCommand
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
-            throw new CliFailureException($"cannot open the worker CA: {e.Message}");
+            throw CliFailureException.WithCode("worker_ca_unavailable", $"cannot open the worker CA: {e.Message}");
         }
     }
 

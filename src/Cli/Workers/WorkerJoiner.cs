@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Installation.Keys;
@@ -106,18 +106,8 @@ internal static class WorkerJoiner
     private static async Task RunSystemctlAsync(string verb, string name, CancellationToken cancellationToken)
     {
         var unit = $"cavra-worker@{name}.service";
-        using var process = Process.Start(
-            new ProcessStartInfo("systemctl", [verb, unit]) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var output = Task.WhenAll(process.StandardError.ReadToEndAsync(cancellationToken), process.StandardOutput.ReadToEndAsync(cancellationToken));
-        var exit = process.WaitForExitAsync(cancellationToken);
-        if (await Task.WhenAny(exit, Task.Delay(SystemctlTimeout, cancellationToken)) != exit)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            throw new CliFailureException($"`systemctl {verb} {unit}` has not finished. See `systemctl status {unit}`.");
-        }
-
-        await exit;
-        if (process.ExitCode != 0)
-            throw new CliFailureException($"`systemctl {verb} {unit}` failed: {(await output)[0].Trim()} Fix this and join again with the same token.");
+        if (await new ProgramRunner(cancellationToken, SystemctlTimeout).RunAsync(["systemctl", verb, unit]) is { ExitCode: not 0 } failed)
+            throw CliFailureException.WithCode(
+                "program_failed", $"`systemctl {verb} {unit}` failed: {failed.Error.TrimEnd('.')}. Fix this and join again with the same token.");
     }
 }

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Cavra.Actors.Cli.Doctor;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Setup;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Installation.Keys;
@@ -28,15 +28,17 @@ internal static class WorkerMachineValidator
     /// <summary>Runs the machine checks of <c>cavra doctor</c> with the worker's environments and sandbox settings.</summary>
     internal static async Task TestSandboxAsync(WorkerJoinGrant grant, string settingsPath, CancellationToken cancellationToken)
     {
-        var startInfo = new ProcessStartInfo(WorkerJoiner.WorkerProgram, [WorkerReport.ModeArgument, "--environments", grant.Environments]);
+        var variables = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var path in new[] { SharedSettingsPath, settingsPath }.Where(File.Exists))
         {
             var settings = new EnvironmentFile(await File.ReadAllTextAsync(path, cancellationToken));
             foreach (var name in settings.Names.Where(name => name.StartsWith("CAVRA_SANDBOX__", StringComparison.Ordinal)))
-                startInfo.Environment[name] = settings[name];
+                variables[name] = settings[name];
         }
 
-        CheckReport(WorkerReport.Parse((await MachineChecker.RunProgramAsync(startInfo, cancellationToken)).Output));
+        var result = await new ProgramRunner(cancellationToken, MachineChecker.ProgramTimeout).RunAsync(
+            [WorkerJoiner.WorkerProgram, WorkerReport.ModeArgument, "--environments", grant.Environments], variables: variables);
+        CheckReport(WorkerReport.Parse(result.Output));
     }
 
     /// <summary>Fails if the report shows that the service could not run steps. Without a report, the service itself will tell.</summary>

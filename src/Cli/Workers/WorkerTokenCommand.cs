@@ -55,14 +55,15 @@ internal sealed class WorkerTokenCommand(CliContext context)
     internal static async Task<WorkerJoinToken> CreateLocalTokenAsync(
         CliContext context, DataDirectory data, WorkerJoinGrant grant, Uri? workerUrl, CancellationToken cancellationToken)
     {
-        if (grant.FindProblem() is { } problem) throw new CliFailureException(problem, ExitCodes.Usage);
-        using var authority = WorkerEnrollCommand.LoadWorkerAuthority(data) ?? throw new CliFailureException(
+        if (grant.FindProblem() is { } problem) throw CliFailureException.WithCode("answer_invalid", problem, ExitCodes.Usage);
+        using var authority = WorkerEnrollCommand.LoadWorkerAuthority(data) ?? throw CliFailureException.WithCode("worker_ca_unavailable",
             $"{data.Root} has no worker CA that you can read. Use sudo, and start the server to create one. With your own CA, issue the certificate from it.");
         var server = DevFile.ReadAll(data).FirstOrDefault();
         var localUrl = server is null ? null : WorkerJoinToken.ParseWorkerUrl(server.Agent);
         var host = server?.AgentHosts?.Split(',').OrderBy(h => h.Equals(Environment.MachineName, StringComparison.OrdinalIgnoreCase) ? 1
             : Uri.CheckHostName(h) == UriHostNameType.Dns ? 0 : 2).FirstOrDefault(h => h.Length > 0);
-        workerUrl ??= localUrl is null ? throw new CliFailureException("the server is not running. Start it, or pass --worker-url.")
+        workerUrl ??= localUrl is null
+            ? throw CliFailureException.WithCode("api_unreachable", "the server is not running. Start it, or pass --worker-url.")
             : host is null ? localUrl : new UriBuilder(localUrl) { Host = host }.Uri;
         var trusted = await File.ReadAllTextAsync(data.WorkerCaCertificateFile, cancellationToken);
         var token = WorkerJoinToken.Create(authority, grant, workerUrl, trusted, context.Time.GetUtcNow());
@@ -88,11 +89,12 @@ internal sealed class WorkerTokenCommand(CliContext context)
         var environments = parsed.GetRequiredValue(_environments).Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal);
         var grant = new WorkerJoinGrant(
             parsed.GetRequiredValue(_name), tenant, string.Join(',', environments), parsed.GetValue(_policy) ?? WorkerJoinGrant.DefaultPolicy);
-        return grant.FindProblem() is { } problem ? throw new CliFailureException(problem, ExitCodes.Usage) : grant;
+        return grant.FindProblem() is { } problem ? throw CliFailureException.WithCode("answer_invalid", problem, ExitCodes.Usage) : grant;
     }
 
     private Uri? ReadWorkerUrl(ParseResult parsed) => parsed.GetValue(_url) is not { } text ? null : WorkerJoinToken.ParseWorkerUrl(text)
-        ?? throw new CliFailureException($"--worker-url: '{text}' is not a URL such as https://cavra.example:8443.", ExitCodes.Usage);
+        ?? throw CliFailureException.WithCode("answer_invalid",
+            $"--worker-url: '{text}' is not a URL such as https://cavra.example:8443.", ExitCodes.Usage);
 
     private async Task<int> SignTokenAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -100,7 +102,8 @@ internal sealed class WorkerTokenCommand(CliContext context)
         var tenant = parsed.GetValue(_tenant) ?? ApiConnectionSettings.FindDevFile(context) switch
         {
             { Tenant: { } configured } => configured,
-            _ => throw new CliFailureException("specify the worker's tenant with --tenant. `cavra whoami` shows yours.", ExitCodes.Usage),
+            _ => throw CliFailureException.WithCode("answer_invalid",
+                "specify the worker's tenant with --tenant. `cavra whoami` shows yours.", ExitCodes.Usage),
         };
         return PrintToken(parsed, await CreateLocalTokenAsync(context, data, ReadGrant(parsed, tenant), ReadWorkerUrl(parsed), cancellationToken));
     }
@@ -119,7 +122,8 @@ internal sealed class WorkerTokenCommand(CliContext context)
             if (tenant is not null) json.WriteString("tenant", tenant);
             if (url is not null) json.WriteString("worker_url", url.AbsoluteUri);
         }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
-        return PrintToken(call.Parsed, WorkerJoinToken.Parse(response.GetText("token")) ?? throw new CliFailureException("the server's token is invalid."));
+        return PrintToken(call.Parsed, WorkerJoinToken.Parse(response.GetText("token"))
+            ?? throw CliFailureException.WithCode(ApiError.JoinTokenInvalid, "this CLI cannot read the server's token. Use the server's release."));
     }
 
     private int PrintToken(ParseResult parsed, WorkerJoinToken token)

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Testing.Postgres;
 
@@ -18,7 +19,7 @@ public sealed class BackupRestoreTests
         using var cli = await CreateBackupAsync(source);
         File.GetUnixFileMode(Path.Combine(cli.Folder, "backup")).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         (await cli.RunAsync("restore", "backup", "--settings", "etc")).ShouldBe(1);
-        cli.Error.ShouldContain("--replace");
+        cli.Error.ShouldContain("replace_required: ");
         cli.Error.ShouldContain(source.Name);
         Directory.Delete(Path.Combine(cli.Folder, "data"), recursive: true);
         WriteSettings(cli, target);
@@ -51,6 +52,83 @@ public sealed class BackupRestoreTests
         (await target.ReadFirstColumnAsync("SELECT extname::text FROM pg_extension")).ShouldBe(["plpgsql"]);
         (await target.ReadFirstColumnAsync("SELECT hostname FROM orleans.orleansmembershiptable")).ShouldBeEmpty();
         Directory.GetDirectories(Path.Combine(cli.Folder, "data"), ".restore-*").ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Restore_LastRenameFails_LeavesFilesAndDatabaseAsTheyWere(bool hasData)
+    {
+        await using var source = await TestDatabase.CreateAsync();
+        await using var target = await TestDatabase.CreateAsync(migrated: false);
+        using var cli = await CreateBackupAsync(source);
+        if (hasData) await target.ExecuteAsync("CREATE TABLE newer ()");
+        WriteSettings(cli, target);
+        cli.WriteFile("data/keys/installation.key", "newer");
+        var immutable = Path.Combine(cli.Folder, "etc/settings.json");
+        var runner = ProgramRunner.Uninterruptible;
+        Assert.SkipUnless((await runner.RunAsync(["chattr", "+i", immutable])).ExitCode == 0, "needs root and immutable files");
+        try
+        {
+            (await cli.RunAsync("restore", "backup", "--settings", "etc", "--replace")).ShouldBe(1);
+        }
+        finally
+        {
+            await runner.RunOrFailAsync(["chattr", "-i", immutable]);
+        }
+
+        cli.Error.ShouldContain("file_error: ");
+        (await File.ReadAllTextAsync(Path.Combine(cli.Folder, "data/keys/installation.key"))).ShouldBe("newer");
+        Directory.GetFileSystemEntries(Path.Combine(cli.Folder, "etc")).Select(Path.GetFileName)
+            .ShouldBe(["host.env", "settings.json"], ignoreOrder: true);
+        Directory.GetDirectories(Path.Combine(cli.Folder, "data")).Select(Path.GetFileName).ShouldBe(["keys"]);
+        (await target.ReadFirstColumnAsync("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public'")).Count.ShouldBe(hasData ? 1 : 0);
+        (await source.ReadFirstColumnAsync($"SELECT datname::text FROM pg_database WHERE datname ~ '^{target.Name}_'")).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Restore_AfterKilledRestore_DropsOnlyItsDatabaseAndSkipsUsedRunIds()
+    {
+        await using var source = await TestDatabase.CreateAsync();
+        await using var target = await TestDatabase.CreateAsync();
+        using var cli = await CreateBackupAsync(source);
+        await source.ExecuteAsync($"CREATE DATABASE {target.Name}_restore_20260101000000");
+        await source.ExecuteAsync($"CREATE DATABASE {target.Name}_restore_drill");
+        await target.ExecuteAsync("SELECT setval('session_ids', 900000)");
+        WriteSettings(cli, target);
+
+        (await cli.RunAsync("restore", "backup", "--settings", "etc", "--replace")).ShouldBe(0, cli.Error);
+
+        var others = await source.ReadFirstColumnAsync($"SELECT datname::text FROM pg_database WHERE datname ~ '^{target.Name}_'");
+        foreach (var name in others) await source.ExecuteAsync($"DROP DATABASE {name}");
+        others.Where(name => name.Contains("_restore_", StringComparison.Ordinal)).ShouldBe([$"{target.Name}_restore_drill"]);
+        (await target.ReadFirstColumnAsync("SELECT (first_id > 900063)::text FROM take_session_ids(0, 1)")).ShouldBe(["true"]);
+    }
+
+    [Fact]
+    public async Task Restore_KeysAreALink_KeepsItOrSaysHowToCreateIt()
+    {
+        await using var source = await TestDatabase.CreateAsync();
+        await using var first = await TestDatabase.CreateAsync(migrated: false);
+        await using var second = await TestDatabase.CreateAsync(migrated: false);
+        using var cli = await CreateBackupAsync(source);
+        var link = Path.Combine(cli.Folder, "data/keys");
+        var elsewhere = Path.Combine(cli.Folder, "elsewhere");
+        Directory.Move(link, elsewhere);
+        Directory.CreateSymbolicLink(link, elsewhere);
+        (await cli.RunAsync("backup", "linked", "--settings", "etc")).ShouldBe(0, cli.Error);
+        cli.Error.ShouldContain(elsewhere);
+
+        WriteSettings(cli, first);
+        (await cli.RunAsync("restore", "linked", "--settings", "etc", "--replace")).ShouldBe(0, cli.Error);
+        File.Exists(Path.Combine(link, "installation.key")).ShouldBeTrue();
+        cli.Error.ShouldNotContain("ln -s");
+
+        Directory.Delete(Path.Combine(cli.Folder, "data"), recursive: true);
+        foreach (var previous in Directory.GetDirectories(Path.Combine(cli.Folder, "etc"))) Directory.Delete(previous, recursive: true);
+        WriteSettings(cli, second);
+        (await cli.RunAsync("restore", "linked", "--settings", "etc")).ShouldBe(0, cli.Error);
+        cli.Error.ShouldContain($"ln -s -- {elsewhere} {link}");
     }
 
     [Fact]

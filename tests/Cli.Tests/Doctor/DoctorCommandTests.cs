@@ -71,6 +71,19 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
+    public async Task CheckUnits_UnusableWorkerCertificate_EnrollsAgainWithTheSameSettings()
+    {
+        using var cli = new CliTestHarness();
+        cli.WriteFile("etc/cavra/workers/db-1/worker.crt", "damaged");
+        cli.WriteFile("etc/cavra/workers/db-1/worker.env", "CAVRA_WORKER__ENVIRONMENTS=staging,prod\nCAVRA_WORKER__POLICY=team\n");
+
+        var checks = await new ServiceChecker(cli.CreateContext(), cli.Folder).CheckUnitsAsync(WorkerUnit, TestContext.Current.CancellationToken);
+
+        checks.Single(check => check.Name == "certificate").Fix
+            .ShouldStartWith("cavra worker token db-1 --env staging,prod --policy team | sudo cavra worker join --force");
+    }
+
+    [Fact]
     public void Up_WorkerReportsProblem_StopsOnlyWithoutSandbox()
     {
         Should.Throw<CliFailureException>(() => LocalSandboxChecker.ListWarnings(new(1, [BrokenSandbox]))).Message.ShouldEndWith("repair it");

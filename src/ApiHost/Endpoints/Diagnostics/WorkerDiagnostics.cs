@@ -29,10 +29,17 @@ internal static class WorkerDiagnostics
             : serving.Count == 0
                 // Many installations do not use every environment.
                 ? new("workers", workers.Count == 0 ? DiagnosticStatus.Failed : DiagnosticStatus.Warning,
-                    $"no worker serves {name}, so its runs stay queued", $"cavra worker token {name}-1 --env {name}")
+                    $"no worker serves {name}, so its runs stay queued", FormatJoinCommand(environment, policy))
                 : new("workers", DiagnosticStatus.Failed, $"none of its workers ({FormatNames(serving)}) can take runs",
                     FindProblem(serving[0], policy)?.Fix ?? $"cavra worker show {serving[0].WorkerId}");
         return check with { Subject = name };
+    }
+
+    private static string FormatJoinCommand(TargetEnvironment environment, PolicyData policy)
+    {
+        var name = environment.ToWireName();
+        var consent = environment != TargetEnvironment.Dev && WorkerPresetRules.IsConsentRequired(policy) ? " --policy team" : "";
+        return $"cavra worker token {name}-1 --env {name}{consent} | sudo cavra worker join  # on the new worker's machine";
     }
 
     private static DiagnosticCheck? FindProblem(WorkerView worker, PolicyData policy)

@@ -8,7 +8,7 @@ internal sealed partial class JwksKeyCache
     public async Task<DiagnosticCheck> CheckProviderAsync(CancellationToken cancellationToken)
     {
         const string name = "identity_provider";
-        const string fix = "sudoedit /etc/cavra/host.env  # CAVRA_JWKS must be the provider's jwks_uri, reachable from the server";
+        const string fix = "sudo cavra setup  # on the server: finds the provider's keys again, unless you set CAVRA_JWKS in /etc/cavra/host.env";
         try
         {
             return JwksParser.ParseSigningKeys(await FetchJwksDocumentAsync(cancellationToken)).Count > 0
