@@ -1,5 +1,5 @@
-using System.Buffers;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Installation.Diagnostics;
 
 namespace Cavra.Actors.Cli.Doctor;
@@ -14,7 +14,12 @@ internal static class DoctorReportPrinter
         var warnings = machine.Concat(installation).Count(check => check.Status == DiagnosticStatus.Warning);
         if (printer.IsJson)
         {
-            printer.PrintJson(ToJson(failed == 0, ("machine", machine), ("installation", installation)));
+            var report = new DoctorReport(failed == 0,
+            [
+                .. machine.Select(check => DoctorReportRow.FromCheck("machine", check)),
+                .. installation.Select(check => DoctorReportRow.FromCheck("installation", check)),
+            ]);
+            printer.PrintJson(ApiValue.Serialize(report, DoctorJsonContext.Default.DoctorReport));
             return failed == 0;
         }
 
@@ -45,29 +50,6 @@ internal static class DoctorReportPrinter
         }
 
         printer.PrintLine("");
-    }
-
-    private static JsonElement ToJson(bool isOk, params (string Scope, List<DiagnosticCheck> Checks)[] sections)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer))
-        {
-            json.WriteStartObject();
-            json.WriteBoolean("ok", isOk);
-            json.WriteStartArray("checks");
-            foreach (var (scope, check) in sections.SelectMany(section => section.Checks, (section, check) => (section.Scope, check)))
-            {
-                json.WriteStartObject();
-                json.WriteString("scope", scope);
-                check.WriteProperties(json);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-
-        return JsonElement.Parse(buffer.WrittenSpan);
     }
 
     private static string FormatCount(int count, string noun) => FormattableString.Invariant($"{count} {noun}{(count == 1 ? "" : "s")}");

@@ -1,7 +1,6 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
-using Cavra.Actors.Cli.Notifications;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Wire;
 
@@ -22,13 +21,14 @@ internal static class InstallationChecker
         try
         {
             var sentAt = context.Time.GetUtcNow();
-            var response = await api.GetAsync("/api/v1/diagnostics", cancellationToken);
-            var (serverTime, receivedAt) = (response.GetProperty("time").GetDateTimeOffset(), context.Time.GetUtcNow());
+            var response = await api.Client.Diagnostics.GetAsync(cancellationToken);
+            var receivedAt = context.Time.GetUtcNow();
+            var serverTime = response.Time ?? receivedAt;
             // The server read its clock at some moment during the request.
             var skew = serverTime < sentAt ? sentAt - serverTime : serverTime > receivedAt ? serverTime - receivedAt : TimeSpan.Zero;
             checks.Add(DiagnosticCheck.ForSuccess("api", $"{server} responds"));
             checks.Add(DiagnosticCheck.ForClock("clock", skew, "this machine and the server"));
-            checks.AddRange(DiagnosticCheck.ReadAll(response));
+            checks.AddRange(response.Checks.Select(ToCheck));
             checks.AddRange(await CheckChannelsAsync(context, api, cancellationToken));
         }
         catch (CliFailureException error) when (error.Code == ApiError.NotFound)
@@ -37,7 +37,7 @@ internal static class InstallationChecker
         }
         catch (CliFailureException error)
         {
-            var isRefused = error is LoginRequiredException || GetStatus(error) is 401 or 403;
+            var isRefused = error is LoginRequiredException || error.Details.Status is 401 or 403;
             checks.Add(new("api", DiagnosticStatus.Failed, error.Message,
                 isRefused ? $"{context.CommandName} login {server}"
                 : target.IsDevelopment ? $"{context.CommandName} up"
@@ -47,31 +47,34 @@ internal static class InstallationChecker
         return checks;
     }
 
-    private static long? GetStatus(CliFailureException error) =>
-        error.Problem.ValueKind == JsonValueKind.Object ? error.Problem.GetInt64OrNull("status") : null;
+    private static DiagnosticCheck ToCheck(DiagnosticCheckView check) =>
+        new(check.Name, DiagnosticCheck.ParseStatus(check.Status), check.Detail, check.Has(nameof(check.Fix)) ? check.Fix : null)
+        {
+            Subject = check.Has(nameof(check.Subject)) ? check.Subject : null,
+        };
 
     private static async Task<List<DiagnosticCheck>> CheckChannelsAsync(CliContext context, ApiClient api, CancellationToken cancellationToken)
     {
         const string name = "notifications";
-        JsonElement page;
+        NotificationConnectorViewPage page;
         try
         {
-            page = await api.GetAsync(ChannelCommands.Resource.CollectionPath, cancellationToken);
+            page = await api.Client.NotificationChannels.GetAsync(cancellationToken);
         }
-        catch (CliFailureException error) when (GetStatus(error) == 403)
+        catch (CliFailureException error) when (error.Details.Status == 403)
         {
             return [new(name, DiagnosticStatus.Skipped, "only an admin can check the channels")];
         }
 
-        var channels = page.GetItems("items").Where(channel => channel.IsTrue("enabled")).ToList();
+        var channels = page.Items.Where(channel => channel.Enabled).ToList();
         if (channels.Count == 0)
             return [new(name, api.Target.IsDevelopment ? DiagnosticStatus.Skipped : DiagnosticStatus.Warning,
                 "there is no channel, so nobody is told about approvals or failures", $"{context.CommandName} notification channel add alerts")];
-        return channels.ConvertAll(channel => (channel.GetInt64OrNull("failed") > 0
-            ? new DiagnosticCheck(name, DiagnosticStatus.Warning, $"{channel.GetText("failed")} could not be delivered",
-                $"{context.CommandName} notification list --connector {ShellQuoting.Quote(channel.GetText("name"))}  # shows each error")
+        return channels.ConvertAll(channel => (channel.Failed > 0
+            ? new DiagnosticCheck(name, DiagnosticStatus.Warning, $"{channel.Failed} could not be delivered",
+                $"{context.CommandName} notification list --connector {ShellQuoting.Quote(channel.Name)}  # shows each error")
             : DiagnosticCheck.ForSuccess(name, "no delivery has failed")) with
-        { Subject = channel.GetText("name") });
+        { Subject = channel.Name });
     }
 
     /// <summary>Reads the expiry of the server's certificate. The handshake is then abandoned, so nothing is sent.</summary>

@@ -1,5 +1,5 @@
 using Cavra.Actors.Cli.Login;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 
 namespace Cavra.Actors.Cli.Setup;
 
@@ -28,31 +28,31 @@ internal sealed record IdentityProviderProfile(string Kind, string Issuer, strin
         var url = ParseUrl(issuer, "the issuer");
         using var http = OAuthClient.CreateHttpClient(caPem);
         var metadata = await GetAsync(http, issuer.TrimEnd('/') + "/.well-known/openid-configuration", cancellationToken);
-        var reported = metadata.GetText("issuer");
+        var reported = metadata["issuer"].Text;
         if (reported.TrimEnd('/') != issuer.TrimEnd('/'))
             throw new CliFailureException(
                 reported.Contains("{tenantid}", StringComparison.Ordinal)
                     ? $"{issuer} serves every Entra ID tenant. Pass --issuer https://login.microsoftonline.com/TENANT-ID/v2.0."
                     : $"the identity provider at {issuer} reports the issuer '{reported}'. Pass that value as --issuer.",
                 ExitCodes.Usage);
-        ParseUrl(metadata.GetText("authorization_endpoint"), "the provider's authorization_endpoint");
-        ParseUrl(metadata.GetText("token_endpoint"), "the provider's token_endpoint");
-        var jwks = ParseUrl(metadata.GetText("jwks_uri"), "the provider's jwks_uri").AbsoluteUri;
-        if (!(await GetAsync(http, jwks, cancellationToken)).GetItems("keys").Any(key => key.GetText("kty") == "RSA" || key.GetText("crv") == "P-256"))
+        ParseUrl(metadata["authorization_endpoint"].Text, "the provider's authorization_endpoint");
+        ParseUrl(metadata["token_endpoint"].Text, "the provider's token_endpoint");
+        var jwks = ParseUrl(metadata["jwks_uri"].Text, "the provider's jwks_uri").AbsoluteUri;
+        if (!(await GetAsync(http, jwks, cancellationToken))["keys"].Items.Any(key => key["kty"].Text == "RSA" || key["crv"].Text == "P-256"))
             throw new CliFailureException($"{jwks} has no key for RS256 or ES256. Enable one of them at the identity provider.", ExitCodes.Usage);
         return new(
-            kind ?? DetectKind(url, metadata), reported, jwks, caPem, [.. metadata.GetItems("scopes_supported").Select(ApiJsonExtensions.ToDisplayString)]);
+            kind ?? DetectKind(url, metadata), reported, jwks, caPem, [.. metadata["scopes_supported"].Items.Select(scope => scope.Text)]);
     }
 
-    internal static string DetectKind(Uri issuer, JsonElement metadata) => issuer.Host switch
+    internal static string DetectKind(Uri issuer, ApiValue metadata) => issuer.Host switch
     {
         "login.microsoftonline.com" or "login.microsoftonline.us" => "entra",
         "accounts.google.com" => "google",
-        _ when metadata.GetText("token_endpoint").EndsWith("/protocol/openid-connect/token", StringComparison.Ordinal) => "keycloak",
-        _ when metadata.GetText("jwks_uri").EndsWith("/v1/keys", StringComparison.Ordinal) => "okta",
-        _ when issuer.Host.EndsWith(".auth0.com", StringComparison.Ordinal) || metadata.GetText("mfa_challenge_endpoint").Length > 0 => "auth0",
-        _ when metadata.GetText("jwks_uri") == metadata.GetText("issuer").TrimEnd('/') + "/keys"
-            && metadata.GetText("device_authorization_endpoint").EndsWith("/device/code", StringComparison.Ordinal) => "dex",
+        _ when metadata["token_endpoint"].Text.EndsWith("/protocol/openid-connect/token", StringComparison.Ordinal) => "keycloak",
+        _ when metadata["jwks_uri"].Text.EndsWith("/v1/keys", StringComparison.Ordinal) => "okta",
+        _ when issuer.Host.EndsWith(".auth0.com", StringComparison.Ordinal) || metadata["mfa_challenge_endpoint"].Text.Length > 0 => "auth0",
+        _ when metadata["jwks_uri"].Text == metadata["issuer"].Text.TrimEnd('/') + "/keys"
+            && metadata["device_authorization_endpoint"].Text.EndsWith("/device/code", StringComparison.Ordinal) => "dex",
         _ => "generic",
     };
 
@@ -116,14 +116,14 @@ internal sealed record IdentityProviderProfile(string Kind, string Issuer, strin
             ? url
             : throw new CliFailureException($"{name} must be an HTTPS URL without credentials, such as https://login.example.com.", ExitCodes.Usage);
 
-    private static async Task<JsonElement> GetAsync(HttpClient http, string url, CancellationToken cancellationToken)
+    private static async Task<ApiValue> GetAsync(HttpClient http, string url, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
         try
         {
             var (status, body) = await OAuthClient.SendAsync(http, request, "the identity provider", cancellationToken);
-            return status == 200 && body.ValueKind == JsonValueKind.Object
-                ? body
+            return status == 200 && new ApiValue(body) is { IsObject: true } document
+                ? document
                 : throw new CliFailureException($"{url} did not return a JSON document (HTTP {status}). Check --issuer.", ExitCodes.Usage);
         }
         catch (ApiUnreachableException e)

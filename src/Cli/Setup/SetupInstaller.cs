@@ -211,15 +211,15 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
     private async Task WarnAboutRolesAndPresetAsync(string token)
     {
         using var api = new ApiClient(new ApiConnectionSettings(LocalUrl, token));
-        var me = await api.GetAsync("/api/v1/me", context.CancellationToken);
-        if (!me.GetItems("roles").Any(role => role.GetString() == "admin"))
+        var me = await api.Client.Me.GetAsync(context.CancellationToken);
+        if (!me.Roles.Contains("admin", StringComparer.Ordinal))
         {
-            var subject = me.GetText("subject");
+            var subject = me.Subject;
             context.Report($"warning: {subject} is not an admin. If the provider's tokens have no verified email address, run setup with --admin {subject}.");
             return;
         }
 
-        var active = (await api.GetAsync("/api/v1/policy/preset", context.CancellationToken)).GetText("current");
+        var active = (await api.Client.Policy.Preset.GetAsync(context.CancellationToken)).Current;
         if (active != answers.Preset)
             context.Report($"warning: the tenant already has a policy. To propose the preset to a second admin, run: cavra policy preset {answers.Preset}");
     }

@@ -1,9 +1,12 @@
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using PreviewSheet = Cavra.Actors.Client.Models.PreviewSheet;
+using SessionView = Cavra.Actors.Client.Models.SessionView;
+using StepStateValues = Cavra.Actors.Client.Models.StepStateValues;
+using StepView = Cavra.Actors.Client.Models.StepView;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
@@ -22,13 +25,13 @@ internal static class PlanComparer
     ];
 
     /// <summary>Returns whether the environment has none of the runbook's hosts or clusters, so that it cannot run there in any release.</summary>
-    internal static bool LacksTargets(JsonElement preview) =>
-        preview.GetItems("problems").Any(p => p.GetText("code") == ApiError.HostsInvalid || p.GetText("code") == ApiError.KubeClusterInvalid);
+    internal static bool LacksTargets(PreviewSheet preview) =>
+        preview.Problems.Any(problem => problem.Code == ApiError.HostsInvalid || problem.Code == ApiError.KubeClusterInvalid);
 
     /// <param name="isOnlyStricter">Whether a more lenient result can only come from something that the server alone evaluates.</param>
-    internal static IEnumerable<UpgradeFinding> CompareWithPreview(JsonElement preview, CompiledPlan compiled, bool isOnlyStricter)
+    internal static IEnumerable<UpgradeFinding> CompareWithPreview(PreviewSheet preview, CompiledPlan compiled, bool isOnlyStricter)
     {
-        var wasRefused = preview.GetItems("problems").Any(problem => IsPlannerError(problem.GetText("code")));
+        var wasRefused = preview.Problems.Any(problem => IsPlannerError(problem.Code));
         if (compiled.Problems.FirstOrDefault(problem => IsPlannerError(problem.Code)) is { } refusal)
         {
             if (!wasRefused) yield return new("newly_denied", $"Will be refused. {refusal.Detail} Change the runbook or the policy.");
@@ -49,14 +52,16 @@ internal static class PlanComparer
             yield break;
         }
 
-        foreach (var (old, step) in PairSteps(preview, plan))
+        var byName = plan.Steps.ToLookup(step => step.Name, StringComparer.Ordinal);
+        foreach (var old in preview.Steps)
         {
-            var before = old.GetText("gate.quorum") is { Length: > 0 } quorum && !old.IsTrue("gate.automatic") ? quorum : NoApproval;
+            if (FindStep(plan, byName, old.Name, old.StepNumber) is not { } step) continue;
+            var before = old.Gate is { Quorum.Length: > 0, Automatic: false } ? old.Gate.Quorum : NoApproval;
             var after = GetApproval(plan, step);
             if (before != after && (!isOnlyStricter || IsStricter(before, plan, step)))
                 yield return new("approval_changed", $"{FormatStep(step)} will need {after} instead of {before}. {step.Decision.Reason} {Advice}");
 
-            if (step.Connector == "ansible" && old.GetItems("command").Count() < step.GetDisplayCommand().Argv.Length)
+            if (step.Connector == "ansible" && old.Command.Items.Count < step.GetDisplayCommand().Argv.Length)
             {
                 yield return new("typed_variables", $"{FormatStep(step)} will pass Boolean and numeric inputs to its playbook with their types. "
                     + "Check that the playbook does not treat them as strings.");
@@ -65,37 +70,41 @@ internal static class PlanComparer
     }
 
     /// <summary>Describes the first step that this release treats more strictly than the run's plan. A run never gets more lenient.</summary>
-    internal static UpgradeFinding? FindStricterStep(JsonElement run, IEnumerable<(JsonElement Old, PlannedStep Step)> steps, SessionPlan plan)
+    internal static UpgradeFinding? FindStricterStep(SessionView run, IEnumerable<(StepView Old, PlannedStep Step)> steps, SessionPlan plan)
     {
         foreach (var (old, step) in steps)
         {
             if (step.Decision.Verdict == Verdict.Deny) return new("newly_denied", $"{FormatStep(step)} is denied. {step.Decision.Reason}");
             if (step.RollbackDecision is { Verdict: Verdict.Deny } rollback)
                 return new("newly_denied", $"{FormatStep(step)} has a rollback that is denied. {rollback.Reason}");
-            var before = old.GetText("approval_policy") is not ("none" or "automatic") and var quorum ? quorum : NoApproval;
+            var before = old.ApprovalPolicy is "none" or "automatic" ? NoApproval : old.ApprovalPolicy;
             // An emergency change has no approvals to compare.
-            if (run.GetText("break_glass").Length == 0 && IsStricter(before, plan, step))
+            if (run.BreakGlass.Length == 0 && IsStricter(before, plan, step))
                 return new("approval_changed", $"{FormatStep(step)} needs {GetApproval(plan, step)} instead of {before}. {step.Decision.Reason}");
         }
 
         return null;
     }
 
-    /// <summary>Pairs the steps of a preview or run with those of the plan. Skipped steps are left out.</summary>
-    internal static IEnumerable<(JsonElement Old, PlannedStep Step)> PairSteps(JsonElement source, SessionPlan plan)
+    /// <summary>Pairs the steps of a run with those of the plan. Skipped steps are left out.</summary>
+    internal static IEnumerable<(StepView Old, PlannedStep Step)> PairSteps(SessionView run, SessionPlan plan)
     {
-        // Numbers differ if a rolling update has other hosts by now. A preview lists a repeated step once, without its hosts in the name.
         var byName = plan.Steps.ToLookup(step => step.Name, StringComparer.Ordinal);
-        foreach (var old in source.GetItems("steps").Where(step => step.GetText("state") != "skipped"))
-        {
-            var (name, number) = (old.GetText("name"), (int)(old.GetInt64OrNull("step_number") ?? 0));
-            var step = plan.Steps.ElementAtOrDefault(number - 1) is { } same && same.Name.StartsWith(name, StringComparison.Ordinal)
-                ? same : byName[name].FirstOrDefault();
-            if (step is { Omitted: null, Ask: null }) yield return (old, step);
-        }
+        foreach (var old in run.Steps.Where(step => step.State != StepStateValues.Skipped))
+            if (FindStep(plan, byName, old.Name, old.StepNumber) is { } step)
+                yield return (old, step);
     }
 
     internal static string FormatStep(PlannedStep step) => $"Step '{step.Name}'";
+
+    // Numbers differ if a rolling update has other hosts by now. A preview lists a repeated step once, without its hosts in the name.
+    private static PlannedStep? FindStep(SessionPlan plan, ILookup<string, PlannedStep> byName, string name, long number)
+    {
+        var step = plan.Steps.ElementAtOrDefault((int)number - 1) is { } same && same.Name.StartsWith(name, StringComparison.Ordinal)
+            ? same
+            : byName[name].FirstOrDefault();
+        return step is { Omitted: null, Ask: null } ? step : null;
+    }
 
     private static bool IsPlannerError(string code) => PlannerErrors.Any(error => code == error);
 

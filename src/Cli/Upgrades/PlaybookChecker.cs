@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Runbooks;
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Sessions;
+using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
@@ -25,7 +25,7 @@ internal sealed partial class PlaybookChecker(string currentDirectory)
     private List<string> Directories => field ??= ListDirectories();
 
     /// <param name="stored">The runbook version as the server returns it. An upgraded server adds the playbooks' run_once tasks as warnings.</param>
-    internal IEnumerable<UpgradeFinding> Check(PlannedStep step, JsonElement stored)
+    internal IEnumerable<UpgradeFinding> Check(PlannedStep step, RunbookVersion stored)
     {
         if (step.Connector != "ansible" || StepFolder.FindArchive(step) is not { } archive) yield break;
         var hasWaves = step is { Hosts: { IsDefault: false, Length: > 1 } hosts, Rollout: { } rollout }
@@ -34,14 +34,13 @@ internal sealed partial class PlaybookChecker(string currentDirectory)
         if (FindCopy(archive, step.Command.Argv) is not { } files)
         {
             if (!hasWaves) yield break;
-            if (stored.GetByPath("warnings").ValueKind != JsonValueKind.Array)
+            if (!stored.Has(nameof(stored.Warnings)))
             {
                 yield return new("playbook_in_waves", $"{name} runs in waves, and this server cannot show its playbook. To have it read, run "
                     + $"this command in a directory that contains the saved folder. If it has run_once tasks or hosts that share data, {Advice}");
             }
 
-            foreach (var warning in stored.GetItems("warnings").Select(ApiJsonExtensions.ToDisplayString)
-                .Where(warning => warning.StartsWith($"step '{step.Name}'", StringComparison.Ordinal)))
+            foreach (var warning in stored.Warnings.Where(warning => warning.StartsWith($"step '{step.Name}'", StringComparison.Ordinal)))
                 yield return new("run_once", warning);
             yield break;
         }

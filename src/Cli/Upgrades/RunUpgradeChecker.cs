@@ -1,33 +1,37 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
+using SessionView = Cavra.Actors.Client.Models.SessionView;
+using StepStateValues = Cavra.Actors.Client.Models.StepStateValues;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
 /// <summary>Finds what this release does differently with the remaining steps of a waiting run.</summary>
 /// <param name="clusterFormat">The format level of the oldest server or worker.</param>
-internal sealed partial class RunUpgradeChecker(UpgradeApiReader api, UpgradePlanner planner, PlaybookChecker playbooks, long clusterFormat)
+internal sealed partial class RunUpgradeChecker(CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, long clusterFormat)
 {
     private const string Advice = "Cancel it and start a new run on the new release, unless it can finish before the upgrade.";
 
-    internal async Task<List<UpgradeFinding>> CheckAsync(string id)
+    internal async Task<List<UpgradeFinding>> CheckAsync(long id, CancellationToken cancellationToken)
     {
-        var run = await api.GetAsync("executions/" + Uri.EscapeDataString(id));
-        var isCommand = run.GetText("runbook_id") == AdHocCommand.RunbookId;
-        if (isCommand && run.GetText("inputs.shell").Length > 0)
+        var run = await client.Executions[id].GetAsync(cancellationToken);
+        var isCommand = run.RunbookId == AdHocCommand.RunbookId;
+        if (isCommand && run.Inputs["shell"].Text.Length > 0)
             return [UpgradeFinding.CreateUnchecked($"a notebook's block depends on the blocks before it. {Advice}")];
-        var stored = isCommand ? default
-            : await api.GetAsync($"runbooks/{Uri.EscapeDataString(run.GetText("runbook_id"))}?version={run.GetText("runbook_version")}");
+        var stored = isCommand ? RunbookVersion.Empty
+            : await client.Runbooks[run.RunbookId].GetAsync(new() { Version = run.RunbookVersion }, cancellationToken);
         var runbook = isCommand
-            ? AdHocRunbookBuilder.BuildRunbook(ReadCommand(run.GetByPath("inputs")), out _)
-            : RunbookLoader.LoadStored(stored.GetByPath("runbook").GetRawText()).Runbook;
-        var inputs = isCommand ? ImmutableSortedDictionary<string, string>.Empty : UpgradeApiReader.ReadInputs(run);
+            ? AdHocRunbookBuilder.BuildRunbook(ReadCommand(run.Inputs), out _)
+            : RunbookLoader.LoadStored(stored.Runbook.ToJsonString()).Runbook;
+        var inputs = isCommand ? ImmutableSortedDictionary<string, string>.Empty : PlannerInputConverter.ReadInputs(run.Inputs);
         if (runbook is null || planner.PlanRun(runbook, run, inputs).Plan is not { } plan)
             return [UpgradeFinding.CreateUnchecked($"the run cannot be planned again from what the server has recorded. {Advice}")];
-        var remaining = PlanComparer.PairSteps(run, plan).Where(pair => pair.Old.GetText("state") != "succeeded").ToList();
+        var remaining = PlanComparer.PairSteps(run, plan).Where(pair => pair.Old.State != StepStateValues.Succeeded).ToList();
         if (PlanComparer.FindStricterStep(run, remaining, plan) is { } stricter)
             return [stricter with { Detail = $"{stricter.Detail} The run will stop or ask again. {Advice}" }];
         return
@@ -40,19 +44,19 @@ internal sealed partial class RunUpgradeChecker(UpgradeApiReader api, UpgradePla
         ];
     }
 
-    private static AdHocCommand ReadCommand(JsonElement inputs)
+    private static AdHocCommand ReadCommand(ApiValue inputs)
     {
-        string? Read(string name) => inputs.GetText(name) is { Length: > 0 } value ? value : null;
-        return new(inputs.GetText("command"))
+        string? Read(string name) => inputs[name].Text is { Length: > 0 } value ? value : null;
+        return new(inputs["command"].Text)
         {
-            Hosts = [.. inputs.GetItems("hosts").Select(ApiJsonExtensions.ToDisplayString)],
+            Hosts = [.. inputs["hosts"].Items.Select(host => host.Text)],
             Become = Read("become"),
             Timeout = Read("timeout"),
             Rollback = Read("rollback"),
             NoRollback = Read("no_rollback"),
             Cluster = Read("cluster"),
             Namespace = Read("namespace"),
-            Then = [.. inputs.GetItems("then").Select(ReadCommand)],
+            Then = [.. inputs["then"].Items.Select(ReadCommand)],
         };
     }
 
@@ -61,14 +65,14 @@ internal sealed partial class RunUpgradeChecker(UpgradeApiReader api, UpgradePla
         RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
     private static partial Regex RewordedChangeRegex();
 
-    private bool HasRewordedPreview(JsonElement run, SessionPlan plan, PlannedStep step)
+    private bool HasRewordedPreview(SessionView run, SessionPlan plan, PlannedStep step)
     {
         if (step.Preview is not { } preview || clusterFormat >= FormatLevel.Eighth) return false;
         var (old, _) = PlanComparer.PairSteps(run, plan).FirstOrDefault(pair => pair.Step.StepId == preview.PreviewStepId);
-        if (old.GetText("state") != "succeeded") return false;
+        if (old is not { State: StepStateValues.Succeeded }) return false;
         // The diffs of playbooks last changed with level 7. A command's own preview does not depend on the release.
         return preview.IsAuto
-            ? RewordedChangeRegex().IsMatch(run.GetText($"outputs.{old.GetText("step_number")}.stdout_tail"))
+            ? RewordedChangeRegex().IsMatch(run.Outputs.GetValueOrDefault(old.StepNumber.ToText())?.StdoutTail ?? "")
             : step.Connector == "ansible" && clusterFormat < FormatLevel.Seventh;
     }
 }

@@ -1,33 +1,40 @@
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using PreviewRequest = Cavra.Actors.Client.Models.PreviewRequest;
+using PreviewSheet = Cavra.Actors.Client.Models.PreviewSheet;
+using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
+using Schedule = Cavra.Actors.Client.Models.Schedule;
+using SessionView = Cavra.Actors.Client.Models.SessionView;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
 /// <summary>Finds what this release does differently with a stored runbook.</summary>
 /// <param name="isUpgraded">Whether the server already runs this release, so that only past runs show the earlier decisions.</param>
 internal sealed class RunbookUpgradeChecker(
-    UpgradeApiReader api, UpgradePlanner planner, PlaybookChecker playbooks, ILookup<string, JsonElement> schedules, bool isUpgraded)
+    CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, ILookup<string, Schedule> schedules, bool isUpgraded)
 {
-    internal async Task<List<UpgradeFinding>> CheckAsync(string id)
+    internal async Task<List<UpgradeFinding>> CheckAsync(string id, CancellationToken cancellationToken)
     {
-        var stored = await api.GetAsync("runbooks/" + Uri.EscapeDataString(id));
-        var loaded = RunbookLoader.LoadStored(stored.GetByPath("runbook").GetRawText());
+        var stored = await client.Runbooks[id].GetAsync(cancellationToken);
+        var loaded = RunbookLoader.LoadStored(stored.Runbook.ToJsonString());
         if (loaded.Runbook is not { } runbook)
             return [.. loaded.Problems.Select(p => new UpgradeFinding("invalid", $"{p.Path}: {p.Message} Correct the runbook and save it again."))];
-        var lastRun = (await api.GetAsync($"executions?limit=1&state=completed&runbook_id={Uri.EscapeDataString(id)}"))
-            .GetItems("items").FirstOrDefault();
+        var runs = await client.Executions.GetAsync(new() { Limit = 1, State = "completed", RunbookId = id }, cancellationToken);
+        var lastRun = runs.Items is [var last, ..] ? last : SessionView.Empty;
         var found = new List<(UpgradeFinding Finding, string Profile)>();
         foreach (var profile in Enum.GetValues<EnvironmentProfile>())
         {
             var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
             if (!runbook.Environments.Contains(environment)) continue;
             var host = planner.Hosts.Values.FirstOrDefault(candidate => candidate.Environment == environment)?.Name;
-            var inputs = SampleInputBuilder.Build(runbook, UpgradeApiReader.ReadInputs(lastRun), host);
-            found.AddRange((await CheckProfileAsync(runbook, stored, profile, inputs)).Distinct().Select(finding => (finding, profile.ToWireName())));
+            var inputs = SampleInputBuilder.Build(runbook, PlannerInputConverter.ReadInputs(lastRun.Inputs), host);
+            var findings = await CheckProfileAsync(runbook, stored, profile, inputs, cancellationToken);
+            found.AddRange(findings.Distinct().Select(finding => (finding, profile.ToWireName())));
         }
 
         return
@@ -38,12 +45,19 @@ internal sealed class RunbookUpgradeChecker(
     }
 
     private async Task<List<UpgradeFinding>> CheckProfileAsync(
-        Runbook runbook, JsonElement stored, EnvironmentProfile profile, ImmutableSortedDictionary<string, string> inputs)
+        Runbook runbook, RunbookVersion stored, EnvironmentProfile profile, ImmutableSortedDictionary<string, string> inputs,
+        CancellationToken cancellationToken)
     {
-        JsonElement preview;
+        PreviewSheet preview;
         try
         {
-            preview = await api.PreviewAsync(runbook.RunbookId, profile, inputs);
+            preview = await client.Executions.Preview.PostAsync(new PreviewRequest
+            {
+                TicketId = UpgradePlanner.PreviewTicket,
+                RunbookId = runbook.RunbookId,
+                EnvironmentProfile = profile.ToWireName(),
+                Inputs = inputs.Select(input => KeyValuePair.Create(input.Key, ApiValue.Parse(input.Value))),
+            }, cancellationToken);
         }
         catch (CliFailureException error) when (error.Code == ApiError.InputsInvalid)
         {
@@ -52,7 +66,7 @@ internal sealed class RunbookUpgradeChecker(
         }
 
         if (PlanComparer.LacksTargets(preview)) return [];
-        var compiled = planner.PlanPreview(planner.CreateRequest(runbook, preview, inputs));
+        var compiled = planner.PlanPreview(runbook, preview, inputs);
         return
         [
             .. PlanComparer.CompareWithPreview(preview, compiled, isOnlyStricter: isUpgraded || planner.SkipsRequirements),
@@ -62,25 +76,25 @@ internal sealed class RunbookUpgradeChecker(
         ];
     }
 
-    private IEnumerable<UpgradeFinding> CompareWithLastRun(Runbook runbook, JsonElement stored, JsonElement run)
+    private IEnumerable<UpgradeFinding> CompareWithLastRun(Runbook runbook, RunbookVersion stored, SessionView run)
     {
-        if (run.GetText("runbook_digest") != stored.GetText("digest")
-            || planner.PlanRun(runbook, run, UpgradeApiReader.ReadInputs(run)).Plan is not { } plan)
+        if (run.RunbookDigest != stored.Digest
+            || planner.PlanRun(runbook, run, PlannerInputConverter.ReadInputs(run.Inputs)).Plan is not { } plan)
             return [];
         return PlanComparer.FindStricterStep(run, PlanComparer.PairSteps(run, plan), plan) is { } finding
-            ? [finding with { Detail = $"Unlike in run {run.GetText("session_id")}: {finding.Detail} {PlanComparer.Advice}" }]
+            ? [finding with { Detail = $"Unlike in run {run.SessionId.ToText()}: {finding.Detail} {PlanComparer.Advice}" }]
             : [];
     }
 
-    private IEnumerable<UpgradeFinding> CheckSchedule(Runbook runbook, JsonElement schedule)
+    private IEnumerable<UpgradeFinding> CheckSchedule(Runbook runbook, Schedule schedule)
     {
-        var request = planner.CreateRequest(runbook, schedule, UpgradeApiReader.ReadInputs(schedule));
+        var request = planner.CreateRequest(runbook, schedule.EnvironmentProfile, PlannerInputConverter.ReadInputs(schedule.Inputs));
         if (PlanCompiler.Compile(request).Plan is not { } manual
             || PlanCompiler.Compile(request with { IsScheduled = true }).Plan is not { } scheduled)
             return [];
         return manual.Steps.Zip(scheduled.Steps)
             .Where(s => s.First is { OnFailure: OnFailure.Pause, Omitted: null } && s.Second.OnFailure == OnFailure.Fail)
             .Take(1).Select(s => new UpgradeFinding("scheduled_failure", $"{PlanComparer.FormatStep(s.First)} will end a run of the schedule "
-                + $"{schedule.GetText("name")} if it fails, instead of pausing it. To keep pausing, set 'on_failure: pause' on the checks."));
+                + $"{schedule.Name} if it fails, instead of pausing it. To keep pausing, set 'on_failure: pause' on the checks."));
     }
 }

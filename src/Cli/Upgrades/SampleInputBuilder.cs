@@ -1,4 +1,4 @@
-using System.Text.Json.Nodes;
+using Cavra.Actors.Client;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -19,7 +19,7 @@ internal static class SampleInputBuilder
         {
             IEnumerable<string> samples = input is not { Required: true, Default: null } ? []
                 : input.Type == InputType.Hosts ? [host ?? "all"] : [.. input.Enum, .. Samples];
-            var candidates = samples.Select(text => JsonValue.Create(text).ToJsonString())
+            var candidates = samples.Select(text => ((ApiValue)text).ToJsonString())
                 .Select(json => input.Type == InputType.List ? $"[{json}]" : json);
             // The last run's hosts may belong to another environment.
             if (input.Type != InputType.Hosts && lastUsed.TryGetValue(input.Name, out var used)) candidates = candidates.Prepend(used);

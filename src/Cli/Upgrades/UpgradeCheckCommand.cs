@@ -1,23 +1,27 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
+using ExecutionsGetOptions = Cavra.Actors.Client.Models.ExecutionsGetOptions;
+using PolicyInForce = Cavra.Actors.Client.Models.PolicyInForce;
+using PolicyKeepingValues = Cavra.Actors.Client.Models.PolicyKeepingValues;
+using ProposalStateValues = Cavra.Actors.Client.Models.ProposalStateValues;
+using SessionView = Cavra.Actors.Client.Models.SessionView;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
 /// <summary>
 /// Implements <c>cavra upgrade check</c>. The server's previews and stored runs show what its release decides, and the CLI's own planner
-/// shows what this release decides.
+/// shows what this release decides. It uses only routes that the previous release has and that change nothing.
 /// </summary>
 internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext call)
 {
     private const int MaxItems = 2000;
     private const int MaxFindingsPerItem = 20;
+    private const int PageSize = 200;
 
-    private readonly UpgradeApiReader _api = new(call);
-    private readonly JsonArray _findings = [];
+    private readonly List<UpgradeReportRow> _findings = [];
 
     internal static Command Create(CliContext context)
     {
@@ -32,24 +36,24 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
 
     private async Task<int> CheckAsync()
     {
-        var active = await _api.GetAsync("policy");
+        var active = await call.Client.Policy.GetAsync(call.CancellationToken);
         if (LoadPolicy(active) is { } policy)
         {
             await CheckRunbooksAndRunsAsync(policy);
-            await CheckProposalsAsync(active.GetText("revision"), policy.Revision);
+            await CheckProposalsAsync(active.Revision, policy.Revision);
         }
 
-        var report = new JsonObject { ["findings"] = _findings }.ToJsonElement();
+        var report = ApiValue.Serialize(new UpgradeReport(_findings), UpgradeJsonContext.Default.UpgradeReport);
         return call.Printer.PrintResponse(report, () => call.Printer.PrintTable(
-            report.GetItems("findings"), "nothing needs attention", new JsonTableColumn("KIND", "kind"), new JsonTableColumn("ID", "subject"),
-            new JsonTableColumn("DETAIL", "detail") { IsWrapped = true }));
+            _findings, "nothing needs attention", new("KIND", row => row.Kind), new("ID", row => row.Subject),
+            new("DETAIL", row => row.Detail) { IsWrapped = true }));
     }
 
     /// <summary>Returns the policy that is active after the upgrade, or null if this release cannot read it.</summary>
-    private PolicyData? LoadPolicy(JsonElement active)
+    private PolicyData? LoadPolicy(PolicyInForce active)
     {
-        if (active.GetText("kept") == "shipped") return PolicyData.Default;
-        var policy = PolicyData.LoadAllowingWarnings(active.GetText("data"), out var problems, "the policy");
+        if (active.Kept == PolicyKeepingValues.Shipped) return PolicyData.Default;
+        var policy = PolicyData.LoadAllowingWarnings(active.Data, out var problems, "the policy");
         foreach (var problem in problems.Take(MaxFindingsPerItem))
             Add("policy", "active", new("invalid", $"Line {problem.Line}: {problem.Message} Correct the policy, and run this command again."));
         return policy;
@@ -57,38 +61,44 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
 
     private async Task CheckRunbooksAndRunsAsync(PolicyData policy)
     {
-        var cluster = await _api.GetAsync("cluster");
-        var serverFormat = cluster.GetInt64OrNull("newest") ?? 0;
+        var cluster = await call.Client.Cluster.GetAsync(call.CancellationToken);
+        var serverFormat = cluster.Newest;
         var isUpgraded = serverFormat >= FormatLevel.Newest;
-        var planner = await UpgradePlanner.LoadAsync(_api, policy, serverFormat, context.Time.GetUtcNow());
+        var planner = await UpgradePlanner.LoadAsync(call.Client, policy, serverFormat, context.Time.GetUtcNow(), call.CancellationToken);
         if (planner.SkipsRequirements && !isUpgraded)
             Add("policy", "active", UpgradeFinding.CreateUnchecked("its requirements read change records, so only stricter rules are reported."));
         var playbooks = new PlaybookChecker(context.CurrentDirectory);
-        var schedules = (await _api.ListAsync("schedules", MaxItems)).ToLookup(s => s.GetText("runbook_id"), StringComparer.Ordinal);
-        var runbooks = (await _api.ListAsync("runbooks", MaxItems)).Where(r => r.GetByPath("retired").ValueKind != JsonValueKind.Object);
-        await CheckEachAsync("runbook", [.. runbooks.Select(runbook => runbook.GetText("runbook_id"))],
-            new RunbookUpgradeChecker(_api, planner, playbooks, schedules, isUpgraded).CheckAsync);
-        var runs = new List<JsonElement>();
+        var schedules = (await ReadAsync(call.Client.Schedules.ListAsync(call.CancellationToken)))
+            .ToLookup(schedule => schedule.RunbookId, StringComparer.Ordinal);
+        var runbooks = await ReadAsync(call.Client.Runbooks.ListAsync(call.CancellationToken).Where(runbook => !runbook.Retired.Exists));
+        await CheckEachAsync("runbook", runbooks.ConvertAll(runbook => runbook.RunbookId),
+            new RunbookUpgradeChecker(call.Client, planner, playbooks, schedules, isUpgraded).CheckAsync);
+        var runs = new List<SessionView>();
         foreach (var state in new[] { "queued", "assigning_worker", "waiting_for_approval", "paused" })
-            runs.AddRange(await _api.ListAsync("executions", MaxItems, $"&steps=false&state={state}"));
-        await CheckEachAsync("run", [.. runs.Select(run => run.GetText("session_id")).Distinct(StringComparer.Ordinal)],
-            new RunUpgradeChecker(_api, planner, playbooks, cluster.GetInt64OrNull("format") ?? 0).CheckAsync);
+        {
+            var options = new ExecutionsGetOptions { Limit = PageSize, Steps = false, State = state };
+            runs.AddRange(await ReadAsync(call.Client.Executions.ListAsync(options, call.CancellationToken)));
+        }
+
+        await CheckEachAsync("run", runs.Select(run => run.SessionId).Distinct().ToList(),
+            new RunUpgradeChecker(call.Client, planner, playbooks, cluster.Format).CheckAsync);
     }
 
-    private async Task CheckEachAsync(string kind, List<string> ids, Func<string, Task<List<UpgradeFinding>>> check)
+    private async Task CheckEachAsync<TId>(string kind, List<TId> ids, Func<TId, CancellationToken, Task<List<UpgradeFinding>>> check)
     {
-        foreach (var id in ids.Take(MaxItems))
+        foreach (var item in ids.Take(MaxItems))
         {
+            var id = FormattableString.Invariant($"{item}");
             try
             {
-                var findings = await check(id);
+                var findings = await check(item, call.CancellationToken);
                 foreach (var finding in findings.Take(MaxFindingsPerItem)) Add(kind, id, finding);
                 if (findings.Count > MaxFindingsPerItem)
                     Add(kind, id, new("more", $"{findings.Count - MaxFindingsPerItem} more findings are not listed."));
             }
-            catch (CliFailureException error) when (error.Problem.GetInt64OrNull("status") is 404 or 409 or 422)
+            catch (CliFailureException error) when (error.Details.Status is 404 or 409 or 422)
             {
-                Add(kind, id, UpgradeFinding.CreateUnchecked(error.Problem.GetText("detail")));
+                Add(kind, id, UpgradeFinding.CreateUnchecked(error.Details.Detail));
             }
         }
 
@@ -97,16 +107,17 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
 
     private async Task CheckProposalsAsync(string activeRevision, string nextRevision)
     {
-        foreach (var proposal in await _api.ListAsync("policy/proposals", MaxItems))
+        foreach (var proposal in await ReadAsync(call.Client.Policy.Proposals.ListAsync(call.CancellationToken)))
         {
-            var replaces = proposal.GetText("replaces");
-            if (proposal.GetText("state") != "open" || replaces == nextRevision) continue;
-            Add("policy_proposal", proposal.GetText("proposal_id"), replaces == activeRevision
+            if (proposal.State != ProposalStateValues.Open || proposal.Replaces == nextRevision) continue;
+            Add("policy_proposal", proposal.ProposalId, proposal.Replaces == activeRevision
                 ? new("open", "The upgrade changes the default policy that this proposal replaces. Accept or decline it first.")
                 : new("stale", "The active policy has changed since this proposal was made. Propose the change again."));
         }
     }
 
-    private void Add(string kind, string subject, UpgradeFinding finding) =>
-        _findings.Add((JsonNode)new JsonObject { ["kind"] = kind, ["subject"] = subject, ["code"] = finding.Code, ["detail"] = finding.Detail });
+    private void Add(string kind, string subject, UpgradeFinding finding) => _findings.Add(new(kind, subject, finding.Code, finding.Detail));
+
+    /// <summary>Reads one item more than is checked, which shows whether the list has more.</summary>
+    private ValueTask<List<T>> ReadAsync<T>(IAsyncEnumerable<T> items) => items.Take(MaxItems + 1).ToListAsync(call.CancellationToken);
 }

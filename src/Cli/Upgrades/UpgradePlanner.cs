@@ -1,4 +1,4 @@
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
@@ -10,6 +10,8 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using PreviewSheet = Cavra.Actors.Client.Models.PreviewSheet;
+using SessionView = Cavra.Actors.Client.Models.SessionView;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
@@ -34,48 +36,57 @@ internal sealed record UpgradePlanner
     /// <summary>Whether the policy's requirements are left out, because only the server can read the change records that they need.</summary>
     internal bool SkipsRequirements => Policy.ReadsChangeRecords;
 
-    internal static async Task<UpgradePlanner> LoadAsync(UpgradeApiReader api, PolicyData policy, long serverFormat, DateTimeOffset now)
+    internal static async Task<UpgradePlanner> LoadAsync(
+        CavraClient client, PolicyData policy, long serverFormat, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var me = await api.GetAsync("me");
+        var me = await client.Me.GetAsync(cancellationToken);
+        var hosts = await client.Hosts.ListAsync(cancellationToken).Take(InventoryHost.MaxHostsPerTenant).ToListAsync(cancellationToken);
+        var clusters = serverFormat < FormatLevel.Seventh
+            ? []
+            : await client.KubeClusters.ListAsync(cancellationToken).Take(KubernetesCluster.MaxClustersPerTenant).ToListAsync(cancellationToken);
+        var onCall = policy.HasRequirements ? (await client.OnCall.GetAsync(cancellationToken)).Items : [];
         return new()
         {
             Policy = policy,
-            Hosts = (await api.ListAsync("hosts", InventoryHost.MaxHostsPerTenant))
-                .Select(UpgradeApiReader.Parse<InventoryHost>).ToDictionary(host => host.Name, StringComparer.Ordinal),
-            Clusters = (serverFormat < FormatLevel.Seventh ? [] : await api.ListAsync("kube-clusters", KubernetesCluster.MaxClustersPerTenant))
-                .Select(UpgradeApiReader.Parse<KubernetesCluster>).ToDictionary(cluster => cluster.Name, StringComparer.Ordinal),
-            OnCall = policy.HasRequirements ? [.. (await api.GetAsync("on-call")).GetItems("items").Select(UpgradeApiReader.Parse<OnCallNow>)] : [],
+            Hosts = hosts.Select(PlannerInputConverter.Parse<InventoryHost>).ToDictionary(host => host.Name, StringComparer.Ordinal),
+            Clusters = clusters.Select(PlannerInputConverter.Parse<KubernetesCluster>).ToDictionary(cluster => cluster.Name, StringComparer.Ordinal),
+            OnCall = [.. onCall.Select(PlannerInputConverter.Parse<OnCallNow>)],
             Caller = new()
             {
-                Subject = me.GetText("subject"),
+                Subject = me.Subject,
                 Tenant = default,
-                Roles = [.. me.GetItems("roles").Select(ApiJsonExtensions.ToDisplayString)],
-                Source = UpgradeApiReader.ParseName<SessionSource>(me.GetText("source")) ?? SessionSource.Person,
+                Roles = [.. me.Roles],
+                Source = PlannerInputConverter.ParseName<SessionSource>(me.Source) ?? SessionSource.Person,
             },
             Now = now,
         };
     }
 
-    /// <summary>Creates the request that corresponds to a preview, a stored run or a schedule.</summary>
-    internal CompileRequest CreateRequest(Runbook runbook, JsonElement source, ImmutableSortedDictionary<string, string> inputs) => new()
+    /// <summary>Creates the request for a runbook that the server has not planned, as that of a schedule.</summary>
+    /// <param name="profile">The environment profile's name, or an empty string for the runbook's default.</param>
+    internal CompileRequest CreateRequest(Runbook runbook, string profile, ImmutableSortedDictionary<string, string> inputs) => new()
     {
         Runbook = runbook,
-        Version = (int)(source.GetInt64OrNull("runbook_version") ?? 1),
-        RunbookDigest = source.GetText("runbook_digest"),
-        Origin = source.GetByPath("runbook_origin") is { ValueKind: JsonValueKind.Object } origin
-            ? UpgradeApiReader.Parse<RunbookOrigin>(origin) : null,
-        Profile = UpgradeApiReader.ParseName<EnvironmentProfile>(source.GetText("environment_profile"))
+        Version = 1,
+        RunbookDigest = "",
+        Profile = PlannerInputConverter.ParseName<EnvironmentProfile>(profile)
             ?? ProfileSelector.Select(runbook, runbook.Environments[0], Policy, allowsStandardProfile: false),
         InputsJson = inputs,
         Policy = Policy,
         Hosts = Hosts,
         KubeClusters = Clusters,
-        FileSizes = source.GetItems("steps").SelectMany(step => step.GetItems("files")).DistinctBy(file => file.GetText("sha256"))
-            .ToDictionary(file => file.GetText("sha256"), file => file.GetInt64OrNull("size") ?? 0, StringComparer.Ordinal),
+        FileSizes = ToFileSizes([]),
     };
 
-    internal CompiledPlan PlanPreview(CompileRequest request)
+    internal CompiledPlan PlanPreview(Runbook runbook, PreviewSheet preview, ImmutableSortedDictionary<string, string> inputs)
     {
+        var request = CreateRequest(runbook, preview.EnvironmentProfile, inputs) with
+        {
+            Version = Math.Max(1, (int)preview.RunbookVersion),
+            RunbookDigest = preview.RunbookDigest,
+            Origin = ToOrigin(preview.RunbookOrigin),
+            FileSizes = ToFileSizes(preview.Steps.SelectMany(step => step.Files)),
+        };
         var compiled = PlanCompiler.Compile(request);
         if (compiled.Plan is null || !Policy.HasRequirements || SkipsRequirements) return compiled;
         var change = ChangeRequest.ForNewSession(Caller, PreviewTicket, Now, request, compiled.Plan) with { OnCall = OnCall };
@@ -83,12 +94,23 @@ internal sealed record UpgradePlanner
     }
 
     /// <summary>Plans a stored run again. Requirements depend on who asked and when, and the run's approvals already include them.</summary>
-    internal CompiledPlan PlanRun(Runbook runbook, JsonElement run, ImmutableSortedDictionary<string, string> inputs)
+    internal CompiledPlan PlanRun(Runbook runbook, SessionView run, ImmutableSortedDictionary<string, string> inputs)
     {
-        var request = CreateRequest(runbook, run, inputs);
+        var request = CreateRequest(runbook, run.EnvironmentProfile, inputs) with
+        {
+            Version = Math.Max(1, (int)run.RunbookVersion),
+            RunbookDigest = run.RunbookDigest,
+            Origin = ToOrigin(run.RunbookOrigin),
+            FileSizes = ToFileSizes(run.Steps.SelectMany(step => step.Files)),
+        };
         var compiled = PlanCompiler.Compile(request);
         // A run does not record whether its mode was requested, and a requested mode turns off automatic approvals.
-        var mode = UpgradeApiReader.ParseName<ValidationMode>(run.GetText("validation_mode"));
+        var mode = PlannerInputConverter.ParseName<ValidationMode>(run.ValidationMode);
         return compiled.Plan is { } plan && plan.ValidationMode != mode ? PlanCompiler.Compile(request with { Mode = mode }) : compiled;
     }
+
+    private static RunbookOrigin? ToOrigin(ApiModel origin) => origin.Exists ? PlannerInputConverter.Parse<RunbookOrigin>(origin) : null;
+
+    private static Dictionary<string, long> ToFileSizes(IEnumerable<Client.Models.InputFile> files) =>
+        files.DistinctBy(file => file.Sha256).ToDictionary(file => file.Sha256, file => file.Size, StringComparer.Ordinal);
 }

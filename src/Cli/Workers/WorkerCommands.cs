@@ -1,25 +1,32 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Client.Resources;
+using Cavra.Actors.Policy.Workers;
 
 namespace Cavra.Actors.Cli.Workers;
 
 /// <summary>Implements <c>cavra worker</c>, which manages the workers that run steps.</summary>
 internal static class WorkerCommands
 {
+    private const int MaxListedCapabilities = 4;
+
     internal static Command Create(CliContext context)
     {
         var command = new Command("worker", "Manage the workers that run steps")
         {
             CreateListCommand(context),
             CreateShowCommand(context),
-            CreateWorkerActionCommand(context, "drain", "Stop assigning runs to a worker and let its active runs finish"),
-            CreateWorkerActionCommand(context, "undrain", "Resume assigning runs to a drained worker"),
+            CreateWorkerActionCommand(context, "drain", "Stop assigning runs to a worker and let its active runs finish",
+                (worker, reason, token) => worker.Drain.PostAsync(reason, token)),
+            CreateWorkerActionCommand(context, "undrain", "Resume assigning runs to a drained worker",
+                (worker, reason, token) => worker.Undrain.PostAsync(reason, token)),
             CreateWorkerActionCommand(
                 context,
                 "unregister",
                 "Unregister a worker so that its ID can be reused\nStop the worker first, or it will register again.",
+                (worker, reason, token) => worker.Unregister.PostAsync(reason, token),
                 requiresReason: false
             ),
             new WorkerTokenCommand(context).Create(),
@@ -32,8 +39,6 @@ internal static class WorkerCommands
 
     private static Argument<string> CreateIdArgument() => new("ID") { Description = "Worker ID" };
 
-    private static string GetWorkerPath(string id, string suffix = "") => $"/api/v1/workers/{Uri.EscapeDataString(id)}{suffix}";
-
     private static Command CreateListCommand(CliContext context)
     {
         var state = new Option<string?>("--state")
@@ -45,23 +50,25 @@ internal static class WorkerCommands
         var command = new Command("list", "List workers") { state, environment };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var query = "?limit=200" + FormatQueryParameter("state", call.GetValue(state))
-                + FormatQueryParameter("environment", call.GetValue(environment));
-            var page = await call.Api.GetAsync("/api/v1/workers" + query, call.CancellationToken);
+            var page = await call.Client.Workers.GetAsync(
+                new() { Limit = 200, State = call.GetValue(state), Environment = call.GetValue(environment) }, call.CancellationToken);
             var exitCode = call.Printer.PrintPage(
                 page,
                 "no workers are registered",
-                new JsonTableColumn("WORKER", "worker_id"),
-                new JsonTableColumn("STATE", worker => StateNameFormatter.FormatWorkerState(worker.GetText("state"))),
-                new JsonTableColumn("LOAD", worker => $"{GetUsedSlotCount(worker)}/{worker.GetText("max_concurrency")}"),
-                new JsonTableColumn("ENVIRONMENTS", "environments"),
-                new JsonTableColumn("CAPABILITIES", "capabilities") { IsOptional = true },
-                new JsonTableColumn("SEGMENT", "network_segment") { IsOptional = true },
-                new JsonTableColumn("HEARTBEAT", worker => worker.GetLocalTimeText("last_heartbeat_at")),
-                new JsonTableColumn("VERSION", "version") { IsOptional = true },
-                new JsonTableColumn("REASON", "reason") { IsFreeText = true });
+                new("WORKER", worker => worker.WorkerId),
+                new("STATE", worker => StateNameFormatter.FormatWorkerState(worker.State)),
+                new("LOAD", worker => $"{GetUsedSlotCount(worker)}/{worker.MaxConcurrency}"),
+                new("ENVIRONMENTS", worker => worker.Environments.ToText()),
+                new("CAPABILITIES", worker => call.Printer.IsWide ? worker.Capabilities.ToText() : SummarizeCapabilities(worker.Capabilities))
+                {
+                    IsOptional = true,
+                },
+                new("SEGMENT", worker => worker.NetworkSegment) { IsOptional = true },
+                new("HEARTBEAT", worker => worker.LastHeartbeatAt.ToLocalTimeText()),
+                new("VERSION", worker => worker.Version) { IsOptional = true },
+                new("REASON", worker => worker.Reason) { IsFreeText = true });
             if (!call.Printer.IsJson)
-                foreach (var worker in page.GetItems("items")) PrintProblems(call.Printer, worker);
+                foreach (var worker in page.Items) PrintProblems(call.Printer, worker);
             return exitCode;
         });
     }
@@ -72,12 +79,14 @@ internal static class WorkerCommands
         var command = new Command("show", "Show the details of a worker") { id };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var worker = await call.Api.GetAsync(GetWorkerPath(call.GetValue(id)), call.CancellationToken);
+            var worker = await call.Client.Workers[call.GetValue(id)].GetAsync(call.CancellationToken);
             return call.Printer.PrintResponse(worker, () => PrintWorker(call.Printer, worker));
         });
     }
 
-    private static Command CreateWorkerActionCommand(CliContext context, string verb, string description, bool requiresReason = true)
+    private static Command CreateWorkerActionCommand(
+        CliContext context, string verb, string description, Func<WorkersItemResource, WorkerReason, CancellationToken, Task<WorkerView>> send,
+        bool requiresReason = true)
     {
         var id = CreateIdArgument();
         var reason = new Option<string?>("--reason", "-r")
@@ -89,51 +98,46 @@ internal static class WorkerCommands
         var command = new Command(verb, description) { id, reason };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var worker = await call.Api.PostAsync(
-                GetWorkerPath(call.GetValue(id), "/" + verb),
-                json =>
-                {
-                    if (call.GetValue(reason) is { } reasonText) json.WriteString("reason", reasonText);
-                },
-                RunStartCommand.CreateIdempotencyKey(),
-                call.CancellationToken
-            );
+            var worker = await send(call.Client.Workers[call.GetValue(id)], new() { Reason = call.GetValue(reason) }, call.CancellationToken);
             return call.Printer.PrintResponse(worker, () => PrintWorker(call.Printer, worker));
         });
     }
 
-    private static string FormatQueryParameter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
-
-    /// <summary>Returns the number of occupied slots. Sessions that are waiting for a person do not occupy one.</summary>
-    private static long GetUsedSlotCount(JsonElement worker) =>
-        (worker.GetInt64OrNull("current_load") ?? 0) - (worker.GetInt64OrNull("waiting") ?? 0);
-
-    private static void PrintProblems(CliOutputPrinter printer, JsonElement worker)
+    /// <summary>Names the first few capabilities. A worker has dozens, and most are built in, so its own come first.</summary>
+    private static string SummarizeCapabilities(IReadOnlyList<string> capabilities)
     {
-        if (worker.GetText("preset_problem") is { Length: > 0 } problem) printer.PrintStatus("warning: " + problem);
-        if (worker.GetText("sandbox_problem") is { Length: > 0 } sandbox) printer.PrintStatus("warning: " + sandbox);
+        if (capabilities.Count <= MaxListedCapabilities) return capabilities.ToText();
+        var builtIn = WorkerCapabilityResolver.BuiltInCapabilities.Select(capability => capability.Name).ToList();
+        return $"{capabilities.OrderBy(name => builtIn.IndexOf(name)).Take(MaxListedCapabilities).ToText()} "
+            + $"(+{capabilities.Count - MaxListedCapabilities})";
     }
 
-    private static void PrintWorker(CliOutputPrinter printer, JsonElement worker)
+    /// <summary>Returns the number of occupied slots. Sessions that are waiting for a person do not occupy one.</summary>
+    private static long GetUsedSlotCount(WorkerView worker) => worker.CurrentLoad - worker.Waiting;
+
+    private static void PrintProblems(CliOutputPrinter printer, WorkerView worker)
+    {
+        if (worker.PresetProblem.Length > 0) printer.PrintStatus("warning: " + worker.PresetProblem);
+        if (worker.SandboxProblem.Length > 0) printer.PrintStatus("warning: " + worker.SandboxProblem);
+    }
+
+    private static void PrintWorker(CliOutputPrinter printer, WorkerView worker)
     {
         printer.PrintFields(
-            ("worker", worker.GetText("worker_id")),
-            ("state", StateNameFormatter.FormatWorkerState(worker.GetText("state"))
-                + (worker.GetText("reason") is { Length: > 0 } reason ? $" ({reason})" : "")),
-            ("load", $"{GetUsedSlotCount(worker)} of {worker.GetText("max_concurrency")}"),
-            ("runs", worker.GetText("sessions")),
-            ("environments", worker.GetText("environments")),
-            ("capabilities", worker.GetText("capabilities")),
-            ("segment", worker.GetText("network_segment")),
-            ("sandbox", worker.GetText("sandbox")),
-            ("transport", worker.GetText("transport")),
-            ("version", worker.GetText("version")),
-            ("registered", worker.GetLocalTimeText("registered_at")),
-            ("heartbeat", worker.GetLocalTimeText("last_heartbeat_at")));
+            ("worker", worker.WorkerId),
+            ("state", StateNameFormatter.FormatWorkerState(worker.State) + (worker.Reason.Length > 0 ? $" ({worker.Reason})" : "")),
+            ("load", $"{GetUsedSlotCount(worker)} of {worker.MaxConcurrency}"),
+            ("runs", worker.Sessions.ToText()),
+            ("environments", worker.Environments.ToText()),
+            ("capabilities", worker.Capabilities.ToText()),
+            ("segment", worker.NetworkSegment),
+            ("sandbox", worker.Sandbox.ToText()),
+            ("transport", worker.Transport),
+            ("version", worker.Version),
+            ("registered", worker.RegisteredAt.ToLocalTimeText()),
+            ("heartbeat", worker.LastHeartbeatAt.ToLocalTimeText()));
         PrintProblems(printer, worker);
-        foreach (var assignment in worker.GetItems("assignments"))
-            printer.PrintLine(
-                $"assignment {assignment.GetText("assignment_id")}: run {assignment.GetText("session_id")}{(assignment.IsTrue("running") ? ", running a step" : "")}"
-            );
+        foreach (var assignment in worker.Assignments)
+            printer.PrintLine($"assignment {assignment.AssignmentId}: run {assignment.SessionId}{(assignment.Running ? ", running a step" : "")}");
     }
 }

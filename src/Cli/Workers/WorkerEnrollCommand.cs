@@ -102,8 +102,8 @@ internal static class WorkerEnrollCommand
             return null;
         try
         {
-            using var document = JsonDocument.Parse(Base64Url.DecodeFromChars(claims));
-            return document.RootElement.GetText("tenant") is { Length: > 0 } tenant ? tenant : null;
+            var claim = JsonSerializer.Deserialize(Base64Url.DecodeFromChars(claims), WorkerJsonContext.Default.TenantClaim);
+            return claim is { Tenant.Length: > 0 } ? claim.Tenant : null;
         }
         catch (Exception e) when (e is FormatException or JsonException)
         {

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Wire;
@@ -110,33 +110,27 @@ internal sealed class WorkerTokenCommand(CliContext context)
 
     private async Task<int> RequestTokenAsync(ApiCommandContext call)
     {
-        var (tenant, url) = (call.GetValue(_tenant), ReadWorkerUrl(call.Parsed));
+        var tenant = call.GetValue(_tenant);
+        var url = ReadWorkerUrl(call.Parsed);
         var grant = ReadGrant(call.Parsed, tenant ?? "own");
-        var response = await call.Api.PostAsync("/api/v1/worker-tokens", json =>
+        var response = await call.Client.WorkerTokens.PostAsync(new WorkerTokenRequest
         {
-            json.WriteString("worker_id", grant.WorkerId);
-            json.WriteStartArray("environments");
-            foreach (var environment in grant.Environments.Split(',')) json.WriteStringValue(environment);
-            json.WriteEndArray();
-            json.WriteString("policy", grant.Policy);
-            if (tenant is not null) json.WriteString("tenant", tenant);
-            if (url is not null) json.WriteString("worker_url", url.AbsoluteUri);
-        }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
-        return PrintToken(call.Parsed, WorkerJoinToken.Parse(response.GetText("token"))
+            WorkerId = grant.WorkerId,
+            Environments = [.. grant.Environments.Split(',')],
+            Policy = grant.Policy,
+            Tenant = tenant,
+            WorkerUrl = url?.AbsoluteUri,
+        }, call.CancellationToken);
+        return PrintToken(call.Parsed, WorkerJoinToken.Parse(response.Token)
             ?? throw CliFailureException.WithCode(ApiError.JoinTokenInvalid, "this CLI cannot read the server's token. Use the server's release."));
     }
 
     private int PrintToken(ParseResult parsed, WorkerJoinToken token)
     {
         var printer = _output.CreatePrinter(context, parsed);
-        using var result = JsonDocument.Parse(new JsonObject
-        {
-            ["token"] = token.Text,
-            ["worker_id"] = token.Grant.WorkerId,
-            ["worker_url"] = token.WorkerUrl.GetLeftPart(UriPartial.Authority),
-            ["expires_at"] = WireTimeFormatter.FormatTimestamp(token.Credential.ExpiresAt),
-        }.ToJsonString());
-        var exitCode = printer.PrintResponse(result.RootElement, token.Text);
+        var output = new JoinTokenOutput(token.Text, token.Grant.WorkerId, token.WorkerUrl.GetLeftPart(UriPartial.Authority),
+            WireTimeFormatter.FormatTimestamp(token.Credential.ExpiresAt));
+        var exitCode = printer.PrintResponse(ApiValue.Serialize(output, WorkerJsonContext.Default.JoinTokenOutput), token.Text);
         printer.PrintStatus($"The token enrolls {token.Grant.WorkerId} ({token.Grant.Describe()}) at {token.WorkerUrl.Authority}, once, within an hour.");
         printer.PrintStatus(token.WorkerUrl.IsLoopback
             ? "Run `sudo cavra worker join` on the server and paste the token. For other machines, set CAVRA_AGENT_ADDRESS=0.0.0.0 on the server first."

@@ -225,7 +225,7 @@ public sealed class SetupAnswerTests : IAsyncLifetime
     [InlineData("https://id.test", """{"issuer":"https://id.test","jwks_uri":"https://id.test/keys","device_authorization_endpoint":"/device/code"}""", "dex")]
     [InlineData("https://id.test", "{}", "generic")]
     public void DetectKind_DiscoveryDocument_NamesProvider(string issuer, string metadata, string kind) =>
-        IdentityProviderProfile.DetectKind(new Uri(issuer), JsonElement.Parse(metadata)).ShouldBe(kind);
+        IdentityProviderProfile.DetectKind(new Uri(issuer), Client.ApiValue.Parse(metadata)).ShouldBe(kind);
 
     private string[] ReadAllFiles() =>
         [.. Directory.GetFiles(Folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal).Select(path => path + File.ReadAllText(path))];

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Testing.Keys;
 
 namespace Cavra.Actors.Cli.Tests.Workers;
@@ -25,6 +26,23 @@ public sealed class WorkerCommandTests
         api.Requests.Single().Path.ShouldBe("/api/v1/workers?limit=200&state=draining");
         cli.Out.ShouldContain("1/4");
         cli.Out.ShouldContain("shell, ssh");
+    }
+
+    [Theory]
+    [InlineData("table", false)]
+    [InlineData("wide", true)]
+    public async Task WorkerList_ManyCapabilities_ListsAllOnlyIfWide(string format, bool listsAll)
+    {
+        var builtIn = WorkerCapabilityResolver.BuiltInCapabilities.Select(capability => capability.Name).ToList();
+        var worker = WorkerJson.Replace("""["shell","ssh"]""", JsonSerializer.Serialize(builtIn.Append("own")), StringComparison.Ordinal);
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/workers", $$"""{"items":[{{worker}}]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("worker", "list", "-o", format)).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldContain("own");
+        cli.Out.Contains(builtIn[^1], StringComparison.Ordinal).ShouldBe(listsAll);
+        cli.Out.Contains($"(+{builtIn.Count - 3})", StringComparison.Ordinal).ShouldBe(!listsAll);
     }
 
     [Theory]

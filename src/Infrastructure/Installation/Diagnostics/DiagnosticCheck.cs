@@ -58,12 +58,16 @@ public sealed record DiagnosticCheck(string Name, DiagnosticStatus Status, strin
                 FormattableString.Invariant($"the clocks of {clocks} differ by {seconds:0} seconds"), "sudo timedatectl set-ntp true  # on both");
     }
 
-    /// <summary>Reads the <c>checks</c> of a document. A status from a later release is read as a warning.</summary>
+    /// <summary>Parses a <see cref="StatusName"/>. A status from a later release is read as a warning.</summary>
+    public static DiagnosticStatus ParseStatus(string? name) =>
+        Array.IndexOf(StatusNames, name) is var index and >= 0 ? (DiagnosticStatus)index : DiagnosticStatus.Warning;
+
+    /// <summary>Reads the <c>checks</c> of a document.</summary>
     public static ImmutableArray<DiagnosticCheck> ReadAll(JsonElement document) =>
     [
         .. document.GetProperty("checks").EnumerateArray().Select(item => new DiagnosticCheck(
             ReadText(item, "name") ?? "",
-            Array.IndexOf(StatusNames, ReadText(item, "status")) is var index and >= 0 ? (DiagnosticStatus)index : DiagnosticStatus.Warning,
+            ParseStatus(ReadText(item, "status")),
             ReadText(item, "detail") ?? "",
             ReadText(item, "fix")) { Subject = ReadText(item, "subject") }),
     ];
