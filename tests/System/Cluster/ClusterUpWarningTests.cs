@@ -9,7 +9,7 @@ public sealed class ClusterUpWarningTests
     public async Task ClusterUp_WorkerLacksAControl_WarnsWithTheFix()
     {
         Assert.SkipWhen(AppArmorProfileManager.IsEnabled, "needs a kernel without AppArmor");
-        var settings = new Dictionary<string, string> { ["CAVRA_SANDBOX__MAC"] = "", ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
+        var settings = new Dictionary<string, string> { ["CAVRA_SANDBOX__MAC"] = "none", ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
 
         await using var cluster = await RunningCluster.StartAsync(settings, "--silos", "1", "--apis", "1", "--workers", "1");
 
