@@ -205,6 +205,6 @@ public sealed class TenantScalingTests(SharedClusterFixture fixture) : IClassFix
             Environment = TargetEnvironment.Dev,
             Labels = ImmutableSortedDictionary<string, string>.Empty.Add("role", "web"),
         };
-        (await _servers.ClientServices.GetRequiredService<HostEditor>().PutHostAsync(host, Author)).Refusal.ShouldBeNull();
+        (await _servers.ClientServices.GetRequiredService<HostEditor>().PutAsync(host, Author)).Refusal.ShouldBeNull();
     }
 }

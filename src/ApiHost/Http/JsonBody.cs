@@ -75,6 +75,17 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return choice is null || choices.Contains(choice) ? choice : Fail<string>(name, "must be one of " + string.Join(", ", choices));
     }
 
+    /// <summary>Reads one of the shape's choices, with the same errors as <see cref="OneOf{T}"/>.</summary>
+    public string? ReadChoice(string name, ChoiceShape shape, bool required)
+    {
+        RecordField(name, () => shape, required);
+        if (!TryRead(name, required, out var value))
+            return null;
+        return ToText(value) is { } choice && shape.Choices.Contains(choice)
+            ? choice
+            : Fail<string>(name, "must be one of " + string.Join(", ", shape.Choices));
+    }
+
     /// <summary>Reads an RFC 3339 timestamp. Returns null if the field is absent or null.</summary>
     public DateTimeOffset? ReadTimestamp(string name, string description)
     {

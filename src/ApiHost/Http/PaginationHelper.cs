@@ -40,11 +40,13 @@ internal static class PaginationHelper
     public static string? DecodeCursor(string? cursor) => cursor is null ? null : Encoding.UTF8.GetString(Base64Url.DecodeFromChars(cursor));
 
     /// <summary>Returns one page of an in-memory collection, ordered by key. The next cursor encodes the last key on the page.</summary>
-    public static Page<T> CreatePage<T>(IEnumerable<T> items, Func<T, string> keySelector, int limit, string? cursor)
+    /// <param name="order">The order of the keys (default: ordinal).</param>
+    public static Page<T> CreatePage<T>(IEnumerable<T> items, Func<T, string> keySelector, int limit, string? cursor, IComparer<string>? order = null)
     {
+        order ??= StringComparer.Ordinal;
         var lastKey = DecodeCursor(cursor);
-        var remaining = items.OrderBy(keySelector, StringComparer.Ordinal)
-            .SkipWhile(i => lastKey is not null && string.CompareOrdinal(keySelector(i), lastKey) <= 0)
+        var remaining = items.Where(i => lastKey is null || order.Compare(keySelector(i), lastKey) > 0)
+            .OrderBy(keySelector, order)
             .Take(limit + 1)
             .ToImmutableArray();
         return remaining.Length <= limit

@@ -107,7 +107,7 @@ internal sealed class KubeAddCommand
     {
         var (cluster, secret) = await ReadSettingsAsync(call);
         // Validate everything before the credential is stored, so that a mistake does not replace the credential of a working cluster.
-        if (KubeClusterValidator.Validate(cluster).ToList() is [_, ..] problems)
+        if (KubeClusterFieldDefinitions.Kind.Validate(cluster).ToList() is [_, ..] problems)
             throw new CliFailureException(string.Join("; ", problems.Select(p => $"{p.Field}: {p.Message}")), ExitCodes.Usage);
         var path = KubeCommands.Resource.GetResourcePath(cluster.Name);
         var existing = await FindClusterAsync(call, path);

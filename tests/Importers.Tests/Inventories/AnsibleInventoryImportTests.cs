@@ -1,5 +1,6 @@
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Importers.Tests.Inventories;
@@ -221,10 +222,10 @@ public sealed class AnsibleInventoryImportTests
         var file = HostFileTestHelper.ReadFile($"[web]\nweb-1 {variables} site=fra\nweb-2 {variables} site=fra\n[db]\ndb-1 {variables}\n{string.Concat(groups)}");
 
         var host = file.Hosts.Single(h => h.Name == "web-1");
-        host.Labels.Count.ShouldBe(InventoryHostValidator.MaxLabels);
+        host.Labels.Count.ShouldBe(TargetLabels.MaxCount);
         host.Labels["site"].ShouldBe("fra");
         host.Labels["group"].Split(' ').ShouldContain("service-number-60");
-        InventoryHostValidator.Validate(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels }).ShouldBeEmpty();
+        HostFieldDefinitions.Kind.Validate(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels }).ShouldBeEmpty();
         file.Warnings.ShouldHaveSingleItem().ShouldMention("64 labels ... aaa_");
     }
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Tests.Hosts;
@@ -11,7 +12,7 @@ public sealed class InventoryHostValidatorTests
     [InlineData("user", "deploy", "_svc", "jane.doe@example.com", "a-b", "CORP\\ann", "corp.example\\ann.smith", "CORP+ann")]
     public void Validate_ValidField_ReturnsNoProblems(string field, params string[] texts)
     {
-        foreach (var text in texts) InventoryHostValidator.Validate(CreateHostWithField(field, text)).ShouldBeEmpty(text);
+        foreach (var text in texts) HostFieldDefinitions.Kind.Validate(CreateHostWithField(field, text)).ShouldBeEmpty(text);
     }
 
     [Theory]
@@ -20,7 +21,7 @@ public sealed class InventoryHostValidatorTests
     [InlineData("name", "", "all", "a/b", "-a", "a b")]
     public void Validate_InvalidField_NamesField(string field, params string[] texts)
     {
-        foreach (var text in texts) InventoryHostValidator.Validate(CreateHostWithField(field, text)).Select(p => p.Field).ShouldBe([field], text);
+        foreach (var text in texts) HostFieldDefinitions.Kind.Validate(CreateHostWithField(field, text)).Select(p => p.Field).ShouldBe([field], text);
     }
 
     [Theory]
@@ -35,8 +36,8 @@ public sealed class InventoryHostValidatorTests
     {
         var host = CreateHostWithField("name", "web-1") with { LoginFrom = from, Certificate = true };
 
-        InventoryHostValidator.Validate(host).Select(p => p.Field).ShouldBe(isValid ? [] : ["login_from"]);
-        InventoryHostValidator.Validate(host with { Certificate = false }).First().Field.ShouldBe("login_from", "without a certificate it would mean nothing");
+        HostFieldDefinitions.Kind.Validate(host).Select(p => p.Field).ShouldBe(isValid ? [] : ["login_from"]);
+        HostFieldDefinitions.Kind.Validate(host with { Certificate = false }).First().Field.ShouldBe("login_from", "without a certificate it would mean nothing");
     }
 
     [Theory]
@@ -51,7 +52,7 @@ public sealed class InventoryHostValidatorTests
     [InlineData("", "comma-separated list")]
     public void Validate_KeyExchange_AcceptsOnlyStrongAlgorithms(string algorithms, string? problem)
     {
-        var problems = InventoryHostValidator.Validate(CreateHostWithField("name", "web-1") with { KeyExchange = algorithms }).ToList();
+        var problems = HostFieldDefinitions.Kind.Validate(CreateHostWithField("name", "web-1") with { KeyExchange = algorithms }).ToList();
 
         problems.Select(p => p.Field).ShouldBe(problem is null ? [] : ["key_exchange"]);
         if (problem is not null) problems[0].Message.ShouldContain(problem);
@@ -62,8 +63,8 @@ public sealed class InventoryHostValidatorTests
     {
         var host = CreateHostWithField("name", "web-1") with { BecomeCredential = "cred-sudo" };
 
-        InventoryHostValidator.Validate(host).ShouldBeEmpty();
-        InventoryHostValidator.Validate(host with { BecomeMethod = BecomeMethod.Doas }).Single().Message.ShouldContain("nopass");
+        HostFieldDefinitions.Kind.Validate(host).ShouldBeEmpty();
+        HostFieldDefinitions.Kind.Validate(host with { BecomeMethod = BecomeMethod.Doas }).Single().Message.ShouldContain("nopass");
     }
 
     [Theory]
@@ -74,7 +75,7 @@ public sealed class InventoryHostValidatorTests
     [InlineData("role", "", "a value must have 1 to 256 characters")]
     [InlineData("role", "a,b", "value must not contain")]
     public void ValidateLabel_KeyAndValue_ReturnsExpectedProblem(string key, string value, string? problem) =>
-        InventoryHostValidator.ValidateLabel(key, value).ShouldMention(problem);
+        TargetLabels.ValidateLabel(key, value).ShouldMention(problem);
 
     private static InventoryHost CreateHostWithField(string field, string text) => new()
     {

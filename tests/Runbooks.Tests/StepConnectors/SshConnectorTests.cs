@@ -172,7 +172,7 @@ public sealed class SshConnectorTests
         var plan = CompileForHosts("web-1", host => host with { KeyExchange = "curve25519-sha256" }).Plan!;
 
         plan.Steps[1].Digest.ShouldNotBe(plain.Steps[1].Digest);
-        plan.Requirements.Capabilities.Except(plain.Requirements.Capabilities).ShouldBe([SshConnector.KeyExchangeCapability]);
+        plan.Requirements.Capabilities.Except(plain.Requirements.Capabilities).ShouldBe(["ssh-key-exchange"]);
     }
 
     [Fact]

@@ -4,11 +4,16 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Kubernetes;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
@@ -45,11 +50,8 @@ internal sealed class CredentialUsageEndpoints(
         var runbooks = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).ListRunbooksAsync();
         CredentialReference[] uses =
         [
-            .. hosts.GetItems(actor.Tenant).Values
-                .Where(h => (h.KeyCredential == id || h.BecomeCredential == id) && scope.CanRead(actor, h.Environment))
-                .Select(h => new CredentialReference("host", h.Name)),
-            .. clusters.GetItems(actor.Tenant).Values.Where(c => c.Credential == id && scope.CanRead(actor, c.Environment))
-                .Select(c => new CredentialReference("cluster", c.Name)),
+            .. ListTargets(HostFieldDefinitions.Kind, hosts, actor, id),
+            .. ListTargets(KubeClusterFieldDefinitions.Kind, clusters, actor, id),
             .. sources.GetItems(actor.Tenant).Values.Where(s => s.Credential == id || s.KeyCredential == id)
                 .Select(s => new CredentialReference("repository", s.Name)),
             .. runbooks.Where(r => r.CredentialIds?.Contains(id) == true).Select(r => new CredentialReference("runbook", r.RunbookId)),
@@ -57,4 +59,9 @@ internal sealed class CredentialUsageEndpoints(
         await PaginationHelper.WritePageAsync(
             context, () => Task.FromResult(PaginationHelper.CreatePage(uses, use => $"{use.Kind} {use.Name}", limit, cursor)));
     }
+
+    private IEnumerable<CredentialReference> ListTargets<T>(TargetKind<T> kind, IRegistryDirectory<T> directory, Actor actor, string id)
+        where T : class, IInventoryTarget, IRegistryItem<T> => directory.GetItems(actor.Tenant).Values
+        .Where(target => kind.ListCredentialIds(target).Contains(id, StringComparer.Ordinal) && scope.CanRead(actor, target.Environment))
+        .Select(target => new CredentialReference(kind.Noun, target.Name));
 }

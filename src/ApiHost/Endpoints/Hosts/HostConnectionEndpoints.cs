@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Targets;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
@@ -7,9 +8,11 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -26,6 +29,8 @@ internal sealed class HostConnectionEndpoints(
     EnvironmentAuthorizer scope, IAuditLog audit, TimeProvider time)
 {
     private const int MaxHosts = 100;
+
+    private readonly TargetFinder<InventoryHost> _finder = new(HostFieldDefinitions.Kind, directory, scope);
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -54,7 +59,8 @@ internal sealed class HostConnectionEndpoints(
 
     private async Task ScanHostKeysAsync(HttpContext context)
     {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync() || await FindHostOrWriteProblemAsync(context) is not { } host)
+        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()
+            || await _finder.FindOrWriteProblemAsync(context) is not { } host)
             return;
         // Record the attempt first, so that the server never makes a connection that is missing from the audit log.
         var entry = NamedResourceHelper.GetAuthor(context)
@@ -69,18 +75,13 @@ internal sealed class HostConnectionEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
         if (body is null) return;
         var key = IdempotencyKeyReader.ReadFromRequest(context, body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await FindHostOrWriteProblemAsync(context) is not { } host) return;
+        if (!await body.ValidateOrWriteProblemAsync(context) || await _finder.FindOrWriteProblemAsync(context) is not { } host) return;
         var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
         var request = new SessionStartRequest(new()
         {
             Actor = actor,
             TicketId = $"TEST-{host.Name}",
-            EnvironmentProfile = host.Environment switch
-            {
-                TargetEnvironment.Prod => EnvironmentProfile.ProdStandard,
-                TargetEnvironment.Staging => EnvironmentProfile.StagingStandard,
-                _ => EnvironmentProfile.DevFlex,
-            },
+            EnvironmentProfile = EnvironmentProfileCatalog.GetAdHocProfile(host.Environment),
             Command = new AdHocCommand("id") { Hosts = [host.Name], Timeout = "30s" },
         })
         { Origin = CreateSessionHandler.CreateOrigin(actor, $"Test the connection to {host.Name}") };
@@ -96,16 +97,5 @@ internal sealed class HostConnectionEndpoints(
         var steps = await history.GetLatestStepsAsync(actor.Tenant, hosts, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new Page<HostResult>(
             [.. steps.Where(s => scope.CanRead(actor, s.Step.Environment)).Select(s => new HostResult(s.Host, s.Step))], null));
-    }
-
-    private async Task<InventoryHost?> FindHostOrWriteProblemAsync(HttpContext context)
-    {
-        // The host may have been saved through another server a moment ago.
-        await directory.RefreshAsync(context.RequestAborted);
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        if (directory.GetItems(tenant).GetValueOrDefault(NamedResourceHelper.GetResourceName(context)) is { } host)
-            return await scope.RejectIfOutOfScopeAsync(context, host.Environment) ? null : host;
-        await NamedResourceHelper.WriteNotFoundAsync(context, "host");
-        return null;
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Targets;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
@@ -13,37 +14,38 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
-/// <summary>The endpoints for the host inventory (docs/guides/hosts.md). Any role can read the inventory. Only admins can change it.</summary>
+/// <summary>The endpoints for the host inventory (docs/guides/hosts.md).</summary>
 internal sealed class HostEndpoints(
     IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistoryReader history, EnvironmentAuthorizer scope)
 {
-    private static readonly QueryParameterDoc EnvironmentParameter = new(
-        "environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All));
+    private static readonly TargetRouteOptions<InventoryHost> Routes = new("/api/v1/hosts", "host", "HostRequest")
+    {
+        FilterParameters =
+        [
+            new("label", "Label conditions that must all match, such as role=web, site=fra|ams"),
+            new("source", "Filter by import source"),
+            new("text", "Search host names and addresses for this text"),
+            new("missing", "Set to true to list only hosts that have been removed from the source they were imported from", Schema: QueryParameterDoc.BooleanSchema),
+        ],
+        ReadFilter = query => HostListFilter.FromQuery(query).Matches,
+        NameOrder = NaturalStringComparer.Instance,
+        PutErrorCodes =
+            [ApiError.VersionConflict, ApiError.JumpHostInvalid, ApiError.InventoryFull, ApiError.UnknownCredential, ApiError.CredentialScope],
+        DeleteErrorCodes = [ApiError.HostInUse, ApiError.VersionConflict],
+    };
+
+    private readonly TargetEndpoints<InventoryHost> _targets = new(Routes, editor, directory, scope);
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/hosts").RequireAuthorization(AccessPolicies.Read);
-        group.EnforceIfMatch(GetCurrentVersionAsync);
-        group.MapGet("", ListHostsAsync, new RouteDoc("List hosts, sorted by name")
-        {
-            ResponseType = typeof(Page<InventoryHost>),
-            QueryParameters =
-            [
-                EnvironmentParameter, new("label",
-                    "Label conditions that must all match, such as role=web, site=fra|ams"), new("source", "Filter by import source"),
-                new("text", "Search host names and addresses for this text"),
-                new("missing", "Set to true to list only hosts that have been removed from the source they were imported from", Schema: QueryParameterDoc.BooleanSchema),
-                .. QueryParameterDoc.PagingParameters,
-            ],
-        });
+        var group = _targets.Map(routes);
         routes.MapGet("/api/v1/host-selection", ResolveHostSelectorAsync, new RouteDoc(
             "List the hosts that a selector matches in an environment, or explain why none match")
         {
             ResponseType = typeof(HostSelectionAnswer),
             QueryParameters = [new("selector", "A host selector in runbook syntax. Examples: web-1, web-2; role=web, site=fra; web-*; all",
-                true), EnvironmentParameter with { Required = true }],
+                true), TargetEndpoints<InventoryHost>.EnvironmentParameter with { Required = true }],
         }).RequireAuthorization(AccessPolicies.Read);
-        group.MapGet("/{id}", GetHostAsync, new RouteDoc("Get a host") { ResponseType = typeof(InventoryHost) });
         group.MapGet("/{id}/history", ListHostHistoryAsync, new RouteDoc(
             "List the steps that ran on a host in the last 30 days, newest first, even if the host has since been deleted")
         {
@@ -51,18 +53,6 @@ internal sealed class HostEndpoints(
             QueryParameters = [new("failed", "Set to true to list only steps that failed on the host", Schema: QueryParameterDoc.BooleanSchema),
                 .. QueryParameterDoc.PagingParameters],
         });
-        group.MapPut("/{id}", PutHostAsync, new RouteDoc("Create or replace a host")
-        {
-            ResponseType = typeof(InventoryHost),
-            Body = new("HostRequest", static body => HostRequestReader.Read("", body)),
-            ErrorCodes =
-            [
-                ApiError.VersionConflict, ApiError.JumpHostInvalid, ApiError.InventoryFull, ApiError.UnknownCredential, ApiError.CredentialScope,
-            ],
-        }).RequireAuthorization(AccessPolicies.Admin);
-        group.MapDelete("/{id}", DeleteHostAsync,
-                new RouteDoc("Delete a host") { ResponseType = typeof(InventoryHost), ErrorCodes = [ApiError.HostInUse, ApiError.VersionConflict] })
-            .RequireAuthorization(AccessPolicies.Admin);
         group.MapPost("/import", ImportHostsAsync, new RouteDoc("Import hosts from a file in a single transaction")
         {
             ResponseType = typeof(HostImportAnswer),
@@ -70,18 +60,6 @@ internal sealed class HostEndpoints(
             QueryParameters = HostImportQueryReader.QueryParameters,
             ErrorCodes = [ApiError.HostsNotImported],
         }).RequireAuthorization(AccessPolicies.Admin);
-    }
-
-    private async Task ListHostsAsync(HttpContext context)
-    {
-        var query = new QueryParameterReader(context);
-        var filter = HostListFilter.FromQuery(query);
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        var environments = scope.GetReadableEnvironments(actor);
-        var hosts = directory.GetItems(actor.Tenant).Values.Where(h => environments.Contains(h.Environment) && filter.Matches(h));
-        await PaginationHelper.WritePageAsync(context, () => Task.FromResult(HostPaginator.GetPage(hosts, limit, cursor)));
     }
 
     private async Task ResolveHostSelectorAsync(HttpContext context)
@@ -97,21 +75,13 @@ internal sealed class HostEndpoints(
             context, StatusCodes.Status200OK, new HostSelectionAnswer([.. selection.Hosts.Select(h => h.Name)], selection.Problem));
     }
 
-    private async Task GetHostAsync(HttpContext context)
-    {
-        await NamedResourceHelper.RefreshIfMissingAsync(context, directory);
-        var host = FindHost(context);
-        if (host is null || !await scope.RejectIfOutOfScopeAsync(context, host.Environment))
-            await NamedResourceHelper.WriteItemOrNotFoundAsync(context, host, "host");
-    }
-
     private async Task ListHostHistoryAsync(HttpContext context)
     {
         var query = new QueryParameterReader(context);
         var (onlyFailed, limit, cursor) = (query.GetBoolean("failed", false), query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        if (FindHost(context) is null && (await history.ListStepsAsync(
+        if (_targets.Finder.FindCached(context) is null && (await history.ListStepsAsync(
             actor.Tenant, NamedResourceHelper.GetResourceName(context), false, 1, null, context.RequestAborted)).Items.IsEmpty)
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The host was not found.");
@@ -125,19 +95,6 @@ internal sealed class HostEndpoints(
             return page with { Items = [.. page.Items.Select(s => scope.CanRead(actor, s.Environment) ? s : OutOfScopeRedactor.RedactHostStep(s))] };
         });
     }
-
-    private async Task PutHostAsync(HttpContext context)
-    {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (host, version) = HostRequestReader.Read(NamedResourceHelper.GetResourceName(context), body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        await NamedResourceHelper.WriteEditResultAsync(context, await editor.PutHostAsync(host, NamedResourceHelper.GetAuthor(context, version)));
-    }
-
-    private async Task DeleteHostAsync(HttpContext context) =>
-        await NamedResourceHelper.WriteEditResultAsync(
-            context, await editor.RemoveHostAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)));
 
     private async Task ImportHostsAsync(HttpContext context)
     {
@@ -164,13 +121,4 @@ internal sealed class HostEndpoints(
             Warnings = file.Warnings,
         });
     }
-
-    private async Task<long?> GetCurrentVersionAsync(HttpContext context)
-    {
-        await directory.RefreshAsync(context.RequestAborted);
-        return FindHost(context)?.Version;
-    }
-
-    private InventoryHost? FindHost(HttpContext context) =>
-        directory.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant).GetValueOrDefault(NamedResourceHelper.GetResourceName(context));
 }

@@ -3,11 +3,12 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Hosts;
 
 /// <summary>A machine that steps can target over SSH, with its address, login user and accepted host keys.</summary>
-public sealed record InventoryHost : IRegistryItem<InventoryHost>
+public sealed record InventoryHost : IInventoryTarget, IRegistryItem<InventoryHost>
 {
     public const int MaxNameLength = 128;
 

@@ -2,11 +2,12 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Kubernetes;
 
 /// <summary>A Kubernetes cluster that steps can use, with its API server, credential and limits.</summary>
-public sealed record KubernetesCluster : IRegistryItem<KubernetesCluster>
+public sealed record KubernetesCluster : IInventoryTarget, IRegistryItem<KubernetesCluster>
 {
     /// <summary>Short enough that <see cref="GetWorkerAccountCapability"/> is a valid capability name.</summary>
     public const int MaxNameLength = 48;

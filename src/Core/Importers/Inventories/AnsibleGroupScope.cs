@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Targets;
 
 namespace Cavra.Actors.Importers.Inventories;
 
@@ -24,7 +25,7 @@ internal sealed class AnsibleGroupScope
         var labels = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var (key, value) in variables.SelectMany(v => v)) (IsLabelVariable(key) ? labels : _connectionVariables)[key] = value;
         var templates = labels.Where(l => l.Value is { } value && AnsibleTemplateExpander.ContainsTemplate(value))
-            .Take(InventoryHostValidator.MaxLabels).ToList();
+            .Take(TargetLabels.MaxCount).ToList();
         Labels = [.. builder.BuildLabels(order.SortByUsefulness(labels.Except(templates)))
             .Select(l => new KeyValuePair<string, string?>(l.Key, l.Value)), .. templates];
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -108,9 +109,9 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
         foreach (var (key, value) in fields)
         {
             if (string.IsNullOrWhiteSpace(value)) continue;
-            if (value.Contains("{{", StringComparison.Ordinal) || InventoryHostValidator.ValidateLabel(key, value.Trim()) is not null
+            if (value.Contains("{{", StringComparison.Ordinal) || TargetLabels.ValidateLabel(key, value.Trim()) is not null
                 || SecretFieldDetector.IsLikelySecret(key, value)) _rejectedLabels.Add(key);
-            else if (labels.Count < InventoryHostValidator.MaxLabels || labels.ContainsKey(key)) labels[key] = value.Trim();
+            else if (labels.Count < TargetLabels.MaxCount || labels.ContainsKey(key)) labels[key] = value.Trim();
             else _excessLabels.Add(key);
         }
 
@@ -126,8 +127,8 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
         var length = 0;
         foreach (var value in values.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
         {
-            var isAccepted = !value.Contains(' ', StringComparison.Ordinal) && InventoryHostValidator.ValidateLabel(key, value) is null
-                && length + value.Length < InventoryHostValidator.MaxListLabelLength;
+            var isAccepted = !value.Contains(' ', StringComparison.Ordinal) && TargetLabels.ValidateLabel(key, value) is null
+                && length + value.Length < TargetLabels.MaxListLength;
             if (isAccepted) accepted.Add(value);
             else AddWarning($"The value '{HostSelector.SanitizeForMessage(value)}' of the label {key} is invalid or too long and was not imported.");
             length += isAccepted ? value.Length + 1 : 0;
@@ -154,7 +155,7 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     {
         if (_problems.Count == 0) ResolveJumpsAndCheckAddresses();
         AddListWarning("These fields were not imported as labels because they are lists, templates, long values or possible secrets", _rejectedLabels);
-        AddListWarning($"These labels were not imported because a host can have at most {InventoryHostValidator.MaxLabels} labels", _excessLabels);
+        AddListWarning($"These labels were not imported because a host can have at most {TargetLabels.MaxCount} labels", _excessLabels);
         AddListWarning("Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. Affected "
             + "hosts", _hostsWithPasswords);
         foreach (var (account, hosts) in _hostsByBecomeUser.Take(MaxMessages))

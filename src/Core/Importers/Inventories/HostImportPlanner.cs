@@ -70,12 +70,12 @@ public sealed class HostImportPlanner
 
         var host = MergeHost(existing, listed);
         if (host is null) return;
-        var problems = InventoryHostValidator.Validate(host).ToList();
+        var problems = HostFieldDefinitions.Kind.Validate(host).ToList();
         foreach (var (field, message) in problems) AddProblem(listed, $"{field} {message}.");
         if (problems.Count > 0) return;
         _after[host.Name] = host;
         if (existing is null) _added.Add(host);
-        else if (InventoryHostDiff.GetChangedFields(existing, host) is { IsEmpty: false } fields) _changed.Add(new(host, fields));
+        else if (HostFieldDefinitions.Kind.ListChangedFields(existing, host) is { IsEmpty: false } fields) _changed.Add(new(host, fields));
         else _unchangedCount++;
     }
 
@@ -98,9 +98,9 @@ public sealed class HostImportPlanner
         if (user is null) AddProblem(listed, "has no user, and the import has no default user.");
         if (environment is null || user is null) return null;
         var keyExchange = listed.KeyExchange ?? _options.KeyExchange ?? existing?.KeyExchange;
-        return new()
+        // A setting that files cannot express keeps its value.
+        return (existing ?? HostFieldDefinitions.Kind.CreateDefault(listed.Name)) with
         {
-            Name = listed.Name,
             Address = listed.Address ?? listed.Name,
             Port = listed.Port ?? 22,
             User = user,
@@ -110,12 +110,12 @@ public sealed class HostImportPlanner
             Certificate = listed.Certificate ?? existing?.Certificate ?? false,
             LoginFrom = listed.Certificate == false ? null : listed.LoginFrom ?? existing?.LoginFrom,
             KeyExchange = keyExchange == SshKeyExchange.Default ? null : keyExchange,
-            LoginProfile = existing?.LoginProfile ?? false,
             BecomeMethod = listed.BecomeMethod ?? existing?.BecomeMethod ?? BecomeMethod.Sudo,
             BecomeCredential = listed.BecomeCredential ?? existing?.BecomeCredential,
             HostKeys = !listed.HostKeys.IsDefaultOrEmpty ? listed.HostKeys : existing?.HostKeys ?? [],
             Labels = listed.Labels,
             Source = _options.Source,
+            MissingSince = null,
         };
     }
 

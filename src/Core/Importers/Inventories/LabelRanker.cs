@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Targets;
 
 namespace Cavra.Actors.Importers.Inventories;
 
@@ -37,7 +37,7 @@ internal sealed class LabelRanker
     public IReadOnlyCollection<KeyValuePair<string, string?>> SortByUsefulness(IEnumerable<KeyValuePair<string, string?>> variables)
     {
         var all = variables.ToList();
-        return all.Count < InventoryHostValidator.MaxLabels ? all : [.. all.OrderBy(v => GetRank(v.Key))];
+        return all.Count < TargetLabels.MaxCount ? all : [.. all.OrderBy(v => GetRank(v.Key))];
     }
 
     private int GetRank(string key)

@@ -1,7 +1,9 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.StepChecks;
@@ -56,8 +58,7 @@ internal static class InventoryRechecker
         {
             null => $"host {name} was removed",
             { MissingSince: not null } host => $"host {name} is no longer listed by its source {host.Source}",
-            var host when host.Environment != environment => $"host {name} moved from {environment.ToWireName()} to {host.Environment.ToWireName()}",
-            _ => null,
+            var host => DescribeMove(host, environment) is { } move ? $"host {name} {move}" : null,
         };
 
     private static string? DescribeConnection(PlannedHost planned, CurrentInventory inventory, bool switchesUser)
@@ -70,7 +71,7 @@ internal static class InventoryRechecker
             ?? Compare("jump host", planned.Jump?.Name, host.JumpHost)
             ?? Compare("key", planned.Certificate ? "a certificate" : planned.KeyCredential, host.Certificate ? "a certificate" : host.KeyCredential)
             ?? Compare("allowed login sources", planned.LoginFrom, host.LoginFrom)
-            ?? Compare("key exchange", planned.KeyExchange, host.KeyExchange)
+            ?? DescribeSshOptions(planned, host)
             // An additional key is harmless, because the step accepts only the planned ones.
             ?? (planned.HostKeys.All(host.HostKeys.Contains) ? null : "trusted host key was replaced or removed")
             ?? (switchesUser ? DescribeBecome(planned, host) : null);
@@ -78,6 +79,13 @@ internal static class InventoryRechecker
             : planned.Jump is { } jump ? DescribeConnection(jump, inventory, switchesUser: false)
             : null;
     }
+
+    private static string? DescribeSshOptions(PlannedHost planned, InventoryHost host) => HostFieldDefinitions.SshOptions
+        .Select(option => Compare(option.Label, option.FormatPlanned(planned), SshOptionField.FormatValue(option.GetValue(host))))
+        .FirstOrDefault(change => change is not null);
+
+    private static string? DescribeMove(IInventoryTarget target, TargetEnvironment environment) =>
+        target.Environment == environment ? null : $"moved from {environment.ToWireName()} to {target.Environment.ToWireName()}";
 
     private static string? DescribeBecome(PlannedHost planned, InventoryHost host) =>
         Compare("become method", planned.BecomeMethod.ToWireName(), host.BecomeMethod.ToWireName())
@@ -87,8 +95,8 @@ internal static class InventoryRechecker
     {
         if (inventory.Clusters.GetValueOrDefault(planned.Name) is not { } cluster)
             return "was removed";
-        if (cluster.Environment != environment)
-            return $"moved from {environment.ToWireName()} to {cluster.Environment.ToWireName()}";
+        if (DescribeMove(cluster, environment) is { } move)
+            return move;
         if (!cluster.Namespaces.IsEmpty && (planned.Namespaces.IsEmpty || !planned.Namespaces.All(cluster.Namespaces.Contains)))
             return $"is now limited to the namespaces {string.Join(", ", cluster.Namespaces)}";
         var setting = planned.Server != cluster.Server ? $"server, {cluster.Server}"

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -116,8 +117,12 @@ public static class StepDigest
         // Write nothing for a host that uses a stored key, so the digest matches the one from earlier releases.
         if (host.Certificate)
             digest.WriteString("certificate").WriteString(host.LoginFrom);
-        if (host.KeyExchange is not null)
-            digest.WriteString("key-exchange").WriteString(host.KeyExchange);
+        foreach (var option in HostFieldDefinitions.SshOptions)
+        {
+            if (option.FormatPlanned(host) is { } value)
+                digest.WriteString(option.DigestTag).WriteString(value);
+        }
+
         if (host.LoginProfile)
             digest.WriteString("login-profile");
         if (host.Labels is not null)

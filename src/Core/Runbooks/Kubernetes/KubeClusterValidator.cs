@@ -1,12 +1,11 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Cavra.Actors.Credentials;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
 
-/// <summary>Validates the settings of a Kubernetes cluster in the inventory.</summary>
+/// <summary>The rules that <see cref="KubeClusterFieldDefinitions"/> refers to.</summary>
 public static class KubeClusterValidator
 {
     public const int MaxServerLength = 512;
@@ -17,50 +16,33 @@ public static class KubeClusterValidator
 
     internal const string NameRule = "lowercase letters, digits and '-'";
 
-    /// <summary>Returns the validation errors by field, or an empty sequence if the cluster is valid.</summary>
-    public static IEnumerable<(string Field, string Message)> Validate(KubernetesCluster cluster)
+    internal static string? ValidateName(string name) => KubernetesCluster.IsValidName(name)
+        ? null
+        : $"must consist of at most {KubernetesCluster.MaxNameLength} {NameRule}, and cannot start or end with '-'";
+
+    internal static string? ValidateServer(string url) =>
+        IsValidServer(url) ? null : "must be an https:// URL without a user name, query or fragment, such as https://k8s.example.com:6443";
+
+    internal static string? ValidateCertificateAuthority(string? pem) => pem is null || ContainsOnlyCertificates(pem)
+        ? null
+        : $"must contain only PEM certificates and have at most {MaxCertificateAuthorityLength} characters";
+
+    internal static IEnumerable<string> ValidateNamespaces(KubernetesCluster cluster)
     {
-        if (!KubernetesCluster.IsValidName(cluster.Name))
-            yield return ("name", $"must consist of at most {KubernetesCluster.MaxNameLength} {NameRule}, and cannot start or end with '-'");
-        if (!IsValidServer(cluster.Server))
-            yield return ("server", "must be an https:// URL without a user name, query or fragment, such as https://k8s.example.com:6443");
-        if (cluster.CertificateAuthority is { } authority && !ContainsOnlyCertificates(authority))
-            yield return ("certificate_authority", $"must contain only PEM certificates and have at most {MaxCertificateAuthorityLength} characters");
-        if (cluster.TlsServerName is { } serverName && Uri.CheckHostName(serverName) == UriHostNameType.Unknown)
-            yield return ("tls_server_name", "must be a host name");
-        if (cluster.Credential is { } credential && !Credential.IsValidId(credential))
-            yield return ("credential", "must be a credential ID");
         if (cluster.Namespaces.Length > MaxNamespaces)
-            yield return ("namespaces", $"must have at most {MaxNamespaces} entries");
+            yield return $"must have at most {MaxNamespaces} entries";
         foreach (var name in cluster.Namespaces.Where(name => !KubernetesCluster.IsValidNamespace(name)))
-            yield return ("namespaces", DescribeInvalidNamespace(name));
-        if (!KubernetesCluster.IsValidNamespace(cluster.DefaultNamespace))
-            yield return ("default_namespace", DescribeInvalidNamespace(cluster.DefaultNamespace));
-        else if (!cluster.Namespaces.IsEmpty && !cluster.Namespaces.Contains(cluster.DefaultNamespace))
-            yield return ("default_namespace", $"must be one of the allowed namespaces, but is {cluster.DefaultNamespace}");
-        if (cluster.Labels.Count > InventoryHostValidator.MaxLabels)
-            yield return ("labels", $"must have at most {InventoryHostValidator.MaxLabels} entries");
-        foreach (var (key, value) in cluster.Labels)
-        {
-            if ((key == "name" ? "this key is reserved for the cluster's name" : InventoryHostValidator.ValidateLabel(key, value)) is { } problem)
-                yield return ("labels", $"{HostSelector.SanitizeForMessage(key)}: {problem}");
-        }
+            yield return DescribeInvalidNamespace(name);
     }
 
-    /// <summary>Returns the names of the fields that differ between two versions of a cluster.</summary>
-    public static IEnumerable<string> ListChangedFields(KubernetesCluster before, KubernetesCluster after) => new (string Name, bool HasChanged)[]
+    internal static string? ValidateDefaultNamespace(KubernetesCluster cluster)
     {
-        ("environment", before.Environment != after.Environment),
-        ("server", before.Server != after.Server),
-        ("certificate_authority", before.CertificateAuthority != after.CertificateAuthority),
-        ("tls_server_name", before.TlsServerName != after.TlsServerName),
-        ("credential", before.Credential != after.Credential),
-        ("default_namespace", before.DefaultNamespace != after.DefaultNamespace),
-        ("namespaces", !before.Namespaces.SequenceEqual(after.Namespaces)),
-        ("labels", !before.Labels.SequenceEqual(after.Labels)),
-        ("allow_helm_secrets", before.AllowHelmSecrets != after.AllowHelmSecrets),
-        ("impersonate", before.Impersonate != after.Impersonate),
-    }.Where(field => field.HasChanged).Select(field => field.Name);
+        if (!KubernetesCluster.IsValidNamespace(cluster.DefaultNamespace))
+            return DescribeInvalidNamespace(cluster.DefaultNamespace);
+        return cluster.Namespaces.IsEmpty || cluster.Namespaces.Contains(cluster.DefaultNamespace)
+            ? null
+            : $"must be one of the allowed namespaces, but is {cluster.DefaultNamespace}";
+    }
 
     internal static string DescribeInvalidNamespace(string name) =>
         $"'{HostSelector.SanitizeForMessage(name)}' is not a valid namespace name. Use at most 63 {NameRule}.";

@@ -105,7 +105,9 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
             problem ??= $"{host.Name} has no SSH key. Assign a key credential with 'cavra host add {host.Name} --key CREDENTIAL'.";
         if (host.HostKeys.IsDefaultOrEmpty)
             problem ??= $"The host key of {host.Name} is unknown. Save it with 'cavra host scan {host.Name}', or pass --host-key.";
-        return problem is not null ? null : new PlannedHost
+        if (problem is not null)
+            return null;
+        var planned = new PlannedHost
         {
             Name = host.Name,
             Address = host.Address,
@@ -114,9 +116,9 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
             KeyCredential = host.Certificate ? "" : host.KeyCredential!,
             Certificate = host.Certificate,
             LoginFrom = host.LoginFrom,
-            KeyExchange = host.KeyExchange,
             HostKeys = host.HostKeys,
             Jump = jump,
         };
+        return HostFieldDefinitions.SshOptions.Aggregate(planned, (pinned, option) => option.Pin(pinned, host));
     }
 }

@@ -94,8 +94,7 @@ public sealed class AnsibleConnector : StepConnector
     public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
     {
         ImmutableArray<string> capabilities = UsesCertificates(step) ? [Capability, CertificateCapability] : [Capability];
-        if (SshConnector.UsesKeyExchange(step))
-            capabilities = capabilities.Add(SshConnector.KeyExchangeCapability);
+        capabilities = capabilities.AddRange(SshConnector.ListOptionCapabilities(step));
         return PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command)
             ? capabilities.Add(InventoryOptionCapability)
             : capabilities;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
@@ -114,5 +115,8 @@ public static class SshClientConfigBuilder
               HostKeyAlias {host.Name}
               IdentityFile {ConnectorLaunch.CredentialsDirectory}/{GetKeyCredentialId(host)}
 
-            """) + (host.KeyExchange is null ? "" : $"  KexAlgorithms {host.KeyExchange}\n");
+            """) + FormatOptionLines(host);
+
+    private static string FormatOptionLines(PlannedHost host) => string.Concat(
+        HostFieldDefinitions.SshOptions.Select(option => option.FormatPlanned(host) is { } value ? $"  {option.Keyword} {value}\n" : ""));
 }

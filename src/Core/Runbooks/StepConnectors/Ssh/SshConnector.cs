@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.Terminals;
@@ -20,9 +21,6 @@ public sealed class SshConnector : StepConnector
 
     /// <summary>The capability of a worker that can log in with an SSH certificate.</summary>
     public const string CertificateCapability = "ssh-certificates";
-
-    /// <summary>The capability of a worker that applies a host's <c>key_exchange</c> setting.</summary>
-    public const string KeyExchangeCapability = "ssh-key-exchange";
 
     /// <summary>The capability of a worker that applies a host's <c>login_profile</c> setting.</summary>
     public const string LoginProfileCapability = "ssh-login-profile";
@@ -52,7 +50,7 @@ public sealed class SshConnector : StepConnector
         new(Capability, "install the OpenSSH client on a worker and restart the worker") { RequiredProgram = "ssh" },
         new(BecomeCapability) { RequiredProgram = "ssh" },
         new(CertificateCapability) { RequiredProgram = "ssh" },
-        new(KeyExchangeCapability) { RequiredProgram = "ssh" },
+        .. HostFieldDefinitions.SshOptions.Select(option => new BuiltInCapability(option.Capability) { RequiredProgram = "ssh" }),
         new(LoginProfileCapability) { RequiredProgram = "ssh" },
     ];
 
@@ -62,8 +60,7 @@ public sealed class SshConnector : StepConnector
         var capabilities = ImmutableArray.Create(Capability);
         if ((step.Become ?? step.Rollback?.Become) is not null)
             capabilities = capabilities.Add(BecomeCapability);
-        if (UsesKeyExchange(step))
-            capabilities = capabilities.Add(KeyExchangeCapability);
+        capabilities = capabilities.AddRange(ListOptionCapabilities(step));
         if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
             capabilities = capabilities.Add(LoginProfileCapability);
         return !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))
@@ -71,9 +68,10 @@ public sealed class SshConnector : StepConnector
             : capabilities;
     }
 
-    /// <summary>Returns whether one of the step's hosts or jump hosts has a <c>key_exchange</c> setting.</summary>
-    internal static bool UsesKeyExchange(PlannedStep step) =>
-        !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(hop => hop.KeyExchange is not null));
+    /// <summary>Returns the capabilities for the SSH options that the step's hosts and jump hosts have.</summary>
+    internal static IEnumerable<string> ListOptionCapabilities(PlannedStep step) => HostFieldDefinitions.SshOptions
+        .Where(option => !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(hop => option.FormatPlanned(hop) is not null)))
+        .Select(option => option.Capability);
 
     /// <inheritdoc/>
     public override ConnectorLaunch CreateLaunch(ConnectorCall call)

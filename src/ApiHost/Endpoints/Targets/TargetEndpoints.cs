@@ -1,0 +1,88 @@
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Targets;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Targets;
+
+/// <summary>The routes that list, get, replace and delete the targets of one kind. Any role can read them. Only admins can change them.</summary>
+internal sealed class TargetEndpoints<T>(
+    TargetRouteOptions<T> options, TargetEditor<T> editor, IRegistryDirectory<T> directory, EnvironmentAuthorizer scope)
+    where T : class, IInventoryTarget, IRegistryItem<T>
+{
+    public static QueryParameterDoc EnvironmentParameter =>
+        new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All));
+
+    public TargetFinder<T> Finder { get; } = new(editor.Kind, directory, scope);
+
+    /// <summary>Maps the routes, and returns their group for the kind's other routes.</summary>
+    public RouteGroupBuilder Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup(options.Path).RequireAuthorization(AccessPolicies.Read);
+        group.EnforceIfMatch(GetCurrentVersionAsync);
+        group.MapGet("", ListAsync, new RouteDoc($"List {options.Noun}s, sorted by name")
+        {
+            ResponseType = typeof(Page<T>),
+            QueryParameters = [EnvironmentParameter, .. options.FilterParameters, .. QueryParameterDoc.PagingParameters],
+        });
+        group.MapGet("/{id}", GetAsync, new RouteDoc($"Get a {options.Noun}") { ResponseType = typeof(T) });
+        group.MapPut("/{id}", PutAsync, new RouteDoc($"Create or replace a {options.Noun}")
+        {
+            ResponseType = typeof(T),
+            Body = new(options.RequestName, body => TargetRequestReader.Read(editor.Kind, "", body)),
+            BodyExample = options.BodyExample,
+            ErrorCodes = options.PutErrorCodes,
+        }).RequireAuthorization(AccessPolicies.Admin);
+        var deleteRemark = options.DeleteRemark is null ? "" : ". " + options.DeleteRemark;
+        group.MapDelete("/{id}", DeleteAsync, new RouteDoc($"Delete a {options.Noun}{deleteRemark}")
+        {
+            ResponseType = typeof(T),
+            ErrorCodes = options.DeleteErrorCodes,
+        }).RequireAuthorization(AccessPolicies.Admin);
+        return group;
+    }
+
+    private async Task ListAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var matches = options.ReadFilter(query);
+        var environment = query.GetEnum<TargetEnvironment>("environment");
+        var limit = query.Limit;
+        var cursor = query.Cursor;
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var readable = scope.GetReadableEnvironments(actor);
+        var targets = directory.GetItems(actor.Tenant).Values
+            .Where(t => readable.Contains(t.Environment) && (environment is null || t.Environment == environment) && matches(t));
+        await PaginationHelper.WritePageAsync(
+            context, () => Task.FromResult(PaginationHelper.CreatePage(targets, t => t.Name, limit, cursor, options.NameOrder)));
+    }
+
+    private async Task GetAsync(HttpContext context)
+    {
+        await NamedResourceHelper.RefreshIfMissingAsync(context, directory);
+        var target = Finder.FindCached(context);
+        if (target is null || !await scope.RejectIfOutOfScopeAsync(context, target.Environment))
+            await NamedResourceHelper.WriteItemOrNotFoundAsync(context, target, editor.Kind.Noun);
+    }
+
+    private async Task PutAsync(HttpContext context)
+    {
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var (target, version) = TargetRequestReader.Read(editor.Kind, NamedResourceHelper.GetResourceName(context), body);
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        await NamedResourceHelper.WriteEditResultAsync(context, await editor.PutAsync(target, NamedResourceHelper.GetAuthor(context, version)));
+    }
+
+    private async Task DeleteAsync(HttpContext context) => await NamedResourceHelper.WriteEditResultAsync(
+        context, await editor.RemoveAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)));
+
+    private async Task<long?> GetCurrentVersionAsync(HttpContext context) => (await Finder.FindLatestAsync(context))?.Version;
+}

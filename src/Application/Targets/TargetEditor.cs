@@ -1,0 +1,88 @@
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Targets;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Targets;
+
+/// <summary>Adds, replaces and removes the targets of one kind. It checks their credentials and format levels, and audits each change.</summary>
+/// <param name="auditPrefix">The start of the audit actions, such as <c>host</c> in <c>host.put</c>.</param>
+public abstract class TargetEditor<T>(
+    TargetKind<T> kind,
+    string auditPrefix,
+    RegistryMessages messages,
+    IRegistryStore<T> store,
+    IRegistryDirectory<T> directory,
+    IRegistryDirectory<ImmutableArray<Credential>> credentials,
+    TimeProvider time,
+    IClusterFormat? format) : RegistryEditor<T>(store, directory, time, messages)
+    where T : class, IInventoryTarget, IRegistryItem<T>
+{
+    public TargetKind<T> Kind => kind;
+
+    /// <summary>The highest format level that every server and worker supports.</summary>
+    protected int SharedFormatLevel => format?.Level ?? FormatLevel.Newest;
+
+    /// <summary>Adds a target or replaces its settings. The values that only the server sets are kept.</summary>
+    /// <param name="target">The target, already validated by <see cref="TargetKind{T}.Validate"/>.</param>
+    public Task<EditResult<T>> PutAsync(T target, ChangeAuthor author) => PutItemAsync(
+        target.Name,
+        author,
+        auditPrefix + ".put",
+        (before, inventory) => BuildReplacement(before, target, inventory),
+        (before, after) => DescribeChange(before is null ? "added" : string.Join(", ", kind.ListChangedFields(before, after)), before, after));
+
+    public Task<EditResult<T>> RemoveAsync(string name, ChangeAuthor author) =>
+        RemoveItemAsync(name, author, auditPrefix + ".remove", DescribeRemoval, (target, inventory) =>
+            ValidateRemoval(target, inventory) is { } refusal ? new(null, refusal) : null);
+
+    /// <summary>Returns why a target cannot be saved in this inventory, or null. Its fields and credentials are checked separately.</summary>
+    protected virtual Refusal? ValidateSave(T target, Registry<T> inventory) => null;
+
+    /// <summary>Returns why a target cannot be removed, or null.</summary>
+    protected virtual Refusal? ValidateRemoval(T target, Registry<T> inventory) => null;
+
+    /// <summary>Returns the audit detail of a change.</summary>
+    /// <param name="summary"><c>added</c>, or the names of the changed fields.</param>
+    protected virtual string DescribeChange(string summary, T? before, T after) => TargetAuditFormatter.FormatChange(kind, summary, before, after);
+
+    /// <summary>Returns the audit detail of a removal.</summary>
+    protected virtual string DescribeRemoval(T target) => TargetAuditFormatter.FormatChange(kind, "removed", target, null);
+
+    protected override Task RefreshReferencedItemsAsync() => credentials.RefreshAsync(CancellationToken.None);
+
+    protected Refusal? ValidateFormatLevel(T target) =>
+        kind.Fields.FirstOrDefault(f => f.MinFormatLevel > SharedFormatLevel && f.IsSet(target)) is { } field
+            ? Refusal.Create(
+                ApiError.ClusterUpgrading,
+                $"The {field.Name} setting is unavailable until all servers and workers are upgraded. Some still run an earlier release.")
+            : null;
+
+    protected Refusal? ValidateCredentials(T target, TenantId tenant)
+    {
+        foreach (var id in kind.ListCredentialIds(target))
+        {
+            if (!credentials.GetItems(tenant).TryGetValue(id, out var values))
+                return Refusal.Create(ApiError.UnknownCredential, $"Credential {id} was not found.");
+            if (values.Any(c => c.Scope == target.Environment))
+                continue;
+            var scopes = string.Join(", ", values.Select(c => c.Scope.ToWireName()));
+            return Refusal.Create(
+                ApiError.CredentialScope, $"Credential {id} has a value only for {scopes}, but {target.Name} is in {target.Environment.ToWireName()}.");
+        }
+
+        return null;
+    }
+
+    private EditResult<T> BuildReplacement(T? before, T target, Registry<T> inventory)
+    {
+        var next = before is null ? target : kind.KeepReadOnlyValues(before, target);
+        if ((ValidateFormatLevel(next) ?? ValidateSave(next, inventory) ?? ValidateCredentials(next, inventory.Tenant)) is { } refusal)
+            return new(null, refusal);
+        return new(before is not null && kind.ListChangedFields(before, next).IsEmpty ? before : next);
+    }
+}
