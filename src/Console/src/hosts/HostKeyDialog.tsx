@@ -1,12 +1,13 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { post, put } from '../api/request'
+import { post } from '../api/request'
 import type { Host } from '../api/shapes'
 import { Command } from '../design/Command'
 import { Dialog } from '../design/Dialog'
 import { Note, WrongNote } from '../design/Mark'
 import { toast } from '../shell/toasts'
-import { bodyOf, fieldsOf } from './fields'
+import { toFormValues, toRequestBody } from '../targets/fields'
+import { hostKind } from './hostKind'
 
 /** Fetches a host's keys and saves them after the admin has compared the fingerprints. */
 export function HostKeyDialog({ host: current, onClose }: { host: Host; onClose: () => void }) {
@@ -20,7 +21,7 @@ export function HostKeyDialog({ host: current, onClose }: { host: Host; onClose:
   const isSaved = keys.length > 0 && keys.length === stored.length && keys.every(({ key }) => stored.includes(key))
   const isChanged = keys.length > 0 && stored.some((saved) => !keys.some(({ key }) => key === saved))
   const save = useMutation({
-    mutationFn: () => put('/api/v1/hosts/{id}', { params, body: { ...bodyOf(fieldsOf(host), host.version), host_keys: keys.map(({ key }) => key) } }),
+    mutationFn: () => hostKind.save(host.name, { ...toRequestBody(hostKind, toFormValues(hostKind, host), host.version), host_keys: keys.map(({ key }) => key) }),
     onSuccess: (saved) => {
       queries.setQueryData(['host', saved.name], saved)
       toast('ok', 'completed', `Saved the host keys of ${saved.name}.`)

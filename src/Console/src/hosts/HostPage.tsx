@@ -1,108 +1,72 @@
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import { getRouteApi, Link, useNavigate } from '@tanstack/react-router'
+import { useMutation } from '@tanstack/react-query'
+import { getRouteApi, Link } from '@tanstack/react-router'
 import { useState } from 'react'
-import { get, post, remove } from '../api/request'
+import { post } from '../api/request'
 import { useMe } from '../api/session'
 import type { Host } from '../api/shapes'
-import { Environment, Note, WrongNote } from '../design/Mark'
+import { Note, WrongNote } from '../design/Mark'
 import { Ago } from '../design/Time'
-import { confirm } from '../shell/confirm'
-import { ThingPage } from '../shell/ThingPage'
+import { TargetDetails, TargetPage } from '../targets/TargetPage'
 import { UserText } from '../workspace/UserText'
 import { ConnectionTest } from './ConnectionTest'
 import { HostAccess } from './HostAccess'
-import { HostForm } from './HostForm'
 import { HostHistory } from './HostHistory'
 import { HostKeyDialog } from './HostKeyDialog'
+import { hostKind } from './hostKind'
 import { HostRunbooks } from './HostRunbooks'
-import { Labels, Warnings } from './HostsPage'
+import { HostWarnings } from './HostWarnings'
 import './hosts.css'
 
 const route = getRouteApi('/hosts/$name')
 
-/** One host: how it is reached, and what it is known by. */
+const hasHostKeys = (host: Host): boolean => host.host_keys.length > 0
+
+/** Shows one host with its history, and lets users test, edit or remove it. */
 export function HostPage() {
   const { name } = route.useParams()
-  const params = { path: { id: name } }
-  const found = useQuery({ queryKey: ['host', name], queryFn: ({ signal }) => get('/api/v1/hosts/{id}', { params, signal }) })
   const me = useMe()
-  const queries = useQueryClient()
-  const navigate = useNavigate()
-  const [changing, setChanging] = useState(false)
-  const [scanning, setScanning] = useState(false)
-  const test = useMutation({ mutationFn: () => post('/api/v1/hosts/{id}/test', { params, body: {} }) })
-  const drop = async () => {
-    await remove('/api/v1/hosts/{id}', { params })
-    void queries.invalidateQueries({ queryKey: ['hosts'] })
-    await navigate({ to: '/hosts' })
-    queries.removeQueries({ queryKey: ['host', name] })
-  }
+  const [isScanning, setScanning] = useState(false)
+  const test = useMutation({ mutationFn: () => post('/api/v1/hosts/{id}/test', { params: { path: { id: name } }, body: {} }) })
+  const testButton = (me.can('operator') || me.can('admin')) && (
+    <button type="button" className="button" disabled={test.isPending} onClick={() => test.mutate()}>
+      Test connection
+    </button>
+  )
   return (
-    <ThingPage
+    <TargetPage
+      kind={hostKind}
       name={name}
-      found={found}
-      up={<Link to="/hosts">Hosts</Link>}
-      marks={(host) => (
-        <>
-          <Environment name={host.environment} />
-          <Warnings host={host} />
-        </>
-      )}
-      actions={(host) => (
-        <>
-          {(me.can('operator') || me.can('admin')) && host.host_keys.length > 0 && (
-            <button type="button" className="button" disabled={test.isPending} onClick={() => test.mutate()}>
-              Test connection
-            </button>
-          )}
-          {me.can('admin') && (
-            <div className="row">
-              <button type="button" className={host.host_keys.length > 0 ? 'button' : 'button primary'} onClick={() => setScanning(true)}>
-                Fetch host keys
-              </button>
-              <button type="button" className="button" onClick={() => setChanging(true)}>
-                Edit
-              </button>
-              <button
-                type="button"
-                className="button danger"
-                onClick={() => confirm({ title: `Remove ${name}?`, effect: 'New runs can no longer select this host. Nothing changes on the machine itself.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
-              >
-                Remove
-              </button>
-            </div>
-          )}
-        </>
+      marks={(host) => <HostWarnings host={host} />}
+      actions={(host) => hasHostKeys(host) && testButton}
+      adminActions={(host) => (
+        <button type="button" className={hasHostKeys(host) ? 'button' : 'button primary'} onClick={() => setScanning(true)}>
+          Fetch host keys
+        </button>
       )}
     >
       {(host) => (
         <>
-          {host.host_keys.length === 0 && (
+          {!hasHostKeys(host) && (
             <Note tone="wait" icon="waiting">
               Steps cannot connect to this host until an admin fetches and confirms its SSH host keys.
             </Note>
           )}
           <WrongNote>{test.error?.message}</WrongNote>
           {test.data && test.data.ticket_id === `TEST-${name}` && <ConnectionTest started={test.data} />}
-          {scanning && <HostKeyDialog host={host} onClose={() => setScanning(false)} />}
-          <section className="panel" aria-label="Details">
-            <div className="inside">
-              <Facts host={host} />
-            </div>
-          </section>
+          {isScanning && <HostKeyDialog host={host} onClose={() => setScanning(false)} />}
+          <HostDetails host={host} />
           <HostHistory name={host.name} />
           <HostAccess host={host} />
           <HostRunbooks host={host} />
-          {changing && <HostForm host={host} onClose={() => setChanging(false)} onDone={() => setChanging(false)} />}
         </>
       )}
-    </ThingPage>
+    </TargetPage>
   )
 }
 
-function Facts({ host }: { host: Host }) {
+function HostDetails({ host }: { host: Host }) {
   return (
-    <dl className="facts">
+    <TargetDetails kind={hostKind} target={host}>
       <dt>Address</dt>
       <dd className="mono">
         {host.user}@{host.address}, port {host.port}
@@ -118,17 +82,7 @@ function Facts({ host }: { host: Host }) {
         </>
       )}
       <dt>SSH key</dt>
-      {host.certificate ? (
-        <dd>one certificate per step{host.login_from && `, accepted only from ${host.login_from}`}</dd>
-      ) : (
-        <dd className={host.key_credential ? 'mono' : 'muted'}>{host.key_credential ? <Link to="/credentials" search={{ id: host.key_credential }}>{host.key_credential}</Link> : 'none (steps cannot log in)'}</dd>
-      )}
-      {host.key_exchange && (
-        <>
-          <dt>Key exchange</dt>
-          <dd className="mono">{host.key_exchange.replaceAll(',', ', ')}</dd>
-        </>
-      )}
+      <LoginKey host={host} />
       <dt>Login profile</dt>
       <dd>{host.login_profile ? 'loaded' : 'not loaded'}</dd>
       <dt>Privilege escalation</dt>
@@ -142,15 +96,13 @@ function Facts({ host }: { host: Host }) {
       </dd>
       <dt>Host keys</dt>
       <dd className="mono">
-        {(host.host_key_fingerprints ?? []).map((f, n) => (
-          <div key={f}>
-            {f} <span className="faint">{host.host_keys[n]?.split(' ')[0]}</span>
+        {host.host_key_fingerprints.map((fingerprint, index) => (
+          <div key={fingerprint}>
+            {fingerprint} <span className="faint">{host.host_keys[index]?.split(' ')[0]}</span>
           </div>
         ))}
-        {(host.host_keys ?? []).length === 0 && 'none'}
+        {!hasHostKeys(host) && 'none'}
       </dd>
-      <dt>Labels</dt>
-      <dd>{Object.keys(host.labels ?? {}).length > 0 ? <Labels host={host} /> : <span className="muted">none</span>}</dd>
       <dt>Origin</dt>
       <dd>
         {host.source ? <UserText>{host.source}</UserText> : 'added manually'}
@@ -160,10 +112,18 @@ function Facts({ host }: { host: Host }) {
           </span>
         )}
       </dd>
-      <dt>Updated</dt>
-      <dd>
-        <Ago at={host.updated_at} /> by <UserText>{host.updated_by}</UserText>
-      </dd>
-    </dl>
+    </TargetDetails>
+  )
+}
+
+function LoginKey({ host }: { host: Host }) {
+  if (host.certificate) return <dd>one certificate per step{host.login_from && `, accepted only from ${host.login_from}`}</dd>
+  if (!host.key_credential) return <dd className="muted">none (steps cannot log in)</dd>
+  return (
+    <dd className="mono">
+      <Link to="/credentials" search={{ id: host.key_credential }}>
+        {host.key_credential}
+      </Link>
+    </dd>
   )
 }

@@ -9,7 +9,7 @@ import { problemsOf } from '../design/problems'
 import { count } from '../design/text'
 import { toast } from '../shell/toasts'
 import { UserText } from '../workspace/UserText'
-import { environments } from './fields'
+import { environments } from '../targets/fields'
 
 const maxNames = 50
 

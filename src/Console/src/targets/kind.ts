@@ -1,0 +1,62 @@
+/** What every kind of target in the inventory has. */
+export interface Target {
+  name: string
+  environment: string
+  labels: Record<string, string>
+  version: number
+  updated_at: string
+  updated_by: string
+}
+
+/** A field in `definitions.json`, which is generated from the server's field definitions. */
+export interface FieldDefinition {
+  name: string
+  /** One of text, credential, flag, integer, choice, list and map. */
+  type: string
+  isRequired: boolean
+  /** Whether the kind's own details cover the field. Any other field gets a line when it is set. */
+  isInSummary: boolean
+  /** The form's value for a new target. */
+  initial: string
+  choices: string[]
+  description: string
+}
+
+/** A form's values as text, by field name. */
+export type FormValues = Record<string, string>
+
+/** Overrides how a form presents a field. By default, the label and the hint come from its definition. */
+export interface FieldInput {
+  label?: string
+  hint?: string | ((values: FormValues) => string | undefined) | undefined
+  /** Whether the input has several lines, or how many. A list on one line is separated by commas. */
+  lines?: boolean | number
+  /** The texts for a flag that is off and on. */
+  flagTexts?: readonly [off: string, on: string]
+  /** A hidden field is not sent. */
+  isVisible?: (values: FormValues) => boolean
+  /** Returns the value to send if the field is empty. */
+  getDefault?: (values: FormValues) => string | undefined
+}
+
+/** A kind of target: its fields, its form's layout, its pages and its API. */
+export interface TargetKind<T extends Target> {
+  noun: string
+  /** The title of the list. */
+  title: string
+  listPath: '/hosts' | '/clusters'
+  itemPath: '/hosts/$name' | '/clusters/$name'
+  /** The query keys that change notifications invalidate. */
+  listKey: string
+  itemKey: string
+  fields: readonly FieldDefinition[]
+  nameHint?: string
+  /** A collapsible section stays closed until one of its fields has a value or an error. */
+  sections: readonly { title: string; isCollapsible?: boolean; inputs: Record<string, FieldInput> }[]
+  /** The fields that refusals are about when they name none. */
+  fieldByErrorCode: Record<string, string>
+  describeRemoval: (target: T) => string
+  load: (name: string, signal: AbortSignal) => Promise<T>
+  save: (name: string, body: Record<string, unknown>) => Promise<T>
+  remove: (name: string) => Promise<unknown>
+}
