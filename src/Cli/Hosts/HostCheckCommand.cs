@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Hosts;
 
@@ -33,7 +33,7 @@ internal static class HostCheckCommand
         };
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var host = await call.Api.GetAsync(HostCommands.Resource.GetResourcePath(call.GetValue(name)), call.CancellationToken);
+            var host = await call.Client.Hosts[call.GetValue(name)].GetAsync(call.CancellationToken);
             var plan = await PreviewPlanAsync(call, host, call.GetValue(runbook)!, call.GetValue(input) ?? []);
             var requiredRules = RequiredSudoRule.FromPlan(plan, host);
             string[] options =
@@ -51,52 +51,36 @@ internal static class HostCheckCommand
         });
     }
 
-    private static async Task<JsonElement> PreviewPlanAsync(ApiCommandContext call, JsonElement host, string runbook, IReadOnlyList<string> inputArgs)
+    private static async Task<PreviewSheet> PreviewPlanAsync(ApiCommandContext call, InventoryHost host, string runbook, string[] inputArguments)
     {
-        var inputs = (await InputArgumentParser.ResolveInputsAsync(call, runbook, inputArgs))
-            .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
-        var profile = host.GetText("environment") switch { "prod" => "prod-standard", "staging" => "staging-standard", _ => "dev-flex" };
-        return await call.Api.PostAsync("/api/v1/executions/preview", json =>
+        var request = new PreviewRequest
         {
-            json.WriteString("ticket_id", "CHECK-" + Guid.NewGuid().ToString("N")[..8]);
-            json.WriteString("runbook_id", runbook);
-            json.WriteString("environment_profile", profile);
-            json.WriteStartObject("inputs");
-            foreach (var (name, value) in inputs)
-            {
-                json.WritePropertyName(name);
-                value.WriteTo(json);
-            }
-
-            json.WriteEndObject();
-        }, null, call.CancellationToken);
+            TicketId = "CHECK-" + Guid.NewGuid().ToString("N")[..8],
+            RunbookId = runbook,
+            EnvironmentProfile = host.Environment switch { "prod" => "prod-standard", "staging" => "staging-standard", _ => "dev-flex" },
+            Inputs = await InputArgumentParser.ResolveInputsAsync(call, runbook, inputArguments),
+        };
+        return await call.Client.Executions.Preview.PostAsync(request, call.CancellationToken);
     }
 
-    private static JsonElement BuildJsonResult(JsonElement host, IReadOnlyList<RequiredSudoRule> rules, string problem) =>
-        new JsonObject
-        {
-            ["host"] = host.GetText("name"),
-            ["problem"] = problem.Length > 0 ? problem : null,
-            ["rights"] = new JsonArray([.. rules.Select(r => new JsonObject
-            {
-                ["step_number"] = r.StepNumber,
-                ["is_rollback"] = r.IsRollback,
-                ["account"] = r.RunAsUser,
-                ["allowed"] = r.IsAllowed,
-                ["lines"] = new JsonArray([.. r.FormatConfigLines(host).Select(l => JsonValue.Create(l))]),
-            })]),
-        }.ToJsonElement();
+    private static ApiValue BuildJsonResult(InventoryHost host, IReadOnlyList<RequiredSudoRule> rules, string problem)
+    {
+        var rights = rules.Select(rule =>
+            new SudoRuleReport(rule.StepNumber, rule.IsRollback, rule.RunAsUser, rule.IsAllowed, rule.FormatConfigLines(host)));
+        var report = new HostCheckReport(host.Name, HostCommands.NullIfEmpty(problem), [.. rights]);
+        return ApiValue.Serialize(report, HostReportJsonContext.Default.HostCheckReport);
+    }
 
     /// <summary>Explains why no rules are needed. Often the runbook does not target the host being checked.</summary>
-    private static string FormatNoRulesMessage(JsonElement plan, JsonElement host) =>
-        plan.GetItems("steps").Any(s => s.GetItems("hosts").Any(h => ApiJsonExtensions.ToDisplayString(h) == host.GetText("name")))
-            ? $"no step runs as another user on {host.GetText("name")}"
-            : $"no step targets {host.GetText("name")}. If an input selects the hosts, pass --input NAME={host.GetText("name")}";
+    private static string FormatNoRulesMessage(PreviewSheet plan, InventoryHost host) =>
+        plan.Steps.Any(step => step.Hosts.Contains(host.Name))
+            ? $"no step runs as another user on {host.Name}"
+            : $"no step targets {host.Name}. If an input selects the hosts, pass --input NAME={host.Name}";
 
-    private static void PrintRules(ApiCommandContext call, JsonElement host, IReadOnlyList<RequiredSudoRule> rules, string problem)
+    private static void PrintRules(ApiCommandContext call, InventoryHost host, IReadOnlyList<RequiredSudoRule> rules, string problem)
     {
-        var name = host.GetText("name");
-        var file = host.GetText("become_method") == "doas" ? "/etc/doas.conf" : "sudoers: visudo -f /etc/sudoers.d/cavra";
+        var name = host.Name;
+        var file = host.BecomeMethod == "doas" ? "/etc/doas.conf" : "sudoers: visudo -f /etc/sudoers.d/cavra";
         call.Printer.PrintLine($"# {name}, {file}");
         foreach (var rule in rules)
         {

@@ -1,14 +1,18 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Evidence;
+using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Cli.Hosts;
 
 /// <summary>Implements <c>cavra host</c>, which manages the machines that steps can reach over SSH (see docs/guides/hosts.md).</summary>
 internal static class HostCommands
 {
-    internal static readonly ResourceCommandFactory Resource = new("/api/v1/hosts", "host");
+    internal static readonly ResourceCommandFactory<InventoryHost> Resource = new("host", client => client.Hosts);
 
     internal static Command Create(CliContext context) => new("host", "Manage the inventory of SSH hosts")
     {
@@ -32,10 +36,6 @@ internal static class HostCommands
         return option;
     }
 
-    /// <summary>Builds a query string, omitting parameters that have no value.</summary>
-    internal static string BuildQueryString(params (string Name, string? Value)[] parameters) =>
-        "?" + string.Join('&', parameters.Where(p => !string.IsNullOrEmpty(p.Value)).Select(p => $"{p.Name}={Uri.EscapeDataString(p.Value!)}"));
-
     private static Command CreateListCommand(CliContext context)
     {
         var labels = new Option<string[]>("--label", "-l")
@@ -54,81 +54,85 @@ internal static class HostCommands
         var command = new Command("list", "List hosts") { labels, environment, source, text, missing };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var query = BuildQueryString(
-                ("limit", "200"), ("label", string.Join(',', call.GetValue(labels) ?? [])), ("environment", call.GetValue(environment)),
-                ("source", call.GetValue(source)), ("text", call.GetValue(text)), ("missing", call.GetValue(missing) ? "true" : null));
-            var hosts = await PagedListReader.ReadAllPagesAsync(call, "/api/v1/hosts" + query);
+            var filter = new HostsGetOptions
+            {
+                Limit = 200,
+                Label = NullIfEmpty(string.Join(',', call.GetValue(labels) ?? [])),
+                Environment = call.GetValue(environment),
+                Source = NullIfEmpty(call.GetValue(source)),
+                Text = NullIfEmpty(call.GetValue(text)),
+                Missing = call.GetValue(missing) ? true : null,
+            };
             return call.Printer.PrintPage(
-                hosts,
+                await call.Client.Hosts.GetAllAsync(filter, call.CancellationToken),
                 $"no hosts found; add one with: {CliExecutable.Name} host add NAME --address A --user U --environment dev",
-                new JsonTableColumn("HOST", "name"),
-                new JsonTableColumn("ENVIRONMENT", "environment"),
-                new JsonTableColumn("LOGIN", FormatLogin),
-                new JsonTableColumn("JUMP HOST", "jump_host") { IsOptional = true },
-                new JsonTableColumn("KEY", FormatAuthentication) { IsOptional = true },
-                new JsonTableColumn("LABELS", FormatLabels),
-                new JsonTableColumn("STATE", FormatState));
+                new TableColumn<InventoryHost>("HOST", host => host.Name),
+                new("ENVIRONMENT", host => host.Environment),
+                new("LOGIN", FormatLogin),
+                new("JUMP HOST", host => host.JumpHost) { IsOptional = true },
+                new("KEY", FormatAuthentication) { IsOptional = true },
+                new("LABELS", host => TargetFormatter.FormatLabels(host.Labels)),
+                new("STATE", FormatState));
         });
     }
 
+    /// <summary>Returns null for an empty option, so that it is left out of a query.</summary>
+    internal static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
+
     /// <summary>Prints a host's settings and key fingerprints.</summary>
-    internal static void PrintHost(ApiCommandContext call, JsonElement host)
+    internal static void PrintHost(ApiCommandContext call, InventoryHost host)
     {
         call.Printer.PrintFields(
-            ("host", host.GetText("name")), ("environment", host.GetText("environment")), ("login", FormatLogin(host)),
-            ("through", host.GetText("jump_host")),
-            ("key", FormatAuthentication(host)), ("escalation", FormatPrivilegeEscalation(host)),
-            ("profile", host.IsTrue("login_profile") ? "login profile is loaded" : "login profile is not loaded"),
-            ("labels", FormatLabels(host)), ("source", host.GetText("source")), ("state", FormatState(host)),
-            ("updated", $"{host.GetLocalTimeText("updated_at")} by {host.GetText("updated_by")}, version {host.GetText("version")}"));
-        if (host.GetText("key_exchange") is { Length: > 0 } algorithms) call.Printer.PrintLine($"key exchange {algorithms}");
-        foreach (var (key, fingerprint) in host.GetItems("host_keys").Zip(host.GetItems("host_key_fingerprints")))
-            call.Printer.PrintLine(
-                $"host key     {ApiJsonExtensions.ToDisplayString(key).Split(' ')[0]} {ApiJsonExtensions.ToDisplayString(fingerprint)}");
+            ("host", host.Name),
+            ("environment", host.Environment),
+            ("login", FormatLogin(host)),
+            ("through", host.JumpHost),
+            ("key", FormatAuthentication(host)),
+            ("escalation", host.BecomeCredential.Length > 0 ? $"{host.BecomeMethod}, password {host.BecomeCredential}" : host.BecomeMethod),
+            ("profile", host.LoginProfile ? "login profile is loaded" : "login profile is not loaded"),
+            ("labels", TargetFormatter.FormatLabels(host.Labels)),
+            ("source", host.Source),
+            ("state", FormatState(host)),
+            ("updated", TargetFormatter.FormatUpdate(host.UpdatedAt, host.UpdatedBy, host.Version)));
+        foreach (var (label, text) in TargetFormatter.ListDetails(HostFieldDefinitions.Kind.Fields, host))
+            call.Printer.PrintLine($"{label,-12} {text}");
+        foreach (var (key, fingerprint) in host.HostKeys.Zip(host.HostKeyFingerprints))
+            call.Printer.PrintLine($"host key     {key.Split(' ')[0]} {fingerprint}");
     }
 
-    private static async Task PrintHostWithHistoryAsync(ApiCommandContext call, JsonElement host)
+    private static async Task PrintHostWithHistoryAsync(ApiCommandContext call, InventoryHost host)
     {
         PrintHost(call, host);
-        var steps = await call.Api.GetAsync(Resource.GetResourcePath(host.GetText("name")) + "/history?limit=20", call.CancellationToken);
+        var steps = await call.Client.Hosts[host.Name].History.GetAsync(new() { Limit = 20 }, call.CancellationToken);
         call.Printer.PrintTable(
-            steps.GetItems("items"),
+            steps.Items,
             "no steps ran on this host in the last 30 days",
-            new JsonTableColumn("AT", step => step.GetLocalTimeText("at")),
-            new JsonTableColumn("RUN", "session_id"),
-            new JsonTableColumn("TICKET", "ticket_id"),
-            new JsonTableColumn("STEP", "step_name") { IsFreeText = true },
-            new JsonTableColumn("STATE", row => Runs.HostResultFormatter.FormatState(row.GetText("state"), row.GetText("outcome"))),
-            new JsonTableColumn("EXIT", "exit_code"),
-            new JsonTableColumn("BY", "requested_by") { IsOptional = true },
-            new JsonTableColumn("DETAIL", "detail") { IsFreeText = true });
-        if (steps.GetText("next_cursor").Length > 0) call.Printer.PrintStatus($"to see more: {CliExecutable.Name} run list --host {host.GetText("name")}");
+            new("AT", step => step.At.ToLocalTimeText()),
+            new("RUN", step => step.SessionId.ToText()),
+            new("TICKET", step => step.TicketId),
+            new("STEP", step => step.StepName) { IsFreeText = true },
+            new("STATE", step => HostResultFormatter.FormatState(step.State, step.Outcome)),
+            new("EXIT", step => step.ExitCode.ToText()),
+            new("BY", step => step.RequestedBy) { IsOptional = true },
+            new("DETAIL", step => step.Detail) { IsFreeText = true });
+        if (steps.NextCursor.Length > 0) call.Printer.PrintStatus($"to see more: {CliExecutable.Name} run list --host {host.Name}");
     }
 
-    private static string FormatLogin(JsonElement host)
+    private static string FormatLogin(InventoryHost host)
     {
-        var (address, port) = (host.GetText("address"), host.GetText("port"));
-        var hostPart = address.Contains(':', StringComparison.Ordinal) ? $"[{address}]" : address;
-        return $"{host.GetText("user")}@{hostPart}{(port == "22" ? "" : ":" + port)}";
+        var address = host.Address.Contains(':', StringComparison.Ordinal) ? $"[{host.Address}]" : host.Address;
+        return $"{host.User}@{address}{(host.Port == 22 ? "" : ":" + host.Port.ToText())}";
     }
 
-    private static string FormatAuthentication(JsonElement host) => host.GetText("certificate") != "true" ? host.GetText("key_credential")
-        : "by certificate" + (host.GetText("login_from") is { Length: > 0 } from ? $" from {from}" : "");
-
-    private static string FormatPrivilegeEscalation(JsonElement host) => host.GetText("become_credential") is { Length: > 0 } password
-        ? $"{host.GetText("become_method")}, password {password}"
-        : host.GetText("become_method");
-
-    internal static string FormatLabels(JsonElement host)
+    private static string FormatAuthentication(InventoryHost host)
     {
-        if (host.GetByPath("labels") is not { ValueKind: JsonValueKind.Object } labels)
-            return "";
-        return string.Join(", ", labels.EnumerateObject().Select(l => $"{l.Name}={ApiJsonExtensions.ToDisplayString(l.Value)}"));
+        if (!host.Certificate) return host.KeyCredential;
+        return host.LoginFrom.Length > 0 ? $"by certificate from {host.LoginFrom}" : "by certificate";
     }
 
-    private static string FormatState(JsonElement host)
+    private static string FormatState(InventoryHost host)
     {
-        if (host.GetText("missing_since").Length > 0) return $"missing since {host.GetLocalTimeText("missing_since")}";
-        return host.GetItems("host_keys").Any() ? "ready" : "no host key";
+        if (host.MissingSince is not null) return $"missing since {host.MissingSince.ToLocalTimeText()}";
+        return host.HostKeys.Count > 0 ? "ready" : "no host key";
     }
 }

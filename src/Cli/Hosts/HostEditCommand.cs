@@ -1,24 +1,17 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Targets;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Hosts;
+using HostRecord = Cavra.Actors.Hosts.InventoryHost;
 
 namespace Cavra.Actors.Cli.Hosts;
 
 /// <summary>Implements <c>cavra host edit</c>.</summary>
-internal sealed class HostEditCommand() : ResourceEditCommand(HostCommands.Resource)
+internal sealed class HostEditCommand() : TargetEditCommand<HostRecord, InventoryHost>(HostFieldDefinitions.Kind, HostCommands.Resource)
 {
-    protected override string[] ReadOnlyFields => ["host_key_fingerprints", "source", "missing_since"];
-
     internal static Command Create(CliContext context) => new HostEditCommand().BuildCommand(context, "admin", HostAddCommand.Create(context));
 
-    protected override string? FindFieldName(string option) => option switch
-    {
-        "--key" => "key_credential",
-        "--host-key" => "host_keys",
-        "--label" => "labels",
-        "--jump" => "jump_host",
-        _ => null,
-    };
-
-    protected override Task<int> CompleteAsync(ApiCommandContext call, JsonElement saved, JsonElement former) =>
+    protected override Task<int> CompleteAsync(ApiCommandContext call, InventoryHost saved, InventoryHost former) =>
         Task.FromResult(call.Printer.PrintResponse(saved, () => HostCommands.PrintHost(call, saved)));
 }

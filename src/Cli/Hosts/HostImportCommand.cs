@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Http.Headers;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Importers.Inventories;
 
 namespace Cavra.Actors.Cli.Hosts;
@@ -85,19 +86,23 @@ internal sealed class HostImportCommand(CliContext context)
         var path = call.GetValue(_file);
         var bytes = await UserTextFileReader.ReadBytesAsync(
             context, path, HostFile.MaxBytes, $"{HostFile.MaxBytes >> 20} MiB", call.CancellationToken);
-        var query = HostCommands.BuildQueryString(
-            ("source", call.GetValue(_source) ?? GetDefaultSourceName(context, path)),
-            ("format", call.GetValue(_format) ?? InferFormatFromExtension(path)),
-            ("environment", call.GetValue(_environment)), ("environment_map", call.GetValue(_map)), ("user", call.GetValue(_user)),
-            ("key_credential", call.GetValue(_key)), ("key_exchange", call.GetValue(_keyExchange)),
-            ("adopt", FormatQueryFlag(call.GetValue(_adopt))), ("allow_missing", FormatQueryFlag(call.GetValue(_allowMissing))),
-            ("dry_run", FormatQueryFlag(call.GetValue(_dryRun))));
+        var options = new HostsImportPostOptions
+        {
+            Source = HostCommands.NullIfEmpty(call.GetValue(_source) ?? GetDefaultSourceName(context, path)),
+            Format = call.GetValue(_format) ?? InferFormatFromExtension(path),
+            Environment = call.GetValue(_environment),
+            EnvironmentMap = HostCommands.NullIfEmpty(call.GetValue(_map)),
+            User = HostCommands.NullIfEmpty(call.GetValue(_user)),
+            KeyCredential = HostCommands.NullIfEmpty(call.GetValue(_key)),
+            KeyExchange = HostCommands.NullIfEmpty(call.GetValue(_keyExchange)),
+            Adopt = call.GetValue(_adopt) ? true : null,
+            AllowMissing = call.GetValue(_allowMissing) ? true : null,
+            DryRun = call.GetValue(_dryRun) ? true : null,
+        };
         using var body = new ByteArrayContent(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
-        var result = await call.Api.SendAsync(HttpMethod.Post, "/api/v1/hosts/import" + query, body, call.CancellationToken);
+        var result = await call.Client.Hosts.Import.PostAsync(body, options, call.CancellationToken);
         return call.Printer.PrintResponse(result, () => PrintImportResult(call, result));
     }
-
-    private static string? FormatQueryFlag(bool value) => value ? "true" : null;
 
     // Force the CSV format for `.csv` and `.tsv` files, so that content detection cannot mistake them for an Ansible inventory.
     private static string? InferFormatFromExtension(string path) => Path.GetExtension(path).ToLowerInvariant() is ".csv" or ".tsv" ? "csv" : null;
@@ -110,15 +115,14 @@ internal sealed class HostImportCommand(CliContext context)
         return Path.Combine(Path.GetFileName(Path.GetDirectoryName(fullPath)) ?? "", Path.GetFileName(fullPath));
     }
 
-    private static void PrintImportResult(ApiCommandContext call, JsonElement result)
+    private static void PrintImportResult(ApiCommandContext call, HostImportAnswer result)
     {
-        foreach (var host in result.GetItems("added")) call.Printer.PrintLine($"+ {ApiJsonExtensions.ToDisplayString(host)}");
-        foreach (var host in result.GetItems("changed")) call.Printer.PrintLine($"~ {host.GetText("name")}: {host.GetText("fields")}");
-        foreach (var host in result.GetItems("missing")) call.Printer.PrintLine($"? {ApiJsonExtensions.ToDisplayString(host)} is missing");
-        foreach (var warning in result.GetItems("warnings")) call.Printer.PrintStatus(ApiJsonExtensions.ToDisplayString(warning));
-        var (added, changed, missing) = (result.GetItems("added").Count(), result.GetItems("changed").Count(), result.GetItems("missing").Count());
-        var counts =
-            $"{added} added, {changed} changed, {missing} missing, {result.GetText("unchanged")} unchanged (source {result.GetText("source")})";
-        call.Printer.PrintLine(result.IsTrue("dry_run") ? $"dry run, nothing was saved: {counts}" : counts);
+        foreach (var name in result.Added) call.Printer.PrintLine($"+ {name}");
+        foreach (var host in result.Changed) call.Printer.PrintLine($"~ {host.Name}: {host.Fields.ToText()}");
+        foreach (var name in result.Missing) call.Printer.PrintLine($"? {name} is missing");
+        foreach (var warning in result.Warnings) call.Printer.PrintStatus(warning);
+        var counts = $"{result.Added.Count} added, {result.Changed.Count} changed, {result.Missing.Count} missing, "
+            + $"{result.Unchanged.ToText()} unchanged (source {result.Source})";
+        call.Printer.PrintLine(result.DryRun ? $"dry run, nothing was saved: {counts}" : counts);
     }
 }

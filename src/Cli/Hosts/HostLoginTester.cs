@@ -1,6 +1,6 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Hosts;
@@ -24,13 +24,18 @@ internal sealed class HostLoginTester(ApiCommandContext call, string name, strin
 
     private string TestCommand => $"{CliExecutable.Name} host test {name}";
 
+    /// <summary>Starts the test and returns its run's ID.</summary>
+    internal static async Task<long> StartTestAsync(ApiCommandContext call, string name)
+    {
+        var run = await call.Client.Hosts[name].Test.PostAsync(call.CancellationToken);
+        return run.SessionId > 0 ? run.SessionId : throw new CliFailureException("the server's response has no session_id.");
+    }
+
     internal async Task<HostSetupResult> TestAsync()
     {
         try
         {
-            var started = await call.Api.PostAsync(
-                HostCommands.Resource.GetResourcePath(name) + "/test", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
-            var id = started.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
+            var id = await StartTestAsync(call, name);
             return await WaitForResultAsync(id) with { SessionId = id };
         }
         catch (CliFailureException error)
@@ -47,13 +52,12 @@ internal sealed class HostLoginTester(ApiCommandContext call, string name, strin
     {
         for (var poll = 0; poll < MaxPolls; poll++)
         {
-            var run = await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken);
-            var state = run.GetText("state");
-            if (state == "completed")
+            var run = await call.Client.Executions[id].GetAsync(call.CancellationToken);
+            if (run.State == SessionStateValues.Completed)
                 return new(HostSetupResult.Ok, $"logged in as {user}");
-            if (state is "failed" or "cancelled" or "paused")
+            if (run.State is SessionStateValues.Failed or SessionStateValues.Cancelled or SessionStateValues.Paused)
                 return await DescribeFailureAsync(id, run);
-            if (state == "waiting_for_approval")
+            if (run.State == SessionStateValues.WaitingForApproval)
                 return new(HostSetupResult.Untested, $"the policy requires an approval for the login test. An approver runs: {CliExecutable.Name} approve {id}");
             await call.Context.Delay(PollInterval, call.CancellationToken);
         }
@@ -61,15 +65,14 @@ internal sealed class HostLoginTester(ApiCommandContext call, string name, strin
         return new(HostSetupResult.Failed, $"the login test has not finished. To see why: {CliExecutable.Name} run why {id}");
     }
 
-    private async Task<HostSetupResult> DescribeFailureAsync(long id, JsonElement run)
+    private async Task<HostSetupResult> DescribeFailureAsync(long id, SessionView run)
     {
         // A paused test would block the next test of this host.
-        if (run.GetText("state") == "paused")
-            await call.Api.PostAsync(RunCommands.GetSessionPath(id) + "/cancel", json => json.WriteString("reason", "The login test failed"),
-                RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
-        var history = await call.Api.GetAsync("/api/v1/host-results?host=" + Uri.EscapeDataString(name), call.CancellationToken);
-        var cause = history.GetItems("items").Where(item => item.GetInt64OrNull("step.session_id") == id).Select(item => item.GetText("step.detail"))
-            .Concat(run.GetItems("steps").Select(step => step.GetText("detail"))).Append(run.GetText("detail"))
+        if (run.State == SessionStateValues.Paused)
+            await call.Client.Executions[id].Cancel.PostAsync(new CancelRequest { Reason = "The login test failed" }, call.CancellationToken);
+        var history = await call.Client.HostResults.GetAsync(new() { Host = [name] }, call.CancellationToken);
+        var cause = history.Items.Where(item => item.Step.SessionId == id).Select(item => item.Step.Detail)
+            .Concat(run.Steps.Select(step => step.Detail)).Append(run.Detail)
             .FirstOrDefault(detail => detail.Length > 0, "the login test failed");
         var fix = cause.Contains("Permission denied", StringComparison.Ordinal)
             ? $"Check the user name, and that ~{user}/.ssh/authorized_keys on the host has the public key"

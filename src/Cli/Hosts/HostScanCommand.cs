@@ -1,18 +1,17 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Hosts;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Hosts;
+using HostRecord = Cavra.Actors.Hosts.InventoryHost;
 
 namespace Cavra.Actors.Cli.Hosts;
 
 /// <summary>Implements <c>cavra host scan</c>, which shows a host's SSH keys and saves them only after the user confirms.</summary>
 internal static class HostScanCommand
 {
-    private static readonly string[] PreservedFields =
-        ["address", "port", "user", "environment", "jump_host", "key_credential", "certificate", "login_from", "become_method", "become_credential",
-        "key_exchange", "login_profile", "labels", "version"];
-
     internal static Command Create(CliContext context)
     {
         var name = HostCommands.Resource.CreateNameArgument();
@@ -20,23 +19,23 @@ internal static class HostScanCommand
         var command = new Command("scan", "Fetch a host's SSH keys, show their fingerprints and save them after confirmation") { name, yes };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var host = await call.Api.GetAsync(HostCommands.Resource.GetResourcePath(call.GetValue(name)), call.CancellationToken);
-            if (host.GetText("jump_host") is { Length: > 0 } jump)
+            var host = await call.Client.Hosts[call.GetValue(name)].GetAsync(call.CancellationToken);
+            if (host.JumpHost is { Length: > 0 } jump)
             {
                 throw new CliFailureException(
-                    $"{host.GetText("name")} is behind the jump host {jump}. Run ssh-keyscan on the jump host, then pass the keys to: "
-                        + $"{CliExecutable.Name} host edit {host.GetText("name")} --host-key KEY");
+                    $"{host.Name} is behind the jump host {jump}. Run ssh-keyscan on the jump host, then pass the keys to: "
+                        + $"{CliExecutable.Name} host edit {host.Name} --host-key KEY");
             }
 
-            var keys = await SshKeyScanner.ScanHostKeysAsync(context, host.GetText("address"), (int)(host.GetInt64OrNull("port") ?? 22));
-            var stored = host.GetItems("host_keys").Select(ApiJsonExtensions.ToDisplayString).ToList();
+            var keys = await SshKeyScanner.ScanHostKeysAsync(context, host.Address, (int)host.Port);
+            var stored = host.HostKeys.ToList();
             var isKnown = keys.Order(StringComparer.Ordinal).SequenceEqual(stored.Order(StringComparer.Ordinal));
             if (!call.Printer.IsJson) PrintKeyComparison(call, keys, stored);
-            var shouldSave = !isKnown && (call.GetValue(yes) || await PromptToSaveKeysAsync(context, call, host.GetText("name"), stored.Count > 0));
+            var shouldSave = !isKnown && (call.GetValue(yes) || await PromptToSaveKeysAsync(context, call, host.Name, stored.Count > 0));
             if (shouldSave) host = await SaveHostKeysAsync(call, host, keys);
             if (call.Printer.IsJson) call.Printer.PrintJson(BuildJsonResult(host, keys, shouldSave));
             else call.Printer.PrintLine(shouldSave ?
-                $"saved the keys for {host.GetText("name")}" : isKnown ? "these keys are already saved" : "nothing was saved");
+                $"saved the keys for {host.Name}" : isKnown ? "these keys are already saved" : "nothing was saved");
             return shouldSave || isKnown ? ExitCodes.Ok : ExitCodes.Failed;
         });
     }
@@ -47,7 +46,7 @@ internal static class HostScanCommand
         foreach (var key in stored.Except(keys, StringComparer.Ordinal)) call.Printer.PrintLine($"gone    {FormatFingerprint(key)}");
     }
 
-    internal static string FormatFingerprint(string key) => $"{key.Split(' ')[0]} {InventoryHost.ComputeKeyFingerprint(key)}";
+    internal static string FormatFingerprint(string key) => $"{key.Split(' ')[0]} {HostRecord.ComputeKeyFingerprint(key)}";
 
     private static async Task<bool> PromptToSaveKeysAsync(CliContext context, ApiCommandContext call, string name, bool keysChanged)
     {
@@ -61,28 +60,16 @@ internal static class HostScanCommand
     }
 
     // Sends the version that was read, so that a concurrent change is not overwritten.
-    private static Task<JsonElement> SaveHostKeysAsync(ApiCommandContext call, JsonElement host, IReadOnlyList<string> keys) =>
-        HostAddCommand.SaveHostAsync(call, host.GetText("name"), json =>
+    private static Task<InventoryHost> SaveHostKeysAsync(ApiCommandContext call, InventoryHost host, IReadOnlyList<string> keys)
     {
-        foreach (var field in PreservedFields)
-        {
-            if (host.GetByPath(field) is not { ValueKind: not JsonValueKind.Undefined } value)
-                continue;
-            json.WritePropertyName(field);
-            value.WriteTo(json);
-        }
+        var settings = TargetApiConverter.ReadValues(HostFieldDefinitions.Kind.WritableFields, ApiValue.From(host));
+        var request = TargetApiConverter.CreateRequest<HostRequest>(settings);
+        request.HostKeys = keys;
+        request.Version = host.Version;
+        return call.Client.Hosts[host.Name].PutAsync(request, call.CancellationToken);
+    }
 
-        json.WriteStartArray("host_keys");
-        foreach (var key in keys) json.WriteStringValue(key);
-        json.WriteEndArray();
-    });
-
-    private static JsonElement BuildJsonResult(JsonElement host, IReadOnlyList<string> keys, bool isStored) =>
-        new JsonObject
-        {
-            ["name"] = host.GetText("name"),
-            ["host_keys"] = new JsonArray([.. keys.Select(key => JsonValue.Create(key))]),
-            ["host_key_fingerprints"] = new JsonArray([.. keys.Select(key => JsonValue.Create(InventoryHost.ComputeKeyFingerprint(key)))]),
-            ["stored"] = isStored,
-        }.ToJsonElement();
+    private static ApiValue BuildJsonResult(InventoryHost host, IReadOnlyList<string> keys, bool isStored) => ApiValue.Serialize(
+        new HostScanReport(host.Name, keys, [.. keys.Select(HostRecord.ComputeKeyFingerprint)], isStored),
+        HostReportJsonContext.Default.HostScanReport);
 }

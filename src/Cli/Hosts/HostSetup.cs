@@ -1,7 +1,12 @@
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Wire;
+using HostRecord = Cavra.Actors.Hosts.InventoryHost;
 
 namespace Cavra.Actors.Cli.Hosts;
 
@@ -9,10 +14,12 @@ namespace Cavra.Actors.Cli.Hosts;
 /// Takes hosts from names to a tested login: fetches their keys, asks once, saves them and tests each. Nothing is saved before the
 /// confirmation, and repeating the command continues where it stopped.
 /// </summary>
-/// <param name="createSettings">Returns the request that saves a host.</param>
-internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonObject> createSettings)
+/// <param name="values">The settings that all the hosts share, by field name.</param>
+internal sealed class HostSetup(ApiCommandContext call, IReadOnlyDictionary<string, object> values)
 {
     private const int MaxParallelHosts = 8;
+
+    private readonly HostRecord _settings = HostFieldDefinitions.Kind.Create("", values);
 
     internal SshKeyFile? Key { get; init; }
 
@@ -22,16 +29,18 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
 
     internal async Task<int> RunAsync(IReadOnlyList<HostEndpoint> endpoints)
     {
-        var hosts = endpoints.Select(endpoint => new PendingHost(endpoint, createSettings(endpoint))).ToList();
+        var givenKeys = values.GetValueOrDefault(HostFieldDefinitions.HostKeys.Name) as IReadOnlyList<string> ?? [];
+        var environment = _settings.Environment.ToWireName();
+        var hosts = endpoints.Select(endpoint => new PendingHost(endpoint) { Keys = givenKeys }).ToList();
         foreach (var host in hosts) await ReadStoredAsync(host);
         await ForEachAsync(hosts.Where(h => h.Keys.Count == 0), ScanAsync);
         await ConfirmKeysAsync(hosts.FindAll(h => h.IsScanned), hosts.FindAll(h => h.Result is not null));
-        if (Key is not null && hosts.Find(h => h.Result is null) is { } first) await Key.StoreAsync(call, (string)first.Settings["environment"]!);
+        if (Key is not null && hosts.Exists(h => h.Result is null)) await Key.StoreAsync(call, environment);
         foreach (var host in hosts.Where(h => h.Result is null)) await SaveAsync(host);
-        await PostponeFirstProdRunAsync(hosts.FindAll(h => h.Result is null && (string?)h.Settings["environment"] == "prod"));
+        await PostponeFirstProdRunAsync(hosts.FindAll(h => h.Result is null && environment == TargetEnvironmentValues.Prod));
         if (hosts.Exists(h => h.Result is null)) call.Printer.PrintStatus("testing the login from a worker...");
         await ForEachAsync(hosts.FindAll(h => h.Result is null), async host =>
-            host.Result = await new HostLoginTester(call, host.Endpoint.Name, (string)host.Settings["user"]!).TestAsync());
+            host.Result = await new HostLoginTester(call, host.Endpoint.Name, _settings.User).TestAsync());
         PrintResults(hosts);
         return hosts.TrueForAll(h => h.Result!.Status is HostSetupResult.Ok or HostSetupResult.Untested) ? ExitCodes.Ok : ExitCodes.Failed;
     }
@@ -42,7 +51,7 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
         if (prodHosts.Count == 0) return;
         try
         {
-            if (!(await call.Api.GetAsync("/api/v1/policy/preset", call.CancellationToken)).IsTrue("can_choose_alone")) return;
+            if (!(await call.Client.Policy.Preset.GetAsync(call.CancellationToken)).CanChooseAlone) return;
         }
         catch (CliFailureException error) when (ApiError.IsAnyOf(error.Code, ApiError.NotFound, ApiError.Forbidden))
         {
@@ -64,7 +73,7 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
         var name = host.Endpoint.Name;
         try
         {
-            host.Stored = await call.Api.GetAsync(HostCommands.Resource.GetResourcePath(name), call.CancellationToken);
+            host.Stored = await call.Client.Hosts[name].GetAsync(call.CancellationToken);
         }
         catch (CliFailureException error) when (error.Code == ApiError.NotFound)
         {
@@ -72,22 +81,40 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
         }
 
         if (ShouldReplace) return;
-        var stored = JsonObject.Create(host.Stored)!;
-        var differences = host.Settings.Where(s => (s.Key != "host_keys" || host.Keys.Count > 0) && !JsonNode.DeepEquals(s.Value, stored[s.Key]));
-        if (string.Join(", ", differences.Select(s => s.Key)) is { Length: > 0 } fields)
+        if (string.Join(", ", ListDifferences(host)) is { Length: > 0 } fields)
             throw new CliFailureException($"{name} is already in the inventory with other settings ({fields}), so nothing was saved. "
                 + $"Add --replace to overwrite it, or change it with: {CliExecutable.Name} host edit {name}");
-        host.Keys = host.StoredKeys;
+        host.Keys = host.Stored.HostKeys;
         host.IsSaved = host.Keys.Count > 0;
+    }
+
+    /// <summary>Returns the fields in which the stored host differs. An omitted option matters only for the login and the labels.</summary>
+    private IEnumerable<string> ListDifferences(PendingHost host)
+    {
+        var fields = HostFieldDefinitions.Kind.WritableFields;
+        var requested = TargetApiConverter.ReadValues(fields, ApiValue.From(CreateRequest(host)));
+        var stored = TargetApiConverter.ReadValues(fields, ApiValue.From(host.Stored));
+        string[] alwaysCompared = [HostFieldDefinitions.JumpHost.Name, HostFieldDefinitions.KeyCredential.Name, TargetLabels.FieldName];
+        return fields.Select(f => f.Name).Where(name => (requested.ContainsKey(name) || alwaysCompared.Contains(name))
+            && !TargetValues.AreEqual(requested.GetValueOrDefault(name), stored.GetValueOrDefault(name)));
+    }
+
+    private HostRequest CreateRequest(PendingHost host)
+    {
+        var request = TargetApiConverter.CreateRequest<HostRequest>(values);
+        request.Address = host.Endpoint.Address;
+        request.Port = host.Endpoint.Port;
+        request.HostKeys = host.Keys;
+        return request;
     }
 
     private async Task ScanAsync(PendingHost host)
     {
-        if (host.Settings["jump_host"] is not null) return;
+        if (_settings.JumpHost is not null) return;
         try
         {
             host.Keys = await SshKeyScanner.ScanHostKeysAsync(call.Context, host.Endpoint.Address, host.Endpoint.Port);
-            host.IsScanned = !host.Keys.ToHashSet(StringComparer.Ordinal).SetEquals(host.StoredKeys);
+            host.IsScanned = !host.Keys.ToHashSet(StringComparer.Ordinal).SetEquals(host.Stored.HostKeys);
         }
         catch (CliFailureException error)
         {
@@ -104,7 +131,7 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
         {
             print($"{host.Endpoint.Name} ({host.Endpoint.Address} port {host.Endpoint.Port})");
             foreach (var key in host.Keys) print("  " + HostScanCommand.FormatFingerprint(key));
-            if (host.StoredKeys.Count > 0) print("  These keys differ from the saved keys. Another machine may be impersonating this host.");
+            if (host.Stored.HostKeys.Count > 0) print("  These keys differ from the saved keys. Another machine may be impersonating this host.");
         }
 
         if (IsConfirmed) return;
@@ -121,12 +148,12 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
     {
         if (host.IsSaved) return;
         var name = host.Endpoint.Name;
-        host.Settings["host_keys"] = new JsonArray([.. host.Keys.Select(key => JsonValue.Create(key))]);
+        var request = CreateRequest(host);
         // The version that was read prevents a concurrent change from being overwritten.
-        host.Settings["version"] = host.Stored.GetInt64OrNull("version") ?? 0;
+        request.Version = host.Stored.Version;
         try
         {
-            host.Stored = await HostAddCommand.SaveHostAsync(call, name, host.Settings);
+            host.Stored = await call.Client.Hosts[name].PutAsync(request, call.CancellationToken);
         }
         catch (CliFailureException error)
         {
@@ -135,7 +162,7 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
         }
 
         if (host.Keys.Count == 0)
-            host.Result = new(HostSetupResult.Failed, $"added without a host key, because it is behind {(string?)host.Settings["jump_host"]}. "
+            host.Result = new(HostSetupResult.Failed, $"added without a host key, because it is behind {_settings.JumpHost}. "
                 + $"Run ssh-keyscan there, then: {CliExecutable.Name} host edit {name} --host-key KEY");
     }
 
@@ -143,7 +170,7 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
     {
         if (call.Printer.IsJson)
         {
-            call.Printer.PrintJson(new JsonObject { ["items"] = new JsonArray([.. hosts.Select(ToJson)]) }.ToJsonElement());
+            call.Printer.PrintJson(ApiValue.Serialize(new HostSetupReport([.. hosts.Select(ToItem)]), HostReportJsonContext.Default.HostSetupReport));
             return;
         }
 
@@ -152,27 +179,17 @@ internal sealed class HostSetup(ApiCommandContext call, Func<HostEndpoint, JsonO
             call.Printer.PrintLine($"{host.Endpoint.Name.PadRight(width)}  {host.Result!.Status.Replace('_', ' ')}: {host.Result.Detail}");
     }
 
-    private static JsonObject ToJson(PendingHost host) => new()
-    {
-        ["name"] = host.Endpoint.Name,
-        ["status"] = host.Result!.Status,
-        ["detail"] = host.Result.Detail,
-        ["session_id"] = host.Result.SessionId,
-        ["host"] = host.Stored.ValueKind == JsonValueKind.Object ? JsonObject.Create(host.Stored) : null,
-    };
+    private static HostSetupItem ToItem(PendingHost host) => new(
+        host.Endpoint.Name, host.Result!.Status, host.Result.Detail, host.Result.SessionId, host.Stored.Exists ? ApiValue.From(host.Stored) : null);
 
-    private sealed class PendingHost(HostEndpoint endpoint, JsonObject settings)
+    private sealed class PendingHost(HostEndpoint endpoint)
     {
         public HostEndpoint Endpoint => endpoint;
 
-        public JsonObject Settings { get; } = settings;
+        public required IReadOnlyList<string> Keys { get; set; }
 
-        public IReadOnlyList<string> Keys { get; set; } = [.. settings["host_keys"]!.AsArray().Select(key => (string)key!)];
-
-        /// <summary>The inventory's entry, or an undefined element if there is none.</summary>
-        public JsonElement Stored { get; set; }
-
-        public List<string> StoredKeys => [.. Stored.GetItems("host_keys").Select(ApiJsonExtensions.ToDisplayString)];
+        /// <summary>The inventory's entry, or an empty model if there is none.</summary>
+        public InventoryHost Stored { get; set; } = InventoryHost.Empty;
 
         /// <summary>Whether <see cref="Keys"/> came from the network and are not trusted yet.</summary>
         public bool IsScanned { get; set; }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
-using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hosts;
 
@@ -19,10 +18,7 @@ internal static class HostTestCommand
         };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var session = await call.Api.PostAsync(
-                HostCommands.Resource.GetResourcePath(call.GetValue(name)) + "/test", _ => { }, RunStartCommand.CreateIdempotencyKey(),
-                    call.CancellationToken);
-            var id = session.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
+            var id = await HostLoginTester.StartTestAsync(call, call.GetValue(name));
             var exitCode = await RunWatchCommand.WatchSessionAsync(call, id, useExitStatus: true);
             if (exitCode == ExitCodes.Ok && !call.Printer.IsJson) call.Printer.PrintLine($"Connected to {call.GetValue(name)}.");
             return exitCode;

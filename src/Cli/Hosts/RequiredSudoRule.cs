@@ -1,8 +1,10 @@
 using Cavra.Actors.Cli.Runs;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using StepCommand = Cavra.Actors.Sessions.StepCommand;
 
 namespace Cavra.Actors.Cli.Hosts;
 
@@ -21,20 +23,18 @@ internal sealed record RequiredSudoRule(long StepNumber, bool IsRollback, string
     internal bool IsSudoRs { get; init; }
 
     /// <summary>Returns the distinct rules that the steps of a previewed plan need on a host.</summary>
-    internal static IReadOnlyList<RequiredSudoRule> FromPlan(JsonElement plan, JsonElement host)
+    internal static IReadOnlyList<RequiredSudoRule> FromPlan(PreviewSheet plan, InventoryHost host)
     {
         var rules = new List<RequiredSudoRule>();
-        foreach (var step in plan.GetItems("steps")
-            .Where(s => s.GetItems("hosts").Any(h => ApiJsonExtensions.ToDisplayString(h) == host.GetText("name"))))
+        foreach (var step in plan.Steps.Where(s => s.Hosts.Contains(host.Name)))
         {
-            ImmutableArray<string> variables = [.. step.GetItems("variables").Select(ApiJsonExtensions.ToDisplayString)];
-            AddIfEscalated(step.GetByPath("command"), StepDetailsPrinter.GetBecomeUser(new Client.Models.PreviewStep(step).Fields), isRollback: false);
-            AddIfEscalated(step.GetByPath("rollback.command"), step.GetText("rollback.become"), isRollback: true);
+            AddIfEscalated(step.Command, StepDetailsPrinter.GetBecomeUser(step.Fields), isRollback: false);
+            AddIfEscalated(step.Rollback.Command, step.Rollback.Become, isRollback: true);
 
-            void AddIfEscalated(JsonElement command, string account, bool isRollback)
+            void AddIfEscalated(ApiValue command, string account, bool isRollback)
             {
-                if (account.Length > 0 && account != host.GetText("user") && command.ValueKind is JsonValueKind.Array or JsonValueKind.String)
-                    rules.Add(new RequiredSudoRule(step.GetInt64OrNull("step_number") ?? 0, isRollback, account, ParseCommand(command), variables));
+                if (account.Length > 0 && account != host.User && (command.IsArray || command.IsString))
+                    rules.Add(new RequiredSudoRule(step.StepNumber, isRollback, account, ParseCommand(command), [.. step.Variables]));
             }
         }
 
@@ -42,16 +42,16 @@ internal sealed record RequiredSudoRule(long StepNumber, bool IsRollback, string
     }
 
     /// <summary>Returns the <c>sudoers</c> or <c>doas.conf</c> lines that allow the command.</summary>
-    internal IReadOnlyList<string> FormatConfigLines(JsonElement host) => SudoRuleFormatter.FormatRulesForCommand(
-        WireNames<BecomeMethod>.TryParse(host.GetText("become_method"), out var method) ? method : BecomeMethod.Sudo,
-        host.GetText("user"),
+    internal IReadOnlyList<string> FormatConfigLines(InventoryHost host) => SudoRuleFormatter.FormatRulesForCommand(
+        WireNames<BecomeMethod>.TryParse(host.BecomeMethod, out var method) ? method : BecomeMethod.Sudo,
+        host.User,
         RunAsUser,
         Command,
         ProgramPath,
         Variables,
         IsSudoRs);
 
-    private static StepCommand ParseCommand(JsonElement command) => command.ValueKind == JsonValueKind.String
-        ? new StepCommand { Argv = [command.GetString()!], Shell = true }
-        : new StepCommand { Argv = [.. command.EnumerateArray().Select(ApiJsonExtensions.ToDisplayString)] };
+    private static StepCommand ParseCommand(ApiValue command) => command.IsString
+        ? new StepCommand { Argv = [command.Text], Shell = true }
+        : new StepCommand { Argv = [.. command.Items.Select(argument => argument.Text)] };
 }

@@ -1,7 +1,6 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Cli.Hosts;
@@ -45,12 +44,12 @@ internal sealed class SshKeyFile : IDisposable
     /// <summary>Stores the key for an environment. An existing credential is kept, with any restriction that an admin has put on it.</summary>
     internal async Task StoreAsync(ApiCommandContext call, string environment)
     {
-        var credentials = await PagedListReader.ReadAllPagesAsync(call, "/api/v1/credentials?limit=200");
-        var exists = credentials.GetItems("items").Any(c => c.GetText("credential_id") == CredentialId && c.GetText("scope") == environment);
+        var credentials = await call.Client.Credentials.GetAllAsync(call.CancellationToken);
+        var exists = credentials.Items.Any(c => c.CredentialId == CredentialId && c.Scope == environment);
         if (!exists)
         {
             using var body = new ReadOnlyMemoryContent(_key.Memory) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
-            await call.Api.SendAsync(HttpMethod.Put, $"/api/v1/credentials/{CredentialId}?scope={environment}", body, call.CancellationToken);
+            await call.Client.Credentials[CredentialId].PutAsync(body, new() { Scope = environment }, call.CancellationToken);
         }
 
         call.Printer.PrintStatus($"the key is {(exists ? "already" : "now")} saved for {environment} as the credential {CredentialId}");

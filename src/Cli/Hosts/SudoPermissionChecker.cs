@@ -1,8 +1,12 @@
 using System.Diagnostics;
+using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using InventoryHost = Cavra.Actors.Client.Models.InventoryHost;
 
 namespace Cavra.Actors.Cli.Hosts;
 
@@ -11,7 +15,7 @@ namespace Cavra.Actors.Cli.Hosts;
 /// keys.
 /// </summary>
 /// <param name="sshOptions">Additional <c>ssh</c> arguments, such as a configuration file.</param>
-internal sealed class SudoPermissionChecker(CliContext context, JsonElement host, IReadOnlyList<string> sshOptions)
+internal sealed class SudoPermissionChecker(CliContext context, InventoryHost host, IReadOnlyList<string> sshOptions)
 {
     private static readonly TimeSpan SshTimeout = TimeSpan.FromSeconds(30);
 
@@ -22,7 +26,7 @@ internal sealed class SudoPermissionChecker(CliContext context, JsonElement host
         try
         {
             await File.WriteAllTextAsync(knownHostsFile,
-                string.Concat(host.GetItems("host_keys").Select(k => $"{host.GetText("name")} {ApiJsonExtensions.ToDisplayString(k)}\n")));
+                string.Concat(host.HostKeys.Select(key => $"{host.Name} {key}\n")));
             var (output, error) = await RunScriptOverSshAsync(knownHostsFile, BuildCheckScript(rules));
             var results = output.Split('\n').Where(l => l.StartsWith("right ", StringComparison.Ordinal)).Select(l => l.Split(' ', 4)).ToList();
             if (results.Count != rules.Count) return (null, error.Trim().Split('\n')[^1]);
@@ -42,12 +46,12 @@ internal sealed class SudoPermissionChecker(CliContext context, JsonElement host
     // The script only lists permissions with `sudo -l`. It does not run the commands.
     private string BuildCheckScript(IReadOnlyList<RequiredSudoRule> rules)
     {
-        var canQuerySudo = host.GetText("become_method") != "doas" && host.GetText("become_credential").Length == 0;
+        var canQuerySudo = host.BecomeMethod != "doas" && host.BecomeCredential.Length == 0;
         var script = new StringBuilder("PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin\nsudo -V </dev/null 2>&1 | grep '^sudo-rs'\n");
         foreach (var (number, rule) in rules.Index())
         {
             var argv = rule.Command.Shell ? ["/bin/sh"] : rule.Command.Argv;
-            var folder = SudoRuleFormatter.GetInputFolder(host.GetText("user"), rule.RunAsUser, rule.Command);
+            var folder = SudoRuleFormatter.GetInputFolder(host.User, rule.RunAsUser, rule.Command);
             var command = ShellQuoting.FormatCommand(argv.Select(w => w.Replace(InputFile.Folder, folder, StringComparison.Ordinal)));
             var listCommand = $"sudo -n -l -u {ShellQuoting.Quote(rule.RunAsUser)} -- {command} </dev/null >/dev/null 2>&1; said=$?\n";
             script.Append(canQuerySudo ? listCommand : "said=2\n");
@@ -58,16 +62,22 @@ internal sealed class SudoPermissionChecker(CliContext context, JsonElement host
         return script.ToString();
     }
 
+    private IEnumerable<string> ListInventoryOptions()
+    {
+        var values = TargetApiConverter.ReadValues(HostFieldDefinitions.SshOptions, ApiValue.From(host));
+        return HostFieldDefinitions.SshOptions.Where(option => values.ContainsKey(option.Name))
+            .SelectMany(option => new[] { "-o", $"{option.Keyword}={SshOptionField.FormatValue(values[option.Name])}" });
+    }
+
     private async Task<(string Output, string Error)> RunScriptOverSshAsync(string knownHostsFile, string script)
     {
         string[] arguments =
         [
             .. sshOptions, "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "StrictHostKeyChecking=yes", "-o",
             "UserKnownHostsFile=" + knownHostsFile,
-            "-o", "HostKeyAlias=" + host.GetText("name"), "-o", "HostName=" + host.GetText("address"), "-p", host.GetText("port"), "-l",
-            host.GetText("user"),
-            .. host.GetText("key_exchange") is { Length: > 0 } algorithms ? ["-o", "KexAlgorithms=" + algorithms] : Array.Empty<string>(),
-            host.GetText("name"), "/bin/sh",
+            "-o", "HostKeyAlias=" + host.Name, "-o", "HostName=" + host.Address, "-p", host.Port.ToText(), "-l", host.User,
+            .. ListInventoryOptions(),
+            host.Name, "/bin/sh",
         ];
         var startInfo = new ProcessStartInfo("ssh", arguments)
         {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Hosts;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
@@ -150,7 +149,7 @@ internal sealed class DoCommand
         var host = first.Split('@')[^1];
         try
         {
-            var stored = await call.Api.GetAsync(HostCommands.Resource.GetResourcePath(host), call.CancellationToken);
+            var stored = (await call.Client.Hosts[host].GetAsync(call.CancellationToken)).Json;
             if (stored.GetText("name") != host) return;
         }
         catch (CliFailureException)

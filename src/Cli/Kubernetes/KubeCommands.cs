@@ -1,15 +1,17 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Hosts;
 using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Kubernetes;
 
 namespace Cavra.Actors.Cli.Kubernetes;
 
 /// <summary>Implements <c>cavra kube</c>, which manages the Kubernetes clusters that steps can use (docs/guides/kubernetes-clusters.md).</summary>
 internal static class KubeCommands
 {
-    internal static readonly ResourceCommandFactory Resource = new("/api/v1/kube-clusters", "cluster");
+    internal static readonly ResourceCommandFactory<KubernetesCluster> Resource = new("cluster", client => client.KubeClusters);
 
     internal static Command Create(CliContext context) => new("kube", "Manage the Kubernetes clusters that steps can use")
     {
@@ -17,11 +19,11 @@ internal static class KubeCommands
         KubeEditCommand.Create(context),
         Resource.CreateListCommand(
             context, "List Kubernetes clusters", $"no clusters; add one with: {CliExecutable.Name} kube add NAME --kubeconfig FILE --environment dev",
-            new JsonTableColumn("CLUSTER", "name"),
-            new JsonTableColumn("ENVIRONMENT", "environment"),
-            new JsonTableColumn("SERVER", "server"),
-            new JsonTableColumn("NAMESPACES", FormatNamespaces),
-            new JsonTableColumn("LABELS", HostCommands.FormatLabels)),
+            new("CLUSTER", cluster => cluster.Name),
+            new("ENVIRONMENT", cluster => cluster.Environment),
+            new("SERVER", cluster => cluster.Server),
+            new("NAMESPACES", FormatNamespaces),
+            new("LABELS", cluster => TargetFormatter.FormatLabels(cluster.Labels))),
         Resource.CreateShowCommand(context, "Show a cluster's connection settings and limits", PrintCluster),
         CreateCheckCommand(context),
         CreateRemoveCommand(context),
@@ -31,40 +33,39 @@ internal static class KubeCommands
     /// <summary>Returns the ID under which <c>cavra kube add</c> stores a cluster's credential.</summary>
     internal static string GetOwnCredentialId(string cluster) => "kube-cluster-" + cluster;
 
-    internal static string GetCredentialPath(string cluster, string environment) =>
-        $"/api/v1/credentials/{Uri.EscapeDataString(GetOwnCredentialId(cluster))}?scope={Uri.EscapeDataString(environment)}";
-
-    internal static void PrintCluster(ApiCommandContext call, JsonElement cluster)
+    internal static void PrintCluster(ApiCommandContext call, KubernetesCluster cluster)
     {
-        var usesWorkerAccount = cluster.GetText("worker_account") == "true";
-        var hasAuthority = cluster.GetText("certificate_authority").Length > 0;
+        var authority = cluster.CertificateAuthority.Length > 0 ? "stored with the cluster" : "the worker's trusted CAs";
         call.Printer.PrintFields(
-            ("cluster", cluster.GetText("name")),
-            ("environment", cluster.GetText("environment")),
-            ("server", cluster.GetText("server")),
-            ("server name", cluster.GetText("tls_server_name")),
-            ("CA", usesWorkerAccount ? "" : hasAuthority ? "stored with the cluster" : "the worker's trusted CAs"),
-            ("credential", usesWorkerAccount ? "the worker's service account" : cluster.GetText("credential")),
-            ("namespaces", $"{FormatNamespaces(cluster)} (default: {cluster.GetText("default_namespace")})"),
-            ("labels", HostCommands.FormatLabels(cluster)),
-            ("impersonate", cluster.GetText("impersonate") == "true" ? "yes" : "no"),
-            ("helm secrets", cluster.GetText("allow_helm_secrets") == "true" ? "readable by read-only steps" : "hidden from read-only steps"),
-            ("updated", $"{cluster.GetLocalTimeText("updated_at")} by {cluster.GetText("updated_by")}, version {cluster.GetText("version")}"));
+        [
+            ("cluster", cluster.Name),
+            ("environment", cluster.Environment),
+            ("server", cluster.Server),
+            ("server name", cluster.TlsServerName),
+            ("CA", cluster.WorkerAccount ? "" : authority),
+            ("credential", cluster.WorkerAccount ? "the worker's service account" : cluster.Credential),
+            ("namespaces", $"{FormatNamespaces(cluster)} (default: {cluster.DefaultNamespace})"),
+            ("labels", TargetFormatter.FormatLabels(cluster.Labels)),
+            ("impersonate", cluster.Impersonate.ToText()),
+            ("helm secrets", cluster.AllowHelmSecrets ? "readable by read-only steps" : "hidden from read-only steps"),
+            .. TargetFormatter.ListDetails(KubeClusterFieldDefinitions.Kind.Fields, cluster),
+            ("updated", TargetFormatter.FormatUpdate(cluster.UpdatedAt, cluster.UpdatedBy, cluster.Version)),
+        ]);
     }
 
     /// <summary>Deletes the credential that <c>cavra kube add</c> stored for a cluster, unless a cluster still uses it.</summary>
-    internal static async Task DeleteOwnCredentialAsync(ApiCommandContext call, JsonElement former)
+    internal static async Task DeleteOwnCredentialAsync(ApiCommandContext call, KubernetesCluster former)
     {
-        var (name, environment, id) = (former.GetText("name"), former.GetText("environment"), former.GetText("credential"));
-        if (id != GetOwnCredentialId(name))
+        var id = former.Credential;
+        if (id != GetOwnCredentialId(former.Name))
             return;
-        var clusters = await PagedListReader.ReadAllPagesAsync(call, $"{Resource.CollectionPath}?limit=200&environment={environment}");
-        if (clusters.GetItems("items").Any(cluster => cluster.GetText("credential") == id))
+        var clusters = await call.Client.KubeClusters.GetAllAsync(new() { Limit = 200, Environment = former.Environment }, call.CancellationToken);
+        if (clusters.Items.Any(cluster => cluster.Credential == id))
             return;
         try
         {
-            await call.Api.DeleteAsync(GetCredentialPath(name, environment), call.CancellationToken);
-            call.Printer.PrintStatus($"deleted the {environment} value of the credential {id}");
+            await call.Client.Credentials[id].DeleteAsync(new() { Scope = former.Environment }, call.CancellationToken);
+            call.Printer.PrintStatus($"deleted the {former.Environment} value of the credential {id}");
         }
         catch (CliFailureException error) when (error.Code == "not_found")
         {
@@ -72,8 +73,7 @@ internal static class KubeCommands
         }
     }
 
-    private static string FormatNamespaces(JsonElement cluster) =>
-        cluster.GetItems("namespaces").Select(ApiJsonExtensions.ToDisplayString).ToList() is { Count: > 0 } names ? string.Join(", ", names) : "all";
+    private static string FormatNamespaces(KubernetesCluster cluster) => cluster.Namespaces.Count > 0 ? cluster.Namespaces.ToText() : "all";
 
     private static Command CreateRemoveCommand(CliContext context)
     {
@@ -81,8 +81,8 @@ internal static class KubeCommands
         var command = new Command("remove", "Remove a cluster, and the credential that `cavra kube add` stored for it") { name };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var cluster = await call.Api.DeleteAsync(Resource.GetResourcePath(call.GetValue(name)), call.CancellationToken);
-            var exitCode = call.Printer.PrintResponse(cluster, $"{cluster.GetText("name")} removed");
+            var cluster = await call.Client.KubeClusters[call.GetValue(name)].DeleteAsync(call.CancellationToken);
+            var exitCode = call.Printer.PrintResponse(cluster, $"{cluster.Name} removed");
             await DeleteOwnCredentialAsync(call, cluster);
             return exitCode;
         });
@@ -102,11 +102,9 @@ internal static class KubeCommands
         };
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var session = await call.Api.PostAsync(Resource.GetResourcePath(call.GetValue(name)) + "/check", json =>
-            {
-                if (call.GetValue(ticket) is { } id) json.WriteString("ticket_id", id);
-            }, null, call.CancellationToken);
-            var exitCode = await DoCommand.WatchCommandAsync(call, session, null);
+            var request = new KubernetesClusterCheck { TicketId = call.GetValue(ticket) };
+            var session = await call.Client.KubeClusters[call.GetValue(name)].Check.PostAsync(request, call.CancellationToken);
+            var exitCode = await DoCommand.WatchCommandAsync(call, session.Json, null);
             if (exitCode == ExitCodes.Ok && !call.Printer.IsJson) call.Printer.PrintStatus($"{call.GetValue(name)} is ready to use");
             return exitCode;
         });

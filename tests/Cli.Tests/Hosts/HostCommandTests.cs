@@ -32,6 +32,20 @@ public sealed class HostCommandTests
         cli.Error.ShouldContain("cavra host scan web-1");
     }
 
+    [Fact]
+    public async Task HostShow_CertificateHost_ShowsItsLoginAndSshOptions()
+    {
+        const string Host = """{"name":"web-1","certificate":true,"login_from":"192.0.2.7","key_exchange":"curve25519-sha256"}""";
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/hosts/web-1", Host)
+            .AddResponse("GET /api/v1/hosts/web-1/history?limit=20", """{"items":[]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("host", "show", "web-1")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldContain("by certificate from 192.0.2.7");
+        cli.Out.ShouldContain("key exchange curve25519-sha256");
+    }
+
     [Theory]
     [InlineData("prod", """{"can_choose_alone":true}""", 200, false)]
     [InlineData("prod", """{"can_choose_alone":false}""", 200, true)]

@@ -106,6 +106,20 @@ public sealed class KubeAddCommandTests
         api.GetSingleRequest("PUT", CredentialPath + "?scope=dev").Body.ShouldBe(Decode(user["client-certificate-data"]) + Decode(user["client-key-data"]));
     }
 
+    [Fact]
+    public async Task KubeShow_EnabledSettings_AreShownAsEnabled()
+    {
+        const string Cluster = """{"name":"eu","worker_account":true,"impersonate":true,"allow_helm_secrets":true}""";
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET " + ClusterPath, Cluster);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("kube", "show", "eu")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldMatch("credential +the worker's service account");
+        cli.Out.ShouldMatch("impersonate +yes");
+        cli.Out.ShouldMatch("helm secrets +readable");
+    }
+
     private static string Decode(JsonNode? data) => Encoding.UTF8.GetString(Convert.FromBase64String((string)data!));
 
     private static Task<int> AddAsync(CliTestHarness cli, string file, params string[] options) =>

@@ -28,6 +28,15 @@ public static class HostFieldDefinitions
         Option = new("--port", "SSH port (default: 22)", "PORT"),
     };
 
+    public static readonly TargetField<InventoryHost> JumpHost = CreateText(
+        "jump_host", "The name of the inventory host to use as an SSH jump host", InventoryHost.MaxNameLength,
+        h => h.JumpHost, (h, v) => h with { JumpHost = v }) with
+    {
+        IsInSummary = true,
+        Validate = InventoryHostValidator.ValidateJumpHost,
+        Option = new("--jump", "Name of another host in the inventory to use as a jump host (bastion)", "HOST") { IsListedLast = true },
+    };
+
     public static readonly TargetField<InventoryHost> KeyCredential = CreateCredential(
         "key_credential", "The ID of the credential that contains the SSH private key",
         h => h.KeyCredential, (h, v) => h with { KeyCredential = v }) with
@@ -64,14 +73,7 @@ public static class HostFieldDefinitions
                 Validate = h => [InventoryHostValidator.ValidateUser(h.User)],
                 Option = new("--user", "SSH user", "USER"),
             },
-            CreateText(
-                "jump_host", "The name of the inventory host to use as an SSH jump host", InventoryHost.MaxNameLength,
-                h => h.JumpHost, (h, v) => h with { JumpHost = v }) with
-            {
-                IsInSummary = true,
-                Validate = InventoryHostValidator.ValidateJumpHost,
-                Option = new("--jump", "Name of another host in the inventory to use as a jump host (bastion)", "HOST") { IsListedLast = true },
-            },
+            JumpHost,
             KeyCredential,
             CreateFlag(
                 "certificate", "Whether steps log in with a certificate from the SSH CA instead of a stored key",

@@ -68,7 +68,7 @@ internal static class TargetFieldFactory<T>
     {
         var key = new TextShape("", TargetLabels.MaxKeyLength);
         var shape = new DictionaryShape(description, new TextShape("", maxValueLength), TargetLabels.MaxCount, key);
-        return Create("labels", shape, target => target.Labels, set) with
+        return Create(TargetLabels.FieldName, shape, target => target.Labels, set) with
         {
             IsInSummary = true,
             Validate = target => TargetLabels.ValidateAll(target.Labels, validateLabel),

@@ -5,6 +5,8 @@ namespace Cavra.Actors.Runbooks.Targets;
 /// <summary>The rules for the labels of every kind of target.</summary>
 public static class TargetLabels
 {
+    public const string FieldName = "labels";
+
     public const int MaxCount = 64;
 
     public const int MaxKeyLength = 64;
