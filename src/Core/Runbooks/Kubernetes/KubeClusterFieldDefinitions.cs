@@ -59,6 +59,7 @@ public static class KubeClusterFieldDefinitions
         c => c.Namespaces, WithNamespaces) with
     {
         IsInSummary = true,
+        ChangeOrder = 1,
         Validate = KubeClusterValidator.ValidateNamespaces,
         Option = new("--namespace", "Limit steps to this namespace (repeatable; default: all namespaces)", "NAME"),
     };
@@ -96,11 +97,12 @@ public static class KubeClusterFieldDefinitions
                 "Cluster label, such as tier=payments, that you can refer to in policy requirements (repeatable)",
                 TargetLabels.MaxValueLength,
                 (key, value) => key == "name" ? "this key is reserved for the cluster's name" : TargetLabels.ValidateLabel(key, value),
-                (c, v) => c with { Labels = v }),
+                (c, v) => c with { Labels = v }) with { ChangeOrder = 1 },
             CreateFlag(
                 "impersonate", "Whether requests impersonate the person who started the run",
                 c => c.Impersonate, (c, v) => c with { Impersonate = v }) with
             {
+                ChangeOrder = 2,
                 IsInSummary = true,
                 Option = new(
                     "--impersonate",
@@ -110,6 +112,7 @@ public static class KubeClusterFieldDefinitions
                 "allow_helm_secrets", "Whether read-only steps can access the Kubernetes Secrets in which Helm stores releases",
                 c => c.AllowHelmSecrets, (c, v) => c with { AllowHelmSecrets = v }) with
             {
+                ChangeOrder = 1,
                 IsInSummary = true,
                 Option = new(
                     "--allow-helm-secrets",

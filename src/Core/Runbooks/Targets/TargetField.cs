@@ -33,6 +33,9 @@ public record TargetField<T>(string Name, ValueShape Shape, Func<T, object?> Get
     /// <summary>The format level from which the field can be set. An older server would ignore it, or drop it on its next update.</summary>
     public int MinFormatLevel { get; init; }
 
+    /// <summary>The position in lists of changed fields, which audit entries store. Fields with the same value keep their order.</summary>
+    public int ChangeOrder { get; init; }
+
     /// <summary>Returns the field's errors in a target. Each message follows the field's name.</summary>
     public Func<T, IEnumerable<string?>> Validate { get; init; } = _ => [];
 

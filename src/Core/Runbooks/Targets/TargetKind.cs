@@ -10,7 +10,7 @@ public sealed class TargetKind<T>
     /// <summary>The singular noun in messages, such as <c>host</c>.</summary>
     public required string Noun { get; init; }
 
-    /// <summary>The fields, in the order in which they are applied, validated and listed as changes.</summary>
+    /// <summary>The fields, in the order in which they are applied, validated and offered as options.</summary>
     public required ImmutableArray<TargetField<T>> Fields { get; init; }
 
     /// <summary>Creates a target with the given name and the default of every field.</summary>
@@ -43,7 +43,10 @@ public sealed class TargetKind<T>
 
     /// <summary>Returns the names of the fields that differ between two versions of a target.</summary>
     public ImmutableArray<string> ListChangedFields(T before, T after) =>
-        [.. Fields.Where(f => !f.IsDerived && !TargetValues.AreEqual(f.GetValue(before), f.GetValue(after))).Select(f => f.Name)];
+    [
+        .. Fields.Where(f => !f.IsDerived && !TargetValues.AreEqual(f.GetValue(before), f.GetValue(after)))
+            .OrderBy(f => f.ChangeOrder).Select(f => f.Name),
+    ];
 
     /// <summary>Returns the IDs of the credentials that the target refers to.</summary>
     public IEnumerable<string> ListCredentialIds(T target) => Fields.Where(f => f.IsCredential).Select(f => f.GetValue(target)).OfType<string>();
