@@ -4,7 +4,6 @@ using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
-using StepCommand = Cavra.Actors.Sessions.StepCommand;
 
 namespace Cavra.Actors.Cli.Hosts;
 
