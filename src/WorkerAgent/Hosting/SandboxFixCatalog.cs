@@ -1,4 +1,3 @@
-using Cavra.Actors.Installation.Runtime;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -66,6 +65,8 @@ internal static class SandboxFixCatalog
 
     private static string FormatSetting(WorkerSupervisor runner, string setting, string remark) => runner switch
     {
+        // `cavra up` sets this variable, and passes its own environment to its workers.
+        _ when Environment.GetEnvironmentVariable("CAVRA_WORKERS") is not null => $"export {setting}  # {remark}; then start Cavra again",
         WorkerSupervisor.Pod => $"kubectl set env {StatefulSet} {setting}  # {remark}",
         WorkerSupervisor.Container => $"{FormatDockerRun("--env " + setting)}; {remark}",
         _ when runner == WorkerSupervisor.Systemd || File.Exists(UnitFile) =>
@@ -78,8 +79,10 @@ internal static class SandboxFixCatalog
         $"sudo mkdir -p {DropInFolder} && printf '%s\\n' '[Service]' {settings} | sudo tee {DropInFolder}/zz-{name}.conf"
         + $" && sudo systemctl daemon-reload && {RestartCommand}";
 
+    // A container's host name is its ID by default.
     private static string FormatDockerRun(string options) =>
-        $"docker run {options} cavra-worker:{ProductVersion.Number}  # with the container's other options";
+        $"docker run {options} \"$(docker inspect -f '{{{{.Config.Image}}}}' {ShellQuoting.Quote(Environment.MachineName)})\""
+        + "  # with the container's other options";
 
     private static int FindUnusedUserId()
     {
