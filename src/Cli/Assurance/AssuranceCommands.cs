@@ -1,15 +1,14 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Assurance;
 
 /// <summary>Implements <c>cavra assurance</c>, which manages rollback drill notifications, their audit exports and the retry worker.</summary>
 internal static class AssuranceCommands
 {
-    internal const string DrillsPath = "/runtime/go-pilot/rollback-drill-notifications";
-    private const string AuditDeliveryPath = DrillsPath + "/acknowledgements/audit-delivery";
+    private const string Author = "cli";
 
     internal static Command Create(CliContext context) =>
         new("assurance", "Manage rollback drills and their audit records\n"
@@ -30,18 +29,19 @@ internal static class AssuranceCommands
                 + "The retry worker is a scheduled job that resends rollback drill records that could not be delivered to your audit systems.")
                 .WithApiHandler(context, "viewer", async call =>
         {
-            var health = await call.Api.GetAsync(AuditDeliveryPath + "/worker-health", call.CancellationToken);
+            var audits = call.Client.Runtime.GoPilot.RollbackDrillNotifications.Acknowledgements.AuditDelivery;
+            var health = await audits.WorkerHealth.GetAsync(call.CancellationToken);
             if (call.Printer.TryPrintJson(health))
                 return ExitCodes.Ok;
             call.Printer.PrintFields(
-                ("health", health.GetText("alert_level")),
-                ("state", health.GetText("health_id")),
-                ("last run", health.GetLocalTimeText("latest_run_at")),
-                ("failed deliveries", health.GetText("connector_delivery_failure_count")),
-                ("retryable", health.GetText("retryable_count"))
+                ("health", health.AlertLevel),
+                ("state", health.HealthId),
+                ("last run", health.LatestRunAt.ToLocalTimeText()),
+                ("failed deliveries", health.ConnectorDeliveryFailureCount.ToText()),
+                ("retryable", health.RetryableCount.ToText())
             );
-            foreach (var (alert, advice) in health.GetItems("alerts").Zip(health.GetItems("recommendations")))
-                call.Printer.PrintLine($"{alert.GetText("severity")}: {alert.GetText("message")} {ApiJsonExtensions.ToDisplayString(advice)}");
+            foreach (var (alert, advice) in health.Alerts.Zip(health.Recommendations))
+                call.Printer.PrintLine($"{alert.Severity}: {alert.Message} {advice}");
             return ExitCodes.Ok;
         });
 
@@ -75,41 +75,42 @@ internal static class AssuranceCommands
 
     private static async Task<int> DeliverAsync(ApiCommandContext call, string messageType, string provider, string? scheduleId, bool force)
     {
-        var path = messageType switch
+        var drills = call.Client.Runtime.GoPilot.RollbackDrillNotifications;
+        bool? isForced = force ? true : null;
+        if (messageType == "drill")
         {
-            "drill" => DrillsPath + "/deliver",
-            "audit" => AuditDeliveryPath,
-            _ => AuditDeliveryPath + "/worker-health-alerts/deliver",
-        };
-        var response = await call.Api.PostAsync(
-            path,
-            json =>
-            {
-                json.WriteString("generated_by", "cli");
-                json.WriteString(messageType == "audit" ? "delivery_provider" : "provider", provider);
-                if (scheduleId is not null && messageType != "alert") json.WriteString("schedule_id", scheduleId);
-                if (force && messageType != "audit") json.WriteBoolean("force", true);
-            },
-            RunStartCommand.CreateIdempotencyKey(),
-            call.CancellationToken);
-        if (!call.Printer.TryPrintJson(response))
-        {
-            call.Printer.PrintFields(
-                ("event", response.GetText("delivery.event_id")),
-                ("plan", response.GetText("plan.plan_id")),
-                ("audit package", response.GetText("audit_package.audit_id"))
-            );
-            call.Printer.PrintTable(
-                response.GetItems("delivery.deliveries"),
-                "nothing was sent: there is no problem to report, or it was already reported",
-                new JsonTableColumn("PROVIDER", "provider"),
-                new JsonTableColumn("DELIVERED", "success"),
-                new JsonTableColumn("STATUS", "status_code"),
-                new JsonTableColumn("ATTEMPTS", "attempt_count"),
-                new JsonTableColumn("ERROR", "error"));
+            var drill = await drills.Deliver.PostAsync(
+                new DrillNotificationRequest { GeneratedBy = Author, Provider = provider, ScheduleId = scheduleId, Force = isForced },
+                call.CancellationToken);
+            call.Printer.PrintResponse(drill, () => PrintDelivery(call, drill.Delivery, planId: drill.Plan.PlanId));
+            return drill.Success ? ExitCodes.Ok : ExitCodes.Failed;
         }
 
-        return response.IsTrue("success") ? ExitCodes.Ok : ExitCodes.Failed;
+        if (messageType == "audit")
+        {
+            var audit = await drills.Acknowledgements.AuditDelivery.PostAsync(
+                new AuditDeliveryRequest { GeneratedBy = Author, DeliveryProvider = provider, ScheduleId = scheduleId }, call.CancellationToken);
+            call.Printer.PrintResponse(audit, () => PrintDelivery(call, audit.Delivery, auditId: audit.AuditPackage.AuditId));
+            return audit.Success ? ExitCodes.Ok : ExitCodes.Failed;
+        }
+
+        var alert = await drills.Acknowledgements.AuditDelivery.WorkerHealthAlerts.Deliver.PostAsync(
+            new HealthAlertRequest { GeneratedBy = Author, Provider = provider, Force = isForced }, call.CancellationToken);
+        call.Printer.PrintResponse(alert, () => PrintDelivery(call, alert.Delivery, planId: alert.Plan.PlanId));
+        return alert.Success ? ExitCodes.Ok : ExitCodes.Failed;
+    }
+
+    private static void PrintDelivery(ApiCommandContext call, ConnectorDelivery delivery, string planId = "", string auditId = "")
+    {
+        call.Printer.PrintFields(("event", delivery.EventId), ("plan", planId), ("audit package", auditId));
+        call.Printer.PrintTable(
+            delivery.Deliveries,
+            "nothing was sent: there is no problem to report, or it was already reported",
+            new("PROVIDER", d => d.Provider),
+            new("DELIVERED", d => d.Success.ToText()),
+            new("STATUS", d => d.StatusCode.ToText()),
+            new("ATTEMPTS", d => d.AttemptCount.ToText()),
+            new("ERROR", d => d.Error));
     }
 
     private static Command CreateAcknowledgeCommand(CliContext context)
@@ -146,29 +147,40 @@ internal static class AssuranceCommands
         {
             id, provider, acknowledgedBy, state, notes,
         };
-        return command.WithApiHandler(context, "operator", call => AcknowledgeAsync(call, call.GetValue(id), json =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
-            json.WriteString("provider", call.GetValue(provider));
-            json.WriteString("acknowledged_by", call.GetValue(acknowledgedBy));
-            if (call.GetValue(state) is { } stateValue) json.WriteString("acknowledgement_state", stateValue);
-            if (call.GetValue(notes) is { } text) json.WriteString("notes", text);
-        }));
+            var request = new AcknowledgementRequest
+            {
+                Provider = call.GetValue(provider),
+                AcknowledgedBy = call.GetValue(acknowledgedBy),
+                AcknowledgementState = call.GetValue(state),
+                Notes = call.GetValue(notes),
+            };
+            var response = await AcknowledgeAsync(call, call.GetValue(id), request);
+            var recorded = response.Acknowledgement;
+            return call.Printer.PrintResponse(response, $"{call.GetValue(id)} at {recorded.Provider}: {recorded.AcknowledgementState}");
+        });
     }
 
-    private static async Task<int> AcknowledgeAsync(ApiCommandContext call, string subjectId, Action<Utf8JsonWriter> writeProperties)
+    private static Task<AcknowledgementResponse> AcknowledgeAsync(ApiCommandContext call, string subjectId, AcknowledgementRequest request)
     {
-        var basePath = subjectId.StartsWith("gordackhealth-", StringComparison.Ordinal) ? AuditDeliveryPath + "/worker-health-alerts/"
-            : subjectId.StartsWith("gordackretry-", StringComparison.Ordinal) ? AuditDeliveryPath + "/retry-plans/" : DrillsPath + "/";
-        var response = await call.Api.PostAsync(
-            $"{basePath}{Uri.EscapeDataString(subjectId)}/acknowledgements",
-            writeProperties,
-            RunStartCommand.CreateIdempotencyKey(),
-            call.CancellationToken
-        );
-        if (!call.Printer.TryPrintJson(response))
-            call.Printer.PrintLine(
-                $"{subjectId} at {response.GetText("acknowledgement.provider")}: {response.GetText("acknowledgement.acknowledgement_state")}");
-        return ExitCodes.Ok;
+        var drills = call.Client.Runtime.GoPilot.RollbackDrillNotifications;
+        var audits = drills.Acknowledgements.AuditDelivery;
+        if (subjectId.StartsWith("gordackhealth-", StringComparison.Ordinal))
+        {
+            var health = new HealthAcknowledgementRequest();
+            request.CopyTo(health);
+            return audits.WorkerHealthAlerts[subjectId].Acknowledgements.PostAsync(health, call.CancellationToken);
+        }
+
+        if (subjectId.StartsWith("gordackretry-", StringComparison.Ordinal))
+        {
+            var retry = new RetryAcknowledgementRequest();
+            request.CopyTo(retry);
+            return audits.RetryPlans[subjectId].Acknowledgements.PostAsync(retry, call.CancellationToken);
+        }
+
+        return drills[subjectId].Acknowledgements.PostAsync(request, call.CancellationToken);
     }
 
     private static Command CreatePlanRetryCommand(CliContext context) =>
@@ -178,24 +190,20 @@ internal static class AssuranceCommands
                 + "This command sends nothing. Accept the plan with `cavra assurance ack`, and then run `cavra assurance run-worker --live`.")
             .WithApiHandler(context, "operator", async call =>
         {
-            var response = await call.Api.PostAsync(
-                AuditDeliveryPath + "/retry-plan",
-                json => json.WriteString("generated_by", "cli"),
-                RunStartCommand.CreateIdempotencyKey(),
-                call.CancellationToken
-            );
+            var audits = call.Client.Runtime.GoPilot.RollbackDrillNotifications.Acknowledgements.AuditDelivery;
+            var response = await audits.RetryPlan.PostAsync(new RetryPlanRequest { GeneratedBy = Author }, call.CancellationToken);
             if (call.Printer.TryPrintJson(response))
                 return ExitCodes.Ok;
-            call.Printer.PrintFields(("plan", response.GetText("plan.retry_plan_id")));
+            call.Printer.PrintFields(("plan", response.Plan.RetryPlanId));
             call.Printer.PrintTable(
-                response.GetItems("plan.retry_decisions"),
+                response.Plan.RetryDecisions,
                 "no failed deliveries",
-                new JsonTableColumn("DELIVERY", "delivery_id"),
-                new JsonTableColumn("PROVIDER", "provider"),
-                new JsonTableColumn("ACTION", "action"),
-                new JsonTableColumn("FAILED", "retry_count"),
-                new JsonTableColumn("NEXT", d => d.GetLocalTimeText("next_retry_at")),
-                new JsonTableColumn("REASON", "reason")
+                new("DELIVERY", d => d.DeliveryId),
+                new("PROVIDER", d => d.Provider),
+                new("ACTION", d => d.Action),
+                new("FAILED", d => d.RetryCount.ToText()),
+                new("NEXT", d => d.NextRetryAt.ToLocalTimeText()),
+                new("REASON", d => d.Reason)
             );
             return ExitCodes.Ok;
         });
@@ -221,43 +229,34 @@ internal static class AssuranceCommands
             "operator",
             async call =>
             {
-                var response = await call.Api.PostAsync(
-                    AuditDeliveryPath + "/worker-run",
-                    json =>
-                    {
-                        json.WriteString("generated_by", "cli");
-                        json.WriteBoolean("dry_run", !call.GetValue(live));
-                        json.WriteStartObject("schedule");
-                        json.WriteNumber("interval_minutes", call.GetValue(interval));
-                        json.WriteBoolean("enabled", !call.GetValue(disable));
-                        json.WriteEndObject();
-                    },
-                    RunStartCommand.CreateIdempotencyKey(),
-                    call.CancellationToken
-                );
-                if (call.Printer.TryPrintJson(response))
-                    return ExitCodes.Ok;
-                PrintWorkerRun(call, response);
-                return ExitCodes.Ok;
+                var request = new RetryWorkerRequest
+                {
+                    GeneratedBy = Author,
+                    DryRun = !call.GetValue(live),
+                    Schedule = new() { IntervalMinutes = call.GetValue(interval), Enabled = !call.GetValue(disable) },
+                };
+                var audits = call.Client.Runtime.GoPilot.RollbackDrillNotifications.Acknowledgements.AuditDelivery;
+                var response = await audits.WorkerRun.PostAsync(request, call.CancellationToken);
+                return call.Printer.PrintResponse(response, () => PrintWorkerRun(call, response));
             }
         );
     }
 
-    private static void PrintWorkerRun(ApiCommandContext call, JsonElement response)
+    private static void PrintWorkerRun(ApiCommandContext call, RetryWorkerResponse response)
     {
         call.Printer.PrintFields(
-            ("run", response.GetText("run.run_id")),
-            ("status", response.GetText("run.status")),
-            ("dry", response.GetText("run.dry_run")),
-            ("window ends", response.GetLocalTimeText("run.schedule.window_end"))
+            ("run", response.Run.RunId),
+            ("status", response.Run.Status),
+            ("dry", response.Run.DryRun.ToText()),
+            ("window ends", response.Run.Schedule.WindowEnd.ToLocalTimeText())
         );
         call.Printer.PrintTable(
-            response.GetItems("retry_results"),
+            response.RetryResults,
             "nothing to retry",
-            new JsonTableColumn("DELIVERY", "decision.delivery_id"),
-            new JsonTableColumn("PROVIDER", "decision.provider"),
-            new JsonTableColumn("DELIVERED", "delivery.success"),
-            new JsonTableColumn("SKIPPED", "skipped")
+            new("DELIVERY", d => d.Decision.DeliveryId),
+            new("PROVIDER", d => d.Decision.Provider),
+            new("DELIVERED", d => d.Delivery.Exists ? d.Delivery.Success.ToText() : ""),
+            new("SKIPPED", d => d.Skipped)
         );
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Assurance;
 
@@ -32,38 +33,30 @@ internal static class DrillScheduleCommand
             "Create or replace a rollback drill schedule\n"
                 + "In a rollback drill, a team practices rolling back a release. Cavra notifies the team when a "
                 + "drill is due.") { id, cadence, next, last, owner, title, providers };
-        var stringFields = new[] { ("title", title), ("owner", owner), ("cadence", cadence), ("next_drill_at", next), ("last_drill_at", last) };
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var stored = await call.Api.PutAsync(
-                $"{AssuranceCommands.DrillsPath}/schedules/{Uri.EscapeDataString(call.GetValue(id))}",
-                json =>
-                {
-                    foreach (var (name, option) in stringFields)
-                    {
-                        if (call.GetValue(option) is { } text) json.WriteString(name, text);
-                    }
-
-                    var types = call.GetValue(providers);
-                    if (types is null) return;
-                    json.WriteStartArray("providers");
-                    foreach (var type in types.Split(',')) json.WriteStringValue(type);
-                    json.WriteEndArray();
-                },
-                call.CancellationToken);
-            if (call.Printer.IsJson) call.Printer.PrintJson(stored);
-            else PrintSchedule(call, stored);
-            return ExitCodes.Ok;
+            var request = new DrillScheduleRequest
+            {
+                Title = call.GetValue(title),
+                Owner = call.GetValue(owner),
+                Cadence = call.GetValue(cadence),
+                NextDrillAt = call.GetValue(next),
+                LastDrillAt = call.GetValue(last),
+                Providers = call.GetValue(providers)?.Split(','),
+            };
+            var schedules = call.Client.Runtime.GoPilot.RollbackDrillNotifications.Schedules;
+            var stored = await schedules[call.GetValue(id)].PutAsync(request, call.CancellationToken);
+            return call.Printer.PrintResponse(stored, () => PrintSchedule(call, stored));
         });
     }
 
-    private static void PrintSchedule(ApiCommandContext call, JsonElement stored)
+    private static void PrintSchedule(ApiCommandContext call, DrillScheduleView stored)
     {
         call.Printer.PrintFields(
-            ("schedule", stored.GetText("schedule_id")),
-            ("status", stored.GetText("status")),
-            ("owner", stored.GetText("owner")),
-            ("cadence", stored.GetText("cadence")),
-            ("next drill", stored.GetLocalTimeText("next_drill_at")));
+            ("schedule", stored.ScheduleId),
+            ("status", stored.Status),
+            ("owner", stored.Owner),
+            ("cadence", stored.Cadence),
+            ("next drill", stored.NextDrillAt.ToLocalTimeText()));
     }
 }

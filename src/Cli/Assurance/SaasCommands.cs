@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 
 namespace Cavra.Actors.Cli.Assurance;
 
@@ -79,8 +80,7 @@ internal static class SaasCommands
     {
         try
         {
-            using var document = JsonDocument.Parse(buildJson().ToJsonString());
-            new CliOutputPrinter(context, isJson: true).PrintJson(document.RootElement);
+            new CliOutputPrinter(context, isJson: true).PrintJson(ApiValue.Parse(buildJson().ToJsonString()));
             return ExitCodes.Ok;
         }
         catch (ContractViolationException e)

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Net.Http.Headers;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Cli.Credentials;
@@ -27,8 +28,6 @@ internal static class CredentialCommands
         };
 
     private static Argument<string> CreateIdArgument() => new("ID") { Description = "Credential ID, as referenced in runbooks" };
-
-    private static string GetCredentialPath(string id) => "/api/v1/credentials/" + Uri.EscapeDataString(id);
 
     private static Command CreatePutCommand(CliContext context)
     {
@@ -62,13 +61,13 @@ internal static class CredentialCommands
         };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var source = vault.ToQuery(call);
-            var query = $"?scope={call.GetValue(scope)}{FormatQueryParameter("capability", call.GetValue(capability))}{source}";
-            using var value = source.Length == 0 ? await ReadSecretFromStdinAsync(context, call.CancellationToken) : null;
+            var options = new CredentialsItemPutOptions { Scope = call.GetValue(scope), Capability = call.GetValue(capability) };
+            vault.ApplyTo(options, call);
+            using var value = options.Source is null ? await ReadSecretFromStdinAsync(context, call.CancellationToken) : null;
             using var body = value is null
                 ? null
                 : new ReadOnlyMemoryContent(value.Memory) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
-            var stored = await call.Api.SendAsync(HttpMethod.Put, GetCredentialPath(call.GetValue(id)) + query, body, call.CancellationToken);
+            var stored = await call.Client.Credentials[call.GetValue(id)].PutAsync(body, options, call.CancellationToken);
             PrintCredential(call, stored, "stored");
             return ExitCodes.Ok;
         });
@@ -77,30 +76,30 @@ internal static class CredentialCommands
     private static Command CreateListCommand(CliContext context) =>
         new Command("list", "List credentials (values are never shown)").WithApiHandler(context, "admin", async call =>
         {
-            var page = await call.Api.GetAsync("/api/v1/credentials?limit=200", call.CancellationToken);
+            var page = await call.Client.Credentials.GetAsync(new() { Limit = 200 }, call.CancellationToken);
             return call.Printer.PrintPage(
                 page,
                 $"no credentials; add one with: {CliExecutable.Name} credential put ID --scope dev < FILE",
-                new JsonTableColumn("CREDENTIAL", "credential_id"),
-                new JsonTableColumn("SCOPE", "scope"),
-                new JsonTableColumn("MISSING", credential => FormatMissingEnvironments(page, credential)),
-                new JsonTableColumn("CAPABILITY", "capability") { IsOptional = true },
-                new JsonTableColumn("SOURCE", FormatSource),
-                new JsonTableColumn("VERSION", "version") { IsOptional = true },
-                new JsonTableColumn("UPDATED", credential => credential.GetLocalTimeText("updated_at")),
-                new JsonTableColumn("BY", "updated_by") { IsOptional = true }
+                new("CREDENTIAL", credential => credential.CredentialId),
+                new("SCOPE", credential => credential.Scope),
+                new("MISSING", credential => FormatMissingEnvironments(page, credential)),
+                new("CAPABILITY", credential => credential.Capability) { IsOptional = true },
+                new("SOURCE", FormatSource),
+                new("VERSION", c => c.Has(nameof(c.Version)) ? c.Version.ToText() : "") { IsOptional = true },
+                new("UPDATED", credential => credential.UpdatedAt.ToLocalTimeText()),
+                new("BY", credential => credential.UpdatedBy) { IsOptional = true }
             );
         });
 
     /// <summary>
     /// Lists the environments in which a credential has no value. A runbook that uses the credential is rejected in those environments.
     /// </summary>
-    private static string FormatMissingEnvironments(JsonElement page, JsonElement credential)
+    private static string FormatMissingEnvironments(CredentialPage page, Credential credential)
     {
-        var credentials = page.GetItems("items").ToList();
+        var credentials = page.Items;
         // The last credential on this page may have more scopes on the next page.
-        if (page.GetText("next_cursor").Length > 0 && credentials[^1].GetText("credential_id") == credential.GetText("credential_id")) return "";
-        var scopes = credentials.Where(c => c.GetText("credential_id") == credential.GetText("credential_id")).Select(c => c.GetText("scope"));
+        if (page.NextCursor.Length > 0 && credentials[^1].CredentialId == credential.CredentialId) return "";
+        var scopes = credentials.Where(c => c.CredentialId == credential.CredentialId).Select(c => c.Scope);
         return string.Join(", ", Environments.Except(scopes));
     }
 
@@ -112,9 +111,9 @@ internal static class CredentialCommands
         var command = new Command("remove", "Remove a credential from one or all environments") { id, scope };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var query = call.GetValue(scope) is { } environment ? "?scope=" + environment : "";
-            var removed = await call.Api.DeleteAsync(GetCredentialPath(call.GetValue(id)) + query, call.CancellationToken);
-            if (query.Length > 0 || call.Printer.IsJson) PrintCredential(call, removed, "removed");
+            var environment = call.GetValue(scope);
+            var removed = await call.Client.Credentials[call.GetValue(id)].DeleteAsync(new() { Scope = environment }, call.CancellationToken);
+            if (environment is not null || call.Printer.IsJson) PrintCredential(call, removed, "removed");
             else call.Printer.PrintLine($"{call.GetValue(id)} removed from all environments");
             return ExitCodes.Ok;
         });
@@ -125,13 +124,18 @@ internal static class CredentialCommands
             "Re-encrypt all saved credentials with the server's newest encryption key (see "
                 + "docs/guides/key-rotation.md)").WithApiHandler(context, "admin", async call =>
         {
-            var result = await call.Api.PostAsync("/api/v1/admin/rekey", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
-            var failedCount = result.GetProperty("left").GetInt32();
+            // The route declares no idempotency key, but it is safe to repeat, and a key makes the client retry after a lost response.
+            var request = new ApiCall(HttpMethod.Post, call.Client.Admin.Rekey.Path)
+            {
+                Body = new ApiRequest().ToContent(),
+                IdempotencyKey = Guid.NewGuid().ToString("N"),
+            };
+            var result = await call.Api.SendAsync<RekeyAnswer>(request, call.CancellationToken);
             if (call.Printer.IsJson) call.Printer.PrintJson(result);
-            else call.Printer.PrintLine($"Re-encrypted {result.GetText("sealed")} values with key {result.GetText("key_id")}.");
-            if (failedCount == 0) call.Printer.PrintStatus("You can now remove the older keys: in each server's key file, keep only the last line.");
+            else call.Printer.PrintLine($"Re-encrypted {result.Sealed} values with key {result.KeyId}.");
+            if (result.Left == 0) call.Printer.PrintStatus("You can now remove the older keys: in each server's key file, keep only the last line.");
             else throw new CliFailureException(
-                $"{failedCount} values could not be decrypted with this server's key file. See the server log for their IDs.");
+                $"{result.Left} values could not be decrypted with this server's key file. See the server log for their IDs.");
             return ExitCodes.Ok;
         });
 
@@ -179,23 +183,21 @@ internal static class CredentialCommands
             value.Truncate(value.Length - 1);
     }
 
-    private static string FormatQueryParameter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
-
-    private static string FormatSource(JsonElement credential) =>
-        credential.GetText("source") switch
+    private static string FormatSource(Credential credential) =>
+        credential.Source switch
         {
-            "vault_kv" => $"vault {credential.GetText("vault_mount")}/{credential.GetText("vault_path")}#{credential.GetText("vault_field")}",
-            "vault_database" => $"vault {credential.GetText("vault_mount")}/{credential.GetText("vault_path")}",
+            "vault_kv" => $"vault {credential.VaultMount}/{credential.VaultPath}#{credential.VaultField}",
+            "vault_database" => $"vault {credential.VaultMount}/{credential.VaultPath}",
             var source => source,
         };
 
-    private static void PrintCredential(ApiCommandContext call, JsonElement credential, string action)
+    private static void PrintCredential(ApiCommandContext call, Credential credential, string action)
     {
         if (call.Printer.IsJson)
             call.Printer.PrintJson(credential);
         else
             call.Printer.PrintLine(
-                $"{credential.GetText("credential_id")} {action}: scope {credential.GetText("scope")}, {FormatSource(credential)}, version {credential.GetText("version")}"
+                $"{credential.CredentialId} {action}: scope {credential.Scope}, {FormatSource(credential)}, version {credential.Version}"
             );
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Credentials;
 
@@ -18,31 +19,31 @@ internal static class CredentialLeasesCommand
                 + "--run or --gaps, it lists all matching leases.") { run, gaps };
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var filter = (call.GetValue(run) is { } id ? $"&session_id={id}" : "") + (call.GetValue(gaps) ? "&gaps=true" : "");
-            var path = "/api/v1/credentials/leases?limit=200" + filter;
+            var options = new CredentialsLeasesGetOptions { Limit = 200, SessionId = call.GetValue(run), Gaps = call.GetValue(gaps) ? true : null };
+            var isFiltered = options.SessionId is not null || options.Gaps is not null;
+            var leases = call.Client.Credentials.Leases;
             return call.Printer.PrintPage(
-                filter.Length > 0 ? await PagedListReader.ReadAllPagesAsync(call, path) : await call.Api.GetAsync(path, call.CancellationToken),
+                isFiltered ? await leases.GetAllAsync(options, call.CancellationToken) : await leases.GetAsync(options, call.CancellationToken),
                 call.GetValue(gaps) ? "all credential leases are confirmed as revoked" : "no leases",
-                new JsonTableColumn("RUN", "session_id"),
-                new JsonTableColumn("STEP", lease => lease.GetText("step_number") + (lease.IsTrue("is_rollback") ? " (rollback)" : "")),
-                new JsonTableColumn("CREDENTIAL", "credential_id"),
-                new JsonTableColumn("WORKER", "worker_id") { IsOptional = true },
-                new JsonTableColumn("STATE", "state"),
-                new JsonTableColumn("GRANTED", lease => lease.GetLocalTimeText("granted_at")),
-                new JsonTableColumn(
-                    "UNTIL", lease => lease.GetLocalTimeText(lease.GetText("state") is "revoked" or "failed" ? "ended_at" : "expires_at")),
-                new JsonTableColumn("VAULT LEASE", "vault_lease_id"),
-                new JsonTableColumn("DETAIL", "detail"));
+                new("RUN", lease => lease.SessionId.ToText()),
+                new("STEP", lease => lease.StepNumber.ToText() + (lease.IsRollback ? " (rollback)" : "")),
+                new("CREDENTIAL", lease => lease.CredentialId),
+                new("WORKER", lease => lease.WorkerId) { IsOptional = true },
+                new("STATE", lease => lease.State),
+                new("GRANTED", lease => lease.GrantedAt.ToLocalTimeText()),
+                new("UNTIL", lease => (lease.State is "revoked" or "failed" ? lease.EndedAt : lease.ExpiresAt).ToLocalTimeText()),
+                new("VAULT LEASE", lease => lease.VaultLeaseId),
+                new("DETAIL", lease => lease.Detail));
         });
     }
 
     /// <summary>Returns a warning for each credential that a run leased and that may still be valid.</summary>
-    internal static IEnumerable<string> FormatLeaseGapWarnings(JsonElement session)
+    internal static IEnumerable<string> FormatLeaseGapWarnings(SessionView session)
     {
-        foreach (var gap in session.GetItems("lease_gaps"))
-            yield return $"warning: credential {gap.GetText("credential_id")} of step {gap.GetText("step_number")} may still be valid "
-                + $"({gap.GetText("state")}){(gap.GetText("detail") is { Length: > 0 } detail ? ": " + detail : "")}";
-        if (session.GetItems("lease_gaps").Any())
-            yield return $"  details: {CliExecutable.Name} credential leases --run {session.GetText("session_id")} --gaps";
+        foreach (var gap in session.LeaseGaps)
+            yield return $"warning: credential {gap.CredentialId} of step {gap.StepNumber} may still be valid "
+                + $"({gap.State}){(gap.Detail is { Length: > 0 } detail ? ": " + detail : "")}";
+        if (session.LeaseGaps.Count > 0)
+            yield return $"  details: {CliExecutable.Name} credential leases --run {session.SessionId} --gaps";
     }
 }

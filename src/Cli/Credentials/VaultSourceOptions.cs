@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Credentials;
 
@@ -26,30 +27,38 @@ internal sealed class VaultSourceOptions
         HelpName = "MOUNT",
     };
 
-    /// <summary>Returns the query parameters for the Vault options, or an empty string if the value goes in Cavra's encrypted store.</summary>
-    internal string ToQuery(ApiCommandContext call) => (call.GetValue(Kv), call.GetValue(Database), call.GetValue(Mount)?.Trim('/')) switch
+    /// <summary>Sets the location in Vault. Sets nothing if the value goes in Cavra's encrypted store.</summary>
+    internal void ApplyTo(CredentialsItemPutOptions options, ApiCommandContext call)
     {
-        (null, null, null) => "",
-        (null, null, _) => throw CreateUsageError("--vault-mount needs --vault-kv or --vault-database."),
-        (not null, not null, _) => throw CreateUsageError("--vault-kv and --vault-database cannot be used together."),
-        // A role name has no slash, so everything before the last one is the mount.
-        (null, { } role, var mount) =>
-            "&source=vault_database" + BuildMountAndPathQuery(role, mount, role.LastIndexOf('/'), "--vault-database", "database/ROLE"),
-        ({ } kv, null, var mount) => kv.Split('#', 2) is [var path, var field]
-            ? "&source=vault_kv"
-                + BuildMountAndPathQuery(path, mount, path.IndexOf('/', StringComparison.Ordinal), "--vault-kv", "secret/app/db#password")
-                + "&vault_field=" + Uri.EscapeDataString(field)
-            : throw CreateUsageError("--vault-kv must look like secret/app/db#password."),
-    };
+        switch (call.GetValue(Kv), call.GetValue(Database), call.GetValue(Mount)?.Trim('/'))
+        {
+            case (null, null, not null):
+                throw CreateUsageError("--vault-mount needs --vault-kv or --vault-database.");
+            case (not null, not null, _):
+                throw CreateUsageError("--vault-kv and --vault-database cannot be used together.");
+            case (null, { } role, var mount):
+                options.Source = CredentialSourceValues.VaultDatabase;
+                // A role name has no slash, so everything before the last one is the mount.
+                SetMountAndPath(options, role, mount, role.LastIndexOf('/'), "--vault-database", "database/ROLE");
+                break;
+            case ({ } kv, null, var mount):
+                if (kv.Split('#', 2) is not [var path, var field]) throw CreateUsageError("--vault-kv must look like secret/app/db#password.");
+                options.Source = CredentialSourceValues.VaultKv;
+                SetMountAndPath(options, path, mount, path.IndexOf('/', StringComparison.Ordinal), "--vault-kv", "secret/app/db#password");
+                options.VaultField = field;
+                break;
+        }
+    }
 
-    private static string BuildMountAndPathQuery(string path, string? mount, int defaultMountLength, string option, string example)
+    private static void SetMountAndPath(
+        CredentialsItemPutOptions options, string path, string? mount, int defaultMountLength, string option, string example)
     {
         if (mount is not null && !path.StartsWith(mount + "/", StringComparison.Ordinal))
             throw CreateUsageError($"{option} '{path}' does not start with the mount '{mount}'. Give the full path: {mount}/{path}");
         var length = mount?.Length ?? defaultMountLength;
-        return length > 0
-            ? $"&vault_mount={Uri.EscapeDataString(path[..length])}&vault_path={Uri.EscapeDataString(path[(length + 1)..])}"
-            : throw CreateUsageError($"{option} must look like {example}.");
+        if (length <= 0) throw CreateUsageError($"{option} must look like {example}.");
+        options.VaultMount = path[..length];
+        options.VaultPath = path[(length + 1)..];
     }
 
     private static CliFailureException CreateUsageError(string message) => new(message, ExitCodes.Usage);

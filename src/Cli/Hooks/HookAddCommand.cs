@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Hooks;
 
@@ -86,45 +86,49 @@ internal sealed class HookAddCommand(CliContext context)
 
     private async Task<int> AddHookAsync(ApiCommandContext call)
     {
-        var hook = call.GetValue(_file) is { } path
-            ? await ReadHookDefinitionAsync(call, path)
-            : BuildHookFromOptions(call);
-        if (!call.GetValue(_replace)) hook["version"] = 0;
-        using var body = HookRequestBodyHelper.CreateJsonContent(hook);
-        var saved = await call.Api.SendAsync(
-            HttpMethod.Put, HookCommands.Resource.GetResourcePath(call.GetValue(_name)), body, call.CancellationToken);
-        if (call.Printer.IsJson) call.Printer.PrintJson(saved);
-        else HookCommands.PrintHook(call, saved.GetByPath("hook"));
+        var hook = call.GetValue(_file) is { } path ? await ReadHookFromFileAsync(call, path) : BuildHookFromOptions(call);
+        if (!call.GetValue(_replace)) hook.Version = 0;
+        var saved = await call.Client.Hooks[call.GetValue(_name)].PutAsync(hook, call.CancellationToken);
+        if (!call.Printer.TryPrintJson(saved)) HookCommands.PrintHook(call, saved.Hook);
         HookSecretCommand.PrintNewSecret(call, saved);
         return ExitCodes.Ok;
     }
 
-    private JsonObject BuildHookFromOptions(ApiCommandContext call) => new()
+    private HookRequest BuildHookFromOptions(ApiCommandContext call) => new()
     {
-        ["kind"] = call.GetValue(_kind) ?? throw new CliFailureException("specify --kind and --ticket, or --file.", ExitCodes.Usage),
-        ["rules"] = new JsonArray(new JsonObject
-        {
-            ["name"] = "default",
-            ["when"] = new JsonArray(
-                [.. ParseNameValuePairs("--when", call.GetValue(_when))
-                    .Select(w => new JsonObject { ["pointer"] = w.Name, ["equals"] = w.Value })]),
-            ["ticket"] = call.GetValue(_ticket) ?? throw new CliFailureException("specify --kind and --ticket, or --file.", ExitCodes.Usage),
-            ["runbook"] = call.GetValue(_runbook),
-            ["environment_profile"] = call.GetValue(_profile),
-            ["inputs"] = new JsonObject(
-                ParseNameValuePairs("--input", call.GetValue(_inputs)).Select(i => KeyValuePair.Create(i.Name, (JsonNode?)i.Value))),
-            ["on_resolved"] = call.GetValue(_cancel) ? "cancel" : "note",
-        }),
+        Kind = call.GetValue(_kind) ?? throw new CliFailureException("specify --kind and --ticket, or --file.", ExitCodes.Usage),
+        Rules = [BuildRuleFromOptions(call)],
     };
 
-    internal static async Task<JsonObject> ReadHookDefinitionAsync(ApiCommandContext call, string path)
+    private HookRequestRulesItem BuildRuleFromOptions(ApiCommandContext call) => new()
+    {
+        Name = "default",
+        When = [.. ParseNameValuePairs("--when", call.GetValue(_when)).Select(pair => CreateCondition(pair.Name, pair.Value))],
+        Ticket = call.GetValue(_ticket) ?? throw new CliFailureException("specify --kind and --ticket, or --file.", ExitCodes.Usage),
+        Runbook = call.GetValue(_runbook),
+        EnvironmentProfile = call.GetValue(_profile),
+        Inputs = ParseNameValuePairs("--input", call.GetValue(_inputs)).Select(pair => KeyValuePair.Create(pair.Name, (ApiValue)pair.Value)),
+        OnResolved = call.GetValue(_cancel) ? OnResolvedValues.Cancel : OnResolvedValues.Note,
+    };
+
+    internal static HookRequestRulesItemWhenItem CreateCondition(string pointer, string value) => new() { Pointer = pointer, EqualsValue = value };
+
+    private static async Task<HookRequest> ReadHookFromFileAsync(ApiCommandContext call, string path)
+    {
+        var hook = new HookRequest();
+        foreach (var (name, value) in await ReadHookDefinitionAsync(call, path)) hook.Set(name, value);
+        return hook;
+    }
+
+    /// <summary>Returns the settings in a file. Fields that this CLI does not know are included, so that the server can judge them.</summary>
+    internal static async Task<List<KeyValuePair<string, ApiValue>>> ReadHookDefinitionAsync(ApiCommandContext call, string path)
     {
         try
         {
-            if (JsonNode.Parse(await HookRequestBodyHelper.ReadInputFileAsync(call.Context, path, call.CancellationToken)) is not JsonObject hook)
-                throw new CliFailureException($"{path} does not contain a JSON object.", ExitCodes.Usage);
-            foreach (var member in ReadOnlyFields) hook.Remove(member);
-            return hook;
+            var bytes = await HookRequestBodyHelper.ReadInputFileAsync(call.Context, path, call.CancellationToken);
+            return ApiValue.Parse(Encoding.UTF8.GetString(bytes)) is { IsObject: true } hook
+                ? [.. hook.Properties.Where(field => !ReadOnlyFields.Contains(field.Key))]
+                : throw new CliFailureException($"{path} does not contain a JSON object.", ExitCodes.Usage);
         }
         catch (JsonException e)
         {

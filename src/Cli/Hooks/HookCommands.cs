@@ -1,16 +1,15 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Hooks;
 
 /// <summary>Implements <c>cavra hook</c>, which manages the webhooks that start runs from alerts (see docs/guides/webhooks.md).</summary>
 internal static class HookCommands
 {
-    internal static readonly ResourceCommandFactory Resource = new("/api/v1/hooks", "hook");
-
-    private static readonly JsonElement NoAlertPlaceholder = JsonElement.Parse("""{"outcome": "no alert"}""");
+    internal static readonly ResourceCommandFactory<Hook> Resource = new("hook", client => client.Hooks);
 
     internal static Command Create(CliContext context) => new("hook", "Manage webhooks that start runs from alerts")
     {
@@ -29,28 +28,24 @@ internal static class HookCommands
     };
 
     /// <summary>Returns the URL to which the provider sends alerts.</summary>
-    internal static string GetWebhookUrl(ApiCommandContext call, JsonElement hook) =>
-        call.Api.Target.BaseUrl.ToString().TrimEnd('/') + hook.GetText("path");
+    internal static string GetWebhookUrl(ApiCommandContext call, Hook hook) =>
+        call.Api.Target.BaseUrl.ToString().TrimEnd('/') + hook.Path;
 
     /// <summary>Formats an alert's outcome as a single line.</summary>
-    internal static string FormatAlertOutcome(JsonElement alert)
-    {
-        var outcome = alert.GetText("waits_until").Length > 0 ? "queued" : alert.GetText("outcome").Replace('_', ' ');
-        var detail = alert.GetText("detail");
-        return detail.Length == 0 ? outcome : $"{outcome}: {detail}";
-    }
+    internal static string FormatAlertOutcome(string outcome, string detail) =>
+        outcome.Replace('_', ' ') + (detail.Length == 0 ? "" : $": {detail}");
 
     private static Command CreateListCommand(CliContext context) => Resource.CreateListCommand(
         context,
         "List webhooks",
         $"no webhooks; add one with: {CliExecutable.Name} hook add NAME --kind alertmanager --ticket INC-{{{{/labels/alertname}}}} --runbook RUNBOOK",
-        new JsonTableColumn("HOOK", "name"),
-        new JsonTableColumn("KIND", "kind"),
-        new JsonTableColumn("RULES", h => h.GetItems("rules").Count().ToString(CultureInfo.InvariantCulture)),
-        new JsonTableColumn("PATH", "path"),
-        new JsonTableColumn("WAITING", h => h.GetInt64OrNull("waiting") > 0 ? h.GetText("waiting") : ""),
-        new JsonTableColumn("UPDATED", h => h.GetLocalTimeText("updated_at")) { IsOptional = true },
-        new JsonTableColumn("BY", "updated_by") { IsOptional = true });
+        new("HOOK", h => h.Name),
+        new("KIND", h => h.Kind),
+        new("RULES", h => h.Rules.Count.ToString(CultureInfo.InvariantCulture)),
+        new("PATH", h => h.Path),
+        new("WAITING", h => h.Waiting > 0 ? h.Waiting.ToText() : ""),
+        new("UPDATED", h => h.UpdatedAt.ToLocalTimeText()) { IsOptional = true },
+        new("BY", h => h.UpdatedBy) { IsOptional = true });
 
     private static Command CreateDeliveriesCommand(CliContext context)
     {
@@ -60,44 +55,46 @@ internal static class HookCommands
             "List a webhook's recent deliveries and their outcomes") { name }.WithApiHandler(context,
             "viewer", async call =>
         {
-            var page = await call.Api.GetAsync(Resource.GetResourcePath(call.GetValue(name)) + "/deliveries?limit=50", call.CancellationToken);
-            var rows = page.GetItems("items")
-                .SelectMany(d => d.GetItems("alerts").DefaultIfEmpty(NoAlertPlaceholder).Select(a => (Delivery: d, Alert: a)));
+            var page = await call.Client.Hooks[call.GetValue(name)].Deliveries.GetAsync(new() { Limit = 50 }, call.CancellationToken);
+            var rows = page.Items.SelectMany(d => d.Alerts.DefaultIfEmpty(DeliveredAlert.Empty).Select(alert => (d.ReceivedAt, Alert: alert)));
             return call.Printer.PrintResponse(page, () => call.Printer.PrintTable(
-                rows.Select(
-                    r => new JsonObject { ["delivery"] = JsonObject.Create(r.Delivery), ["alert"] = JsonObject.Create(r.Alert) }.ToJsonElement()),
+                rows,
                 "no deliveries yet",
-                new JsonTableColumn("AT", r => r.GetByPath("delivery").GetLocalTimeText("received_at")),
-                new JsonTableColumn("ALERT", "alert.summary"),
-                new JsonTableColumn("RULE", "alert.rule"),
-                new JsonTableColumn("RUN", "alert.session_id"),
-                new JsonTableColumn("OUTCOME", r => FormatAlertOutcome(r.GetByPath("alert")))));
+                new("AT", r => r.ReceivedAt.ToLocalTimeText()),
+                new("ALERT", r => r.Alert.Summary),
+                new("RULE", r => r.Alert.Rule),
+                new("RUN", r => r.Alert.SessionId.ToText()),
+                new("OUTCOME", r => FormatDeliveredAlert(r.Alert))));
         });
     }
 
+    private static string FormatDeliveredAlert(DeliveredAlert alert) =>
+        alert.Exists ? FormatAlertOutcome(alert.WaitsUntil is null ? alert.Outcome : "queued", alert.Detail) : "no alert";
+
     /// <summary>Prints a webhook's settings and rules.</summary>
-    internal static void PrintHook(ApiCommandContext call, JsonElement hook)
+    internal static void PrintHook(ApiCommandContext call, Hook hook)
     {
         call.Printer.PrintFields(
-            ("hook", hook.GetText("name")), ("kind", hook.GetText("kind")), ("address", GetWebhookUrl(call, hook)),
-            ("limits", $"{hook.GetText("starts_per_minute")} runs per minute, {hook.GetText("live_runs")} active runs"),
-            ("waiting", hook.GetInt64OrNull("waiting") > 0
-                ? $"{hook.GetText("waiting")} alerts; to list them: {CliExecutable.Name} hook waiting {hook.GetText("name")}"
+            ("hook", hook.Name), ("kind", hook.Kind), ("address", GetWebhookUrl(call, hook)),
+            ("limits", $"{hook.StartsPerMinute} runs per minute, {hook.LiveRuns} active runs"),
+            ("waiting", hook.Waiting > 0
+                ? $"{hook.Waiting} alerts; to list them: {CliExecutable.Name} hook waiting {hook.Name}"
                 : ""),
-            ("owner", hook.GetText("owner")),
-            ("updated", $"{hook.GetLocalTimeText("updated_at")} by {hook.GetText("updated_by")}, version {hook.GetText("version")}"));
-        foreach (var rule in hook.GetItems("rules"))
+            ("owner", hook.Owner),
+            ("updated", $"{hook.UpdatedAt.ToLocalTimeText()} by {hook.UpdatedBy}, version {hook.Version}"));
+        foreach (var rule in hook.Rules)
         {
-            var conditions = rule.GetItems("when").Select(FormatCondition);
-            call.Printer.PrintLine($"rule {rule.GetText("name")}: {(conditions.Any() ? string.Join(" and ", conditions) : "every alert")}");
+            var conditions = rule.When.Select(FormatCondition);
+            call.Printer.PrintLine($"rule {rule.Name}: {(conditions.Any() ? string.Join(" and ", conditions) : "every alert")}");
             call.Printer.PrintLine(
-                $"  ticket {rule.GetText("ticket")}, runbook {(rule.GetText("runbook") is { Length: > 0 } id ? id : "matched by ticket")}");
+                $"  ticket {rule.Ticket}, runbook {(rule.Runbook is { Length: > 0 } id ? id : "matched by ticket")}");
         }
     }
 
-    private static string FormatCondition(JsonElement condition)
+    private static string FormatCondition(HookCondition condition)
     {
-        var comparison = condition.EnumerateObject().FirstOrDefault(m => m.Name != "pointer" && m.Value.ValueKind != JsonValueKind.Null);
-        return $"{condition.GetText("pointer")} {comparison.Name?.Replace('_', ' ')} {ApiJsonExtensions.ToDisplayString(comparison.Value)}";
+        // Read the comparison by position, so that one which a newer server adds is also shown.
+        var comparison = ApiValue.From(condition).Properties.FirstOrDefault(field => field.Key != "pointer" && field.Value.Exists);
+        return $"{condition.Pointer} {comparison.Key?.Replace('_', ' ')} {comparison.Value}";
     }
 }

@@ -1,12 +1,12 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Hooks;
 
 /// <summary>Implements <c>cavra hook edit</c>. Options change one rule, and a file changes the top-level fields that it contains.</summary>
-internal sealed class HookEditCommand() : ResourceEditCommand(HookCommands.Resource)
+internal sealed class HookEditCommand() : ResourceEditCommand<Hook>(HookCommands.Resource)
 {
     private readonly Option<string?> _rule = new("--rule")
     {
@@ -34,23 +34,28 @@ internal sealed class HookEditCommand() : ResourceEditCommand(HookCommands.Resou
 
     protected override bool HasEntries(string option) => option == "--when" || base.HasEntries(option);
 
-    protected override bool RemoveEntry(JsonNode? entries, string key) => entries is JsonArray conditions
-        ? conditions.RemoveAll(condition => condition?["pointer"]?.ToString() == key) > 0
-        : base.RemoveEntry(entries, key);
+    protected override bool RemoveEntry(ResourceSettings owner, string field, string key)
+    {
+        if (!owner[field].IsArray) return base.RemoveEntry(owner, field, key);
+        var conditions = owner[field].Items;
+        var kept = conditions.Where(condition => new HookCondition(condition.Json).Pointer != key).ToList();
+        owner[field] = ApiValue.FromItems(kept);
+        return kept.Count < conditions.Count;
+    }
 
-    protected override JsonObject SelectOwner(ApiCommandContext call, JsonObject body, string option)
+    protected override ResourceSettings SelectOwner(ApiCommandContext call, ResourceSettings body, string option)
     {
         if (option == "--kind") return body;
-        var rules = (body["rules"] as JsonArray ?? []).OfType<JsonObject>().ToList();
+        var rules = body.GetObjects("rules");
         var name = call.GetValue(_rule);
-        if (rules.FindAll(rule => name is null || rule["name"]?.ToString() == name) is [var selected]) return selected;
+        if (rules.FindAll(rule => name is null || rule["name"].Text == name) is [var selected]) return selected;
         throw new CliFailureException(
             $"{(name is null ? "the webhook has several rules" : $"the webhook has no rule named {name}")}. Specify --rule with one of: "
-                + $"{string.Join(", ", rules.Select(rule => rule["name"]?.ToString()))}.",
+                + $"{string.Join(", ", rules.Select(rule => rule["name"].Text))}.",
             ExitCodes.Usage);
     }
 
-    protected override async Task<Action<JsonObject>> ReadChangeAsync(ApiCommandContext call, Option option, JsonElement stored) => option switch
+    protected override async Task<Action<ResourceSettings>> ReadChangeAsync(ApiCommandContext call, Option option, Hook stored) => option switch
     {
         Option<string> { Name: "--file" } file => SetFields(await HookAddCommand.ReadHookDefinitionAsync(call, call.GetValue(file)!)),
         Option<string[]> { Name: "--when" } conditions => SetConditions(call, ParseEntries(call, conditions)),
@@ -58,21 +63,21 @@ internal sealed class HookEditCommand() : ResourceEditCommand(HookCommands.Resou
         _ => await base.ReadChangeAsync(call, option, stored),
     };
 
-    protected override Task<int> CompleteAsync(ApiCommandContext call, JsonElement saved, JsonElement former) =>
-        Task.FromResult(call.Printer.PrintResponse(saved, () => HookCommands.PrintHook(call, saved.GetByPath("hook"))));
+    protected override Task<int> CompleteAsync(ApiCommandContext call, Hook saved, Hook former) =>
+        Task.FromResult(call.Printer.PrintResponse(saved, () => HookCommands.PrintHook(call, new SavedHook(saved.Json).Hook)));
 
-    private static Action<JsonObject> SetFields(JsonObject fields) => body =>
+    private static Action<ResourceSettings> SetFields(List<KeyValuePair<string, ApiValue>> fields) => body =>
     {
-        foreach (var (name, value) in fields) body[name] = value?.DeepClone();
+        foreach (var (name, value) in fields) body[name] = value;
     };
 
-    private Action<JsonObject> SetConditions(ApiCommandContext call, List<(string Key, string Value)> entries) => body =>
+    private Action<ResourceSettings> SetConditions(ApiCommandContext call, List<(string Key, string Value)> entries) => body =>
     {
-        var conditions = (SelectOwner(call, body, "--when")["when"] ??= new JsonArray()).AsArray();
+        var rule = SelectOwner(call, body, "--when");
         foreach (var (pointer, value) in entries)
         {
-            RemoveEntry(conditions, pointer);
-            conditions.Add((JsonNode)new JsonObject { ["pointer"] = pointer, ["equals"] = value });
+            RemoveEntry(rule, "when", pointer);
+            rule["when"] = ApiValue.FromItems([.. rule["when"].Items, ApiValue.From(HookAddCommand.CreateCondition(pointer, value))]);
         }
     };
 }

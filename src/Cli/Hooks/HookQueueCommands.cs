@@ -17,13 +17,13 @@ internal static class HookQueueCommands
                 + "Alerts are queued when the webhook reaches a limit on the number of runs it can start. They are listed in the order in which they will "
                 + "be processed.") { name };
         return command.WithApiHandler(context, "viewer", async call => call.Printer.PrintPage(
-            await PagedListReader.ReadAllPagesAsync(call, GetQueuePath(call.GetValue(name)) + "?limit=200"),
+            await call.Client.Hooks[call.GetValue(name)].Waiting.GetAllAsync(call.CancellationToken),
             "no queued alerts",
-            new JsonTableColumn("SINCE", a => a.GetLocalTimeText("received_at")),
-            new JsonTableColumn("ALERT", "summary"),
-            new JsonTableColumn("RULE", "rule"),
-            new JsonTableColumn("TICKET", "ticket_id"),
-            new JsonTableColumn("EXPIRES", a => a.GetLocalTimeText("waits_until"))));
+            new("SINCE", a => a.ReceivedAt.ToLocalTimeText()),
+            new("ALERT", a => a.Summary),
+            new("RULE", a => a.Rule),
+            new("TICKET", a => a.TicketId),
+            new("EXPIRES", a => a.WaitsUntil.ToLocalTimeText())));
     }
 
     internal static Command CreateDropCommand(CliContext context)
@@ -32,10 +32,8 @@ internal static class HookQueueCommands
         var command = new Command("drop", "Discard all of a webhook's queued alerts without starting runs for them") { name };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var dropped = await call.Api.DeleteAsync(GetQueuePath(call.GetValue(name)), call.CancellationToken);
-            return call.Printer.PrintResponse(dropped, $"{dropped.GetText("count")} queued alerts discarded");
+            var dropped = await call.Client.Hooks[call.GetValue(name)].Waiting.DeleteAsync(call.CancellationToken);
+            return call.Printer.PrintResponse(dropped, $"{dropped.Count} queued alerts discarded");
         });
     }
-
-    private static string GetQueuePath(string name) => HookCommands.Resource.GetResourcePath(name) + "/waiting";
 }

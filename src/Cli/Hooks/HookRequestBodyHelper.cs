@@ -1,5 +1,4 @@
 using System.Net.Http.Headers;
-using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Cli.Hooks;
 
@@ -12,8 +11,6 @@ internal static class HookRequestBodyHelper
     internal static async Task<byte[]> ReadInputFileAsync(CliContext context, string path, CancellationToken cancellationToken) =>
         UserTextFileReader.ConvertToUtf8(
             path, await UserTextFileReader.ReadBytesAsync(context, path, MaxBytes, $"{MaxBytes} bytes", cancellationToken));
-
-    internal static ByteArrayContent CreateJsonContent(JsonObject document) => CreateJsonContent(Encoding.UTF8.GetBytes(document.ToJsonString()));
 
     internal static ByteArrayContent CreateJsonContent(byte[] bytes) =>
         new(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };

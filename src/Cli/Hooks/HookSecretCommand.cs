@@ -1,8 +1,7 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Help;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Hooks;
 
@@ -24,20 +23,19 @@ internal static class HookSecretCommand
             var providedSecret = call.GetValue(file) is { } path
                 ? Encoding.UTF8.GetString(await HookRequestBodyHelper.ReadInputFileAsync(context, path, call.CancellationToken)).Trim()
                 : null;
-            using var body = HookRequestBodyHelper.CreateJsonContent(new JsonObject { ["secret"] = providedSecret });
-            var saved = await call.Api.SendAsync(
-                HttpMethod.Post, HookCommands.Resource.GetResourcePath(call.GetValue(name)) + "/secret", body, call.CancellationToken);
+            var saved = await call.Client.Hooks[call.GetValue(name)].Secret.PostAsync(
+                new HookSecretRequest { Secret = providedSecret }, call.CancellationToken);
             if (call.Printer.IsJson) call.Printer.PrintJson(saved);
-            else call.Printer.PrintLine($"replaced the secret for {saved.GetText("hook.name")}");
+            else call.Printer.PrintLine($"replaced the secret for {saved.Hook.Name}");
             PrintNewSecret(call, saved);
             return ExitCodes.Ok;
         });
     }
 
     /// <summary>Prints the webhook's secret if the response includes one and the output format is not JSON.</summary>
-    internal static void PrintNewSecret(ApiCommandContext call, JsonElement saved)
+    internal static void PrintNewSecret(ApiCommandContext call, SavedHook saved)
     {
-        if (call.Printer.IsJson || saved.GetText("secret") is not { Length: > 0 } secret)
+        if (call.Printer.IsJson || saved.Secret is not { Length: > 0 } secret)
             return;
         call.Printer.PrintLine($"secret       {secret}");
         call.Printer.PrintStatus(new ManualLinks(call.Context, call.Parsed).ReplacePaths(

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Hooks;
 
@@ -21,32 +23,30 @@ internal static class HookTestCommand
             var bytes = await HookRequestBodyHelper.ReadInputFileAsync(context, call.GetValue(file), call.CancellationToken);
             using var body = HookRequestBodyHelper.CreateJsonContent(bytes);
             var name = call.GetValue(hook) ?? await GetSingleHookNameAsync(call);
-            var result = await call.Api.SendAsync(
-                HttpMethod.Post, HookCommands.Resource.GetResourcePath(name) + "/test", body, call.CancellationToken);
+            var result = await call.Client.Hooks[name].Test.PostAsync(body, call.CancellationToken);
             if (call.Printer.TryPrintJson(result)) return ExitCodes.Ok;
             call.Printer.PrintTable(
-                result.GetItems("alerts"),
+                result.Alerts,
                 "the payload contains no alerts",
-                new JsonTableColumn("ALERT", "summary"),
-                new JsonTableColumn("RULE", "rule"),
-                new JsonTableColumn("TICKET", "ticket_id"),
-                new JsonTableColumn("RUNBOOK", "runbook_id"),
-                new JsonTableColumn("PROFILE", "environment_profile"),
-                new JsonTableColumn("INPUTS", a => FormatInputs(a.GetByPath("inputs"))),
-                new JsonTableColumn("EXPECTED OUTCOME", FormatExpectedOutcome) { IsWrapped = true });
-            foreach (var alert in result.GetItems("alerts"))
-                foreach (var rule in alert.GetItems("rules").Where(r => r.GetText("detail").Length > 0))
-                    call.Printer.PrintLine($"{alert.GetText("summary")}: rule {rule.GetText("rule")} does not match: {rule.GetText("detail")}");
-            if (result.GetInt64OrNull("count") > result.GetItems("alerts").Count())
-                call.Printer.PrintStatus($"The payload contains {result.GetText("count")} alerts. Not all of them are shown.");
+                new("ALERT", a => a.Summary),
+                new("RULE", a => a.Rule),
+                new("TICKET", a => a.TicketId),
+                new("RUNBOOK", a => a.RunbookId),
+                new("PROFILE", a => a.EnvironmentProfile),
+                new("INPUTS", a => FormatInputs(a.Inputs)),
+                new("EXPECTED OUTCOME", FormatExpectedOutcome) { IsWrapped = true });
+            foreach (var alert in result.Alerts)
+                foreach (var rule in alert.Rules.Where(r => r.Detail.Length > 0))
+                    call.Printer.PrintLine($"{alert.Summary}: rule {rule.Rule} does not match: {rule.Detail}");
+            if (result.Count > result.Alerts.Count)
+                call.Printer.PrintStatus($"The payload contains {result.Count} alerts. Not all of them are shown.");
             return ExitCodes.Ok;
         });
     }
 
     private static async Task<string> GetSingleHookNameAsync(ApiCommandContext call)
     {
-        var hooks = (await call.Api.GetAsync(HookCommands.Resource.CollectionPath + "?limit=200", call.CancellationToken)).GetItems("items")
-            .Select(h => h.GetText("name")).ToList();
+        var hooks = (await call.Client.Hooks.GetAsync(new() { Limit = 200 }, call.CancellationToken)).Items.Select(h => h.Name).ToList();
         return hooks.Count switch
         {
             1 => hooks[0],
@@ -55,14 +55,11 @@ internal static class HookTestCommand
         };
     }
 
-    private static string FormatInputs(JsonElement inputs) =>
-        inputs.ValueKind == JsonValueKind.Object
-            ? string.Join(", ", inputs.EnumerateObject().Select(i => $"{i.Name}={ApiJsonExtensions.ToDisplayString(i.Value)}"))
-            : "";
+    private static string FormatInputs(ApiValue inputs) => string.Join(", ", inputs.Properties.Select(input => $"{input.Key}={input.Value.Text}"));
 
-    private static string FormatExpectedOutcome(JsonElement alert) => (alert.GetText("outcome"), alert.GetInt64OrNull("approvals")) switch
+    private static string FormatExpectedOutcome(TriedAlert alert) => (alert.Outcome, alert.Approvals) switch
     {
         ("started", > 0 and var approvals) => $"started, after {approvals} approval(s)",
-        _ => HookCommands.FormatAlertOutcome(alert),
+        _ => HookCommands.FormatAlertOutcome(alert.Outcome, alert.Detail),
     };
 }

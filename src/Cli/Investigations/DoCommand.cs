@@ -5,6 +5,8 @@ using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Wire;
 
@@ -95,20 +97,10 @@ internal sealed class DoCommand
 
     private async Task<int> ExecuteAsync(ApiCommandContext call)
     {
-        var parentPath = await FindParentPathAsync(call);
-        if (call.GetValue(_comment) is { } commentText)
-        {
-            parentPath ??= InvestigationResolver.GetApiPath(GetTicket(call) is { } ticket
-                ? throw InvestigationResolver.CreateNotFoundError(ticket, openOnly: true)
-                : await InvestigationResolver.GetLatestOwnAsync(call, call.GetValue(_environment)));
-            var comment = await call.Api.PostAsync(parentPath + "/comments", json => json.WriteString("text", commentText),
-                RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
-            return call.Printer.PrintResponse(comment, () => { });
-        }
-
-        if (parentPath is null) await RejectLeadingHostAsync(call);
-        var inputs = (await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []))
-            .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
+        var parent = await FindParentAsync(call);
+        if (call.GetValue(_comment) is { } text) return await AddCommentAsync(call, parent, text);
+        if (parent is null) await RejectLeadingHostAsync(call);
+        var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []);
         // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
         var command = call.GetValue(_command) switch
         {
@@ -132,8 +124,8 @@ internal sealed class DoCommand
                 $"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
         }
 
-        var session = await StartCommandAsync(call, parentPath, command, inputs);
-        if (parentPath is null && GetTicket(call) is { } opened)
+        var session = await StartCommandAsync(call, parent, CreateRequest(call, command, inputs));
+        if (parent is null && GetTicket(call) is { } opened)
             call.Printer.PrintStatus($"opened an investigation for {opened}, which also records your commands without --ticket. "
                 + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(opened)} --close TEXT");
         WarnIfClusterIsMissing(call, session, command);
@@ -149,15 +141,15 @@ internal sealed class DoCommand
         var host = first.Split('@')[^1];
         try
         {
-            var stored = (await call.Client.Hosts[host].GetAsync(call.CancellationToken)).Json;
-            if (stored.GetText("name") != host) return;
+            var stored = await call.Client.Hosts[host].GetAsync(call.CancellationToken);
+            if (stored.Name != host) return;
         }
         catch (CliFailureException)
         {
             return;
         }
 
-        var step = new RefusedCommand(call, "", default).MoveFirstArgument("To run the command there", ["--hosts", host]);
+        var step = new RefusedCommand(call, "", null).MoveFirstArgument("To run the command there", ["--hosts", host]);
         throw new CliFailureException(
             $"{host} is a host. If you mean a program of that name, put -- before it.{RefusalFormatter.FormatSteps([step])}", ExitCodes.Usage);
     }
@@ -165,26 +157,36 @@ internal sealed class DoCommand
     private string? GetTicket(ApiCommandContext call) =>
         call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName);
 
-    /// <summary>Returns the path of the paused run or open investigation, or null if the server has to open an investigation.</summary>
-    private async Task<string?> FindParentPathAsync(ApiCommandContext call) =>
-        call.GetValue(_run) is { } sessionId ? RunCommands.GetSessionPath(sessionId)
-        : await InvestigationResolver.FindOpenInvestigationAsync(call, GetTicket(call), call.GetValue(_environment)) is { } investigation
-            ? InvestigationResolver.GetApiPath(investigation)
-            : null;
+    /// <summary>Returns the paused run or open investigation, or null if the server has to open an investigation.</summary>
+    private async Task<CommandParent?> FindParentAsync(ApiCommandContext call)
+    {
+        if (call.GetValue(_run) is { } sessionId) return new(sessionId, IsRun: true);
+        var investigation = await InvestigationResolver.FindOpenInvestigationAsync(call, GetTicket(call), call.GetValue(_environment));
+        return investigation is null ? null : new(investigation.InvestigationId, IsRun: false);
+    }
 
-    private async Task<JsonElement> StartCommandAsync(
-        ApiCommandContext call, string? parentPath, string? command, IReadOnlyList<(string Name, JsonElement Value)> inputs)
+    private async Task<int> AddCommentAsync(ApiCommandContext call, CommandParent? parent, string text)
+    {
+        if (parent is null && GetTicket(call) is { } ticket) throw InvestigationResolver.CreateNotFoundError(ticket, openOnly: true);
+        var id = parent?.Id ?? (await InvestigationResolver.GetLatestOwnAsync(call, call.GetValue(_environment))).InvestigationId;
+        var request = new CommentRequest { Text = text };
+        var comment = parent is { IsRun: true }
+            ? await call.Client.Executions[id].Comments.PostAsync(request, call.CancellationToken)
+            : await call.Client.Investigations[id.ToText()].Comments.PostAsync(request, call.CancellationToken);
+        return call.Printer.PrintResponse(comment, () => { });
+    }
+
+    private async Task<SessionView> StartCommandAsync(ApiCommandContext call, CommandParent? parent, CommandOfHandRequest request)
     {
         try
         {
-            return await call.Api.PostAsync((parentPath ?? "/api/v1") + "/commands", json =>
-            {
-                if (parentPath is null && GetTicket(call) is { } ticket) json.WriteString("ticket_id", ticket);
-                if (parentPath is null && call.GetValue(_environment) is { } environment) json.WriteString("environment", environment);
-                WriteRequestBody(json, call, command, inputs);
-            }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+            if (parent is { IsRun: true }) return await call.Client.Executions[parent.Id].Commands.PostAsync(request, call.CancellationToken);
+            if (parent is not null) return await call.Client.Investigations[parent.Id.ToText()].Commands.PostAsync(request, call.CancellationToken);
+            var opening = new CommandRequest { TicketId = GetTicket(call), Environment = call.GetValue(_environment) };
+            request.CopyTo(opening);
+            return await call.Client.Commands.PostAsync(opening, call.CancellationToken);
         }
-        catch (CliFailureException error) when (parentPath is null && error.Code == ApiError.NotFound)
+        catch (CliFailureException error) when (parent is null && error.Code == ApiError.NotFound)
         {
             // A server of an earlier release does not open investigations.
             throw InvestigationResolver.CreateNotFoundError(GetTicket(call), openOnly: true);
@@ -193,61 +195,40 @@ internal sealed class DoCommand
         {
             throw new CliFailureException(error.Message, ExitCodes.Usage) { Code = error.Code };
         }
-        catch (CliFailureException error) when (parentPath is not null && call.GetValue(_run) is null
+        catch (CliFailureException error) when (parent is not null && call.GetValue(_run) is null
             && (GetTicket(call) ?? call.GetValue(_environment)) is null && error.Message.Contains(", but this run is in ", StringComparison.Ordinal))
         {
             throw new CliFailureException($"{error.Message} The command uses the investigation that you have joined.") { Code = error.Code };
         }
     }
 
-    private static void WarnIfClusterIsMissing(ApiCommandContext call, JsonElement session, string? command)
+    private static void WarnIfClusterIsMissing(ApiCommandContext call, SessionView session, string? command)
     {
-        var hasTarget = session.GetItems("steps")
-            .Any(step => step.GetItems("hosts").Any() || step.GetItems("fields").Any(field => field.GetText("name") == "cluster"));
+        var hasTarget = session.Steps.Any(step => step.Hosts.Count > 0 || step.Fields.Any(field => field.Name == "cluster"));
         if (!hasTarget && command is not null && MissingClusterDetector.FindClient(command) is { } program)
             call.Printer.PrintStatus($"{program} cannot reach a cluster without --cluster NAME; to list clusters: {CliExecutable.Name} kube list");
     }
 
-    private void WriteRequestBody(
-        Utf8JsonWriter json, ApiCommandContext call, string? command, IReadOnlyList<(string Name, JsonElement Value)> inputs)
+    private CommandOfHandRequest CreateRequest(ApiCommandContext call, string? command, IReadOnlyDictionary<string, ApiValue> inputs) => new()
     {
-        void WriteIfNotNull(string name, string? value)
-        {
-            if (value is not null) json.WriteString(name, value);
-        }
-
-        WriteIfNotNull("command", command);
-        WriteIfNotNull("runbook_id", call.GetValue(_use));
-        WriteIfNotNull("cluster", call.GetValue(_cluster));
-        WriteIfNotNull("namespace", call.GetValue(_namespace));
-        WriteIfNotNull("become", call.GetValue(_become));
-        WriteIfNotNull("timeout", call.GetValue(_timeout));
-        WriteIfNotNull("rollback", call.GetValue(_rollback));
-        WriteIfNotNull("no_rollback", call.GetValue(_noRollback));
-        WriteIfNotNull("reason", call.GetValue(_reason));
-        if (call.GetValue(_hosts) is { Length: > 0 } hosts)
-        {
-            json.WriteStartArray("hosts");
-            foreach (var host in hosts.SelectMany(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries))) json.WriteStringValue(host);
-            json.WriteEndArray();
-        }
-
-        if (inputs.Count == 0) return;
-        json.WriteStartObject("inputs");
-        foreach (var (name, value) in inputs)
-        {
-            json.WritePropertyName(name);
-            value.WriteTo(json);
-        }
-
-        json.WriteEndObject();
-    }
+        Command = command,
+        RunbookId = call.GetValue(_use),
+        Cluster = call.GetValue(_cluster),
+        Namespace = call.GetValue(_namespace),
+        Become = call.GetValue(_become),
+        Timeout = call.GetValue(_timeout),
+        Rollback = call.GetValue(_rollback),
+        NoRollback = call.GetValue(_noRollback),
+        Reason = call.GetValue(_reason),
+        Hosts = call.GetValue(_hosts) is [_, ..] hosts ? hosts.SelectMany(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries)) : null,
+        Inputs = inputs.Count > 0 ? inputs : null,
+    };
 
     /// <summary>Streams the run's output until the run stops, and returns the exit code.</summary>
     /// <param name="idleStdin">Standard input that had no data when the run started. Null if the input was fully read or is not used.</param>
-    internal static async Task<int> WatchCommandAsync(ApiCommandContext call, JsonElement session, PipedInputReader? idleStdin)
+    internal static async Task<int> WatchCommandAsync(ApiCommandContext call, SessionView session, PipedInputReader? idleStdin)
     {
-        var watched = new WatchedSession(new(session), 0);
+        var watched = new WatchedSession(session, 0);
         await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched);
         var isInputDropped = false;
         try
@@ -283,14 +264,15 @@ internal sealed class DoCommand
         if (watched.HasEnded || watched.State is "executing" or "rollback") return;
         try
         {
-            await call.Api.PostAsync(
-                RunCommands.GetSessionPath(watched.Id, "/cancel"),
-                json => json.WriteString("reason", "standard input arrived after the command was submitted"), RunStartCommand.CreateIdempotencyKey(),
-                call.CancellationToken);
+            await call.Client.Executions[watched.Id].Cancel.PostAsync(
+                new CancelRequest { Reason = "standard input arrived after the command was submitted" }, call.CancellationToken);
         }
         catch (CliFailureException error)
         {
             call.Printer.PrintStatus($"run {watched.Id} could not be cancelled: {error.Message}");
         }
     }
+
+    /// <summary>The paused run or the investigation that records a command.</summary>
+    private sealed record CommandParent(long Id, bool IsRun);
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Investigations.Guided;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Investigations;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Investigations;
@@ -12,6 +12,8 @@ namespace Cavra.Actors.Cli.Investigations;
 /// <summary>Implements <c>cavra investigate</c>, which opens, joins, shows and closes the investigation for a ticket.</summary>
 internal static class InvestigateCommand
 {
+    private const int MaxPageLength = Actors.Investigations.Investigation.MaxPageLength;
+
     internal static Command Create(CliContext context)
     {
         var ticket = new Argument<string?>("TICKET")
@@ -22,7 +24,8 @@ internal static class InvestigateCommand
         var environment = CreateEnvironmentOption();
         var profile = CreateProfileOption();
         var reason = new Option<string?>("--reason", "-r") { Description = "Description of the problem", HelpName = "TEXT" };
-        var (page, cluster) = (CreatePageOption(), CreateClusterOption());
+        var page = CreatePageOption();
+        var cluster = CreateClusterOption();
         var close = new Option<string?>("--close") { Description = "Close the investigation with this summary", HelpName = "TEXT" };
         var evidence = new Option<string?>("--evidence")
         {
@@ -106,68 +109,61 @@ internal static class InvestigateCommand
     private static async Task<int> ListOpenInvestigationsAsync(ApiCommandContext call) => call.Printer.PrintPage(
         await InvestigationResolver.ListOpenWithImplicitAsync(call),
         "no open investigations",
-        new JsonTableColumn("TICKET", "ticket_id"),
-        new JsonTableColumn("ENVIRONMENT", i => EnvironmentProfileSelector.FormatEnvironment(i.GetText("environment_profile"))),
-        new JsonTableColumn("SINCE", i => i.GetLocalTimeText("opened_at")),
-        new JsonTableColumn("PEOPLE", "people"),
-        new JsonTableColumn("REASON", "reason"));
+        new("TICKET", i => i.TicketId),
+        new("ENVIRONMENT", i => EnvironmentProfileSelector.FormatEnvironment(i.EnvironmentProfile)),
+        new("SINCE", i => i.OpenedAt.ToLocalTimeText()),
+        new("PEOPLE", i => i.People.ToText()),
+        new("REASON", i => i.Reason));
 
-    private static async Task<JsonElement> OpenOrJoinInvestigationAsync(
+    private static async Task<Investigation> OpenOrJoinInvestigationAsync(
         ApiCommandContext call, string ticket, string? profile, string? cluster, string? reason, string? file)
     {
         // An implicit investigation can be viewed, but not joined.
         if (GeneratedTicket.IsGenerated(ticket) && (profile ?? cluster ?? reason ?? file) is null)
             return await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
         var page = file is null ? null : Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(file, await UserTextFileReader.ReadBytesAsync(
-            call.Context, file, Investigation.MaxPageLength, $"{Investigation.MaxPageLength / 1024} KiB", call.CancellationToken)));
+            call.Context, file, MaxPageLength, $"{MaxPageLength / 1024} KiB", call.CancellationToken)));
         try
         {
-            return await call.Api.PostAsync(InvestigationResolver.CollectionPath, json =>
+            var request = new InvestigationRequest
             {
-                json.WriteString("ticket_id", ticket);
-                if (profile is not null) json.WriteString("environment_profile", profile);
-                if (cluster is not null) json.WriteString("cluster", cluster);
-                if (reason is not null) json.WriteString("reason", reason);
-                if (page is null) return;
-                json.WriteString("page_name", Path.GetFileName(file));
-                json.WriteString("page", page);
-            }, null, call.CancellationToken);
+                TicketId = ticket,
+                EnvironmentProfile = profile,
+                Cluster = cluster,
+                Reason = reason,
+                PageName = Path.GetFileName(file),
+                Page = page,
+            };
+            return await call.Client.Investigations.PostAsync(request, call.CancellationToken);
         }
         catch (CliFailureException e)
             when (profile is null && e.Message.Contains("no investigation of this ticket is open", StringComparison.Ordinal))
         {
             // No investigation is open, so show the most recent closed one.
-            if (await FindLatestInvestigationAsync(call, ticket) is { } closed) return closed;
-            var refused = new RefusedCommand(call, "", default);
+            if (await InvestigationResolver.FindLatestForTicketAsync(call, ticket, openOnly: false) is { } closed) return closed;
+            var refused = new RefusedCommand(call, "", null);
             string[] environments = ["dev", "staging", "prod"];
             var steps = Array.ConvertAll(environments, name => refused.Retry($"To open one in {name}", ["--env", name]));
             throw new CliFailureException($"{ticket} has no investigation yet.{RefusalFormatter.FormatSteps(steps)}", ExitCodes.Usage);
         }
     }
 
-    private static async Task<int> PrintInvestigationAsync(ApiCommandContext call, JsonElement investigation)
+    private static async Task<int> PrintInvestigationAsync(ApiCommandContext call, Investigation investigation)
     {
         if (call.Printer.TryPrintJson(investigation)) return ExitCodes.Ok;
         await InvestigationTimelinePrinter.PrintTimelineAsync(call, investigation);
-        if (investigation.GetText("closed_at").Length > 0) return ExitCodes.Ok;
+        if (investigation.ClosedAt is not null) return ExitCodes.Ok;
         call.Printer.PrintStatus($"to run a command: {call.Context.CommandName} do --hosts HOSTS -- COMMAND");
-        if (investigation.GetText("page_name") is { Length: > 0 } name)
-            call.Printer.PrintStatus($"to walk through {name}: {call.Context.CommandName} investigate {investigation.GetText("ticket_id")} --guided");
+        if (investigation.PageName is { Length: > 0 } name)
+            call.Printer.PrintStatus($"to walk through {name}: {call.Context.CommandName} investigate {investigation.TicketId} --guided");
         return ExitCodes.Ok;
-    }
-
-    private static async Task<JsonElement?> FindLatestInvestigationAsync(ApiCommandContext call, string ticket)
-    {
-        var page = await call.Api.GetAsync(
-            $"{InvestigationResolver.CollectionPath}?limit=1&ticket_id={Uri.EscapeDataString(ticket)}", call.CancellationToken);
-        return page.GetItems("items").Select(i => (JsonElement?)i).FirstOrDefault();
     }
 
     private static async Task<int> CloseInvestigationAsync(ApiCommandContext call, string ticket, string outcome)
     {
         var open = await InvestigationResolver.GetLatestForTicketAsync(call, ticket, openOnly: true);
-        var closed = await call.Api.PostAsync(
-            InvestigationResolver.GetApiPath(open, "/close"), json => json.WriteString("outcome", outcome), null, call.CancellationToken);
+        var closed = await call.Client.Investigations[open.InvestigationId.ToText()].Close.PostAsync(
+            new InvestigationOutcome { Outcome = outcome }, call.CancellationToken);
         return call.Printer.PrintResponse(closed,
             $"{ticket} closed. To create a runbook from it: {call.Context.CommandName} runbook draft {ticket} --out FILE.md");
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Evidence;
+using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -9,7 +10,7 @@ internal static class InvestigationEvidenceDownloader
     internal static async Task<int> SaveEvidenceAsync(ApiCommandContext call, string ticket, string file)
     {
         var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
-        await EvidenceDownloader.SaveOrOverwriteAsync(call, file, InvestigationResolver.GetApiPath(investigation, "/evidence"));
+        await EvidenceDownloader.SaveOrOverwriteAsync(call, file, call.Client.Investigations[investigation.InvestigationId.ToText()].Evidence.Path);
         call.Printer.PrintLine($"saved the evidence for {ticket} to {file}; verify it with: {call.Context.CommandName} evidence verify {file}");
         return ExitCodes.Ok;
     }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Investigations;
@@ -8,19 +9,12 @@ namespace Cavra.Actors.Cli.Investigations;
 /// <summary>Finds the investigation that a command refers to.</summary>
 internal static class InvestigationResolver
 {
-    internal const string CollectionPath = "/api/v1/investigations";
-
     /// <summary>The environment variable that sets the default ticket for a terminal.</summary>
     internal const string TicketVariableName = "CAVRA_TICKET";
 
-    private const string OpenListPath = CollectionPath + "?state=open&limit=200";
-
-    internal static string GetApiPath(JsonElement investigation, string suffix = "") =>
-        $"{CollectionPath}/{investigation.GetText("investigation_id")}{suffix}";
-
     /// <summary>Returns the most recent investigation for a ticket.</summary>
     /// <exception cref="CliFailureException">The ticket has no matching investigation.</exception>
-    internal static async Task<JsonElement> GetLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly = false) =>
+    internal static async Task<Investigation> GetLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly = false) =>
         await FindLatestForTicketAsync(call, ticket, openOnly) ?? throw CreateNotFoundError(ticket, openOnly);
 
     /// <summary>
@@ -28,7 +22,7 @@ internal static class InvestigationResolver
     /// Returns null if there is none. Implicit investigations are left to the server.
     /// </summary>
     /// <exception cref="CliFailureException">More than one investigation matches, or the ticket's is in another environment.</exception>
-    internal static async Task<JsonElement?> FindOpenInvestigationAsync(ApiCommandContext call, string? ticket, string? environment)
+    internal static async Task<Investigation?> FindOpenInvestigationAsync(ApiCommandContext call, string? ticket, string? environment)
     {
         if (ticket is not null)
         {
@@ -40,34 +34,34 @@ internal static class InvestigationResolver
                 : found;
         }
 
-        var joined = await SelectJoinedAsync(call, await PagedListReader.ReadAllPagesAsync(call, OpenListPath), environment);
-        return joined.FindAll(i => !GeneratedTicket.IsGenerated(i.GetText("ticket_id"))) switch
+        var joined = await SelectJoinedAsync(call, await ListOpenAsync(call, includeImplicit: false), environment);
+        return joined.FindAll(i => !GeneratedTicket.IsGenerated(i.TicketId)) switch
         {
             [var only] => only,
             [] => null,
             var several => throw new CliFailureException(
-                $"you are part of several investigations. Select one with --ticket {string.Join(" or ", several.Select(i => i.GetText("ticket_id")))}, or "
+                $"you are part of several investigations. Select one with --ticket {string.Join(" or ", several.Select(i => i.TicketId))}, or "
                     + $"set {TicketVariableName}.", ExitCodes.Usage),
         };
     }
 
     /// <summary>Returns the user's most recent open investigation, including the implicit ones.</summary>
     /// <exception cref="CliFailureException">The user has none.</exception>
-    internal static async Task<JsonElement> GetLatestOwnAsync(ApiCommandContext call, string? environment) =>
+    internal static async Task<Investigation> GetLatestOwnAsync(ApiCommandContext call, string? environment) =>
         await SelectJoinedAsync(call, await ListOpenWithImplicitAsync(call), environment) is [var latest, ..]
             ? latest
             : throw CreateNotFoundError(null, openOnly: true);
 
     /// <summary>Lists the open investigations, including the implicit ones if the server has any.</summary>
-    internal static async Task<JsonElement> ListOpenWithImplicitAsync(ApiCommandContext call)
+    internal static async Task<InvestigationPage> ListOpenWithImplicitAsync(ApiCommandContext call)
     {
         try
         {
-            return await PagedListReader.ReadAllPagesAsync(call, OpenListPath + "&implicit=true");
+            return await ListOpenAsync(call, includeImplicit: true);
         }
         catch (CliFailureException error) when (EnvironmentProfileSelector.IsFieldRejected(error, "implicit"))
         {
-            return await PagedListReader.ReadAllPagesAsync(call, OpenListPath);
+            return await ListOpenAsync(call, includeImplicit: false);
         }
     }
 
@@ -76,24 +70,27 @@ internal static class InvestigationResolver
         : new($"no {(openOnly ? "open " : "")}investigation found for {ticket}."
             + (GeneratedTicket.IsGenerated(ticket) ? "" : $" To open one: {CliExecutable.Name} investigate {ticket} --environment ENV --reason TEXT"));
 
-    private static async Task<JsonElement?> FindLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly)
+    internal static async Task<Investigation?> FindLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly)
     {
-        var page = await call.Api.GetAsync(
-            $"{CollectionPath}?limit=1&ticket_id={Uri.EscapeDataString(ticket)}{(openOnly ? "&state=open" : "")}", call.CancellationToken);
-        return page.GetItems("items").FirstOrDefault() is { ValueKind: JsonValueKind.Object } found ? found : null;
+        var page = await call.Client.Investigations.GetAsync(
+            new() { Limit = 1, TicketId = ticket, State = openOnly ? "open" : null }, call.CancellationToken);
+        return page.Items is [var found, ..] ? found : null;
     }
 
-    private static async Task<List<JsonElement>> SelectJoinedAsync(ApiCommandContext call, JsonElement open, string? environment)
+    private static Task<InvestigationPage> ListOpenAsync(ApiCommandContext call, bool includeImplicit) => call.Client.Investigations.GetAllAsync(
+        new() { State = "open", Limit = 200, Implicit = includeImplicit ? true : null }, call.CancellationToken);
+
+    private static async Task<List<Investigation>> SelectJoinedAsync(ApiCommandContext call, InvestigationPage open, string? environment)
     {
-        var candidates = open.GetItems("items").Where(i => IsInEnvironment(i, environment)).ToList();
+        var candidates = open.Items.Where(i => IsInEnvironment(i, environment)).ToList();
         if (candidates.Count == 0) return candidates;
-        var subject = (await call.Api.GetAsync("/api/v1/me", call.CancellationToken)).GetText("subject");
-        return candidates.FindAll(i => i.GetItems("people").Any(p => p.GetString() == subject));
+        var subject = (await call.Client.Me.GetAsync(call.CancellationToken)).Subject;
+        return candidates.FindAll(i => i.People.Contains(subject, StringComparer.Ordinal));
     }
 
-    private static bool IsInEnvironment(JsonElement investigation, string? environment) =>
+    private static bool IsInEnvironment(Investigation investigation, string? environment) =>
         environment is null || GetEnvironment(investigation) == environment;
 
-    private static string GetEnvironment(JsonElement investigation) =>
-        EnvironmentProfileSelector.GetEnvironment(investigation.GetText("environment_profile"));
+    private static string GetEnvironment(Investigation investigation) =>
+        EnvironmentProfileSelector.GetEnvironment(investigation.EnvironmentProfile);
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -17,31 +18,30 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
     internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
 
-    internal override void PrintEvent(Client.Models.SessionEvent sessionEvent)
+    internal override void PrintEvent(SessionEvent envelope)
     {
-        var envelope = sessionEvent.Json;
-        var payload = envelope.GetByPath("payload");
-        var step = (int)(envelope.GetInt64OrNull("step_number") ?? 0);
-        _isTruncated |= payload.IsTrue("truncated");
-        _isMasked |= payload.GetItems("redactions").Any();
-        switch (envelope.GetText("event"))
+        var payload = envelope.Payload;
+        var step = (int)(envelope.StepNumber ?? 0);
+        _isTruncated |= payload.Truncated;
+        _isMasked |= payload.Redactions.Count > 0;
+        switch (envelope.Event)
         {
             case "execution.step.output":
-                PrintOutputChunk(step, payload.GetText("chunk_type"), payload.GetText("data"), payload.GetText("host"));
+                PrintOutputChunk(step, payload.ChunkType, payload.Data, payload.Host);
                 break;
             case "approval.requested":
-                PrintStatus($"waiting for approval ({payload.GetText("quorum")}): {CliExecutable.Name} approve {run.Id}");
+                PrintStatus($"waiting for approval ({payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
                 break;
             case "policy.decided":
-                foreach (var rule in payload.GetItems("rules").Where(r => r.GetText("id") == "target.locked"))
-                    PrintStatus($"waiting: {rule.GetText("reason")}. For details: {CliExecutable.Name} run why {run.Id}");
+                foreach (var rule in payload.Rules.Where(r => r.Id == "target.locked"))
+                    PrintStatus($"waiting: {rule.Reason}. For details: {CliExecutable.Name} run why {run.Id}");
                 break;
             case "execution.step.hosts":
-                foreach (var failed in payload.GetItems("hosts").Where(h => h.GetText("state") == "failed" && h.GetText("reason") != "exit_code"))
-                    PrintStatus($"{failed.GetText("host")}: {failed.GetText("reason")} {failed.GetText("detail")}".TrimEnd());
+                foreach (var failed in payload.Hosts.Where(h => h.State == "failed" && h.Reason != "exit_code"))
+                    PrintStatus($"{failed.Host}: {failed.Reason} {failed.Detail}".TrimEnd());
                 break;
-            case "execution.step.failed" when payload.GetText("exit_code").Length == 0 || payload.GetText("outcome") == "unknown":
-                PrintStatus($"{payload.GetText("reason")} {payload.GetText("detail")}".TrimEnd());
+            case "execution.step.failed" when payload.ExitCode is null || payload.Outcome == "unknown":
+                PrintStatus($"{payload.Reason} {payload.Detail}".TrimEnd());
                 break;
         }
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -22,7 +23,7 @@ internal static class RunbookDraftCommand
         return command.WithApiHandler(context, "operator", async call =>
         {
             var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, call.GetValue(ticket));
-            var markdown = await call.Api.GetBytesAsync(InvestigationResolver.GetApiPath(investigation, "/draft"), call.CancellationToken);
+            var markdown = await call.Client.Investigations[investigation.InvestigationId.ToText()].Draft.GetAsync(call.CancellationToken);
             if (call.GetValue(file) is not { } name)
             {
                 foreach (var line in Encoding.UTF8.GetString(markdown).TrimEnd('\n').Split('\n')) call.Printer.PrintLine(line);

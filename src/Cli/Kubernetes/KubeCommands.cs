@@ -104,7 +104,7 @@ internal static class KubeCommands
         {
             var request = new KubernetesClusterCheck { TicketId = call.GetValue(ticket) };
             var session = await call.Client.KubeClusters[call.GetValue(name)].Check.PostAsync(request, call.CancellationToken);
-            var exitCode = await DoCommand.WatchCommandAsync(call, session.Json, null);
+            var exitCode = await DoCommand.WatchCommandAsync(call, session, null);
             if (exitCode == ExitCodes.Ok && !call.Printer.IsJson) call.Printer.PrintStatus($"{call.GetValue(name)} is ready to use");
             return exitCode;
         });

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Hooks;
 using Cavra.Actors.Cli.Investigations.Guided;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Notifications;
 
 namespace Cavra.Actors.Cli.Notifications;
@@ -12,7 +13,7 @@ internal sealed class ChannelAddCommand
 {
     private const string StandardInput = "-";
 
-    private readonly Argument<string> _name = ChannelCommands.Resource.CreateNameArgument();
+    private readonly Argument<string> _name = ChannelCommands.CreateNameArgument();
 
     private readonly Option<string?> _type = new("--type")
     {
@@ -61,34 +62,35 @@ internal sealed class ChannelAddCommand
         return call.Printer.PrintResponse(saved, () => PrintChannel(call, saved));
     }
 
-    private Task<JsonElement> SaveChannelAsync(ApiCommandContext call, Dictionary<string, string> settings, Dictionary<string, string> secrets) =>
-        call.Api.PutAsync(ChannelCommands.Resource.GetResourcePath(call.GetValue(_name)), json =>
+    private Task<NotificationConnectorView> SaveChannelAsync(
+        ApiCommandContext call, Dictionary<string, string> settings, Dictionary<string, string> secrets)
+    {
+        var request = new NotificationChannelRequest
         {
-            json.WriteString("type", call.GetValue(_type));
-            foreach (var option in (Option<string[]>[])[_environments, _runbooks, _owners, _events])
-            {
-                json.WriteStartArray(option.Name[2..] + "s");
-                foreach (var value in (call.GetValue(option) ?? []).SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries)))
-                    json.WriteStringValue(value);
-                json.WriteEndArray();
-            }
+            Type = call.GetValue(_type),
+            Environments = ReadList(call, _environments),
+            Runbooks = ReadList(call, _runbooks),
+            Owners = ReadList(call, _owners),
+            Events = ReadList(call, _events),
+            Settings = settings,
+            Version = call.GetValue(_replace) ? null : 0,
+        };
+        foreach (var (name, value) in secrets) request.Set(name, value);
+        return call.Client.NotificationChannels[call.GetValue(_name)].PutAsync(request, call.CancellationToken);
+    }
 
-            foreach (var (name, value) in secrets) json.WriteString(name, value);
-            json.WriteStartObject("settings");
-            foreach (var (name, value) in settings) json.WriteString(name, value);
-            json.WriteEndObject();
-            if (!call.GetValue(_replace)) json.WriteNumber("version", 0);
-        }, call.CancellationToken);
+    private static IEnumerable<string> ReadList(ApiCommandContext call, Option<string[]> option) =>
+        (call.GetValue(option) ?? []).SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries));
 
-    private static void PrintChannel(ApiCommandContext call, JsonElement channel)
+    private static void PrintChannel(ApiCommandContext call, NotificationConnectorView channel)
     {
         call.Printer.PrintFields(
-            ("channel", channel.GetText("name")), ("sends to", $"{channel.GetText("type")} at {channel.GetText("host")}"),
-            ("events", channel.IsTrue("default_events") ? "those that need a person, and failures" : ChannelCommands.JoinItems(channel, "events")),
+            ("channel", channel.Name), ("sends to", $"{channel.Type} at {channel.Host}"),
+            ("events", channel.DefaultEvents ? "those that need a person, and failures" : channel.Events.ToText()),
             ("only for", ChannelCommands.FormatFilter(channel)));
-        foreach (var warning in channel.GetItems("warnings")) call.Printer.PrintStatus($"warning: {warning.GetString()}");
-        if (channel.GetText("untestable_reason").Length == 0)
-            call.Printer.PrintStatus($"Test it with: {call.Context.CommandName} notification channel test {channel.GetText("name")}");
+        foreach (var warning in channel.Warnings) call.Printer.PrintStatus($"warning: {warning}");
+        if (channel.UntestableReason.Length == 0)
+            call.Printer.PrintStatus($"Test it with: {call.Context.CommandName} notification channel test {channel.Name}");
     }
 
     private Dictionary<string, string> ReadSettings(ApiCommandContext call)

@@ -1,19 +1,16 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Notifications;
 
 /// <summary>Implements <c>cavra notification channel</c> (see docs/guides/notifications.md).</summary>
 internal static class ChannelCommands
 {
-    internal static readonly ResourceCommandFactory Resource = new("/api/v1/notification-channels", "channel");
-
     // A mail server may take a minute to answer.
     private const int MaxResultPolls = 180;
     private static readonly TimeSpan ResultPollInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly string[] FilterFields = ["environments", "runbooks", "owners"];
 
     internal static Command Create(CliContext context) => new("channel", "Manage where notifications are sent")
     {
@@ -23,65 +20,67 @@ internal static class ChannelCommands
         CreateRemoveCommand(context),
     };
 
-    internal static string JoinItems(JsonElement channel, string field) =>
-        string.Join(", ", channel.GetItems(field).Select(ApiJsonExtensions.ToDisplayString));
+    internal static Argument<string> CreateNameArgument() => new("CHANNEL") { Description = "Name of the channel" };
 
-    internal static string FormatFilter(JsonElement channel) => string.Join(
-        "; ", FilterFields.Where(field => channel.GetItems(field).Any()).Select(field => $"{field[..^1]} {JoinItems(channel, field)}"));
-
-    private static string FormatEvents(JsonElement channel) => channel.GetItems("events").Count() switch
+    internal static string FormatFilter(NotificationConnectorView channel)
     {
-        _ when !channel.IsTrue("enabled") => "disabled",
-        _ when channel.IsTrue("default_events") => "default",
+        (string Name, IReadOnlyList<string> Values)[] filters =
+            [("environment", channel.Environments), ("runbook", channel.Runbooks), ("owner", channel.Owners)];
+        return string.Join("; ", filters.Where(filter => filter.Values.Count > 0).Select(filter => $"{filter.Name} {filter.Values.ToText()}"));
+    }
+
+    private static string FormatEvents(NotificationConnectorView channel) => channel.Events.Count switch
+    {
+        _ when !channel.Enabled => "disabled",
+        _ when channel.DefaultEvents => "default",
         0 => "none",
-        <= 2 => JoinItems(channel, "events"),
+        <= 2 => channel.Events.ToText(),
         var count => FormattableString.Invariant($"{count} events"),
     };
 
     private static Command CreateListCommand(CliContext context) =>
         new Command("list", "List notification channels, including those from the server's configuration file").WithApiHandler(
             context, "admin", async call => call.Printer.PrintPage(
-                await call.Api.GetAsync(Resource.CollectionPath, call.CancellationToken),
+                await call.Client.NotificationChannels.GetAsync(call.CancellationToken),
                 $"no channels; add one with: {context.CommandName} notification channel add alerts",
-                new JsonTableColumn("CHANNEL", "name"),
-                new JsonTableColumn("TYPE", "type"),
-                new JsonTableColumn("HOST", "host") { IsOptional = true },
-                new JsonTableColumn("EVENTS", FormatEvents),
-                new JsonTableColumn("ONLY FOR", FormatFilter) { IsWrapped = true },
-                new JsonTableColumn("SOURCE", channel => channel.IsTrue("configured") ? "file" : "added"),
-                new JsonTableColumn("PENDING", "pending") { IsOptional = true },
-                new JsonTableColumn("FAILED", "failed")));
+                new("CHANNEL", channel => channel.Name),
+                new("TYPE", channel => channel.Type),
+                new("HOST", channel => channel.Host) { IsOptional = true },
+                new("EVENTS", FormatEvents),
+                new("ONLY FOR", FormatFilter) { IsWrapped = true },
+                new("SOURCE", channel => channel.Configured ? "file" : "added"),
+                new("PENDING", channel => channel.Pending.ToText()) { IsOptional = true },
+                new("FAILED", channel => channel.Failed.ToText())));
 
     private static Command CreateTestCommand(CliContext context)
     {
-        var name = Resource.CreateNameArgument();
+        var name = CreateNameArgument();
         var command = new Command(
             "test",
             "Send a test notification and wait for the result\nIn PagerDuty, Jira and ServiceNow, this opens a real incident or issue.") { name };
         return command.WithApiHandler(context, "admin", async call =>
         {
             var channel = call.GetValue(name);
-            var queued = await call.Api.PostAsync(
-                Resource.GetResourcePath(channel) + "/test", static _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+            var queued = await call.Client.NotificationChannels[channel].Test.PostAsync(call.CancellationToken);
             var result = await WaitForAttemptAsync(call, channel, queued);
-            if (result.GetText("state") == "delivered") return call.Printer.PrintResponse(result, $"test notification delivered to {channel}");
+            if (result.State == "delivered") return call.Printer.PrintResponse(result, $"test notification delivered to {channel}");
             call.Printer.TryPrintJson(result);
-            var reason = result.GetText("last_error") is { Length: > 0 } error ? error : "no attempt has finished yet";
+            var reason = result.LastError is { Length: > 0 } error ? error : "no attempt has finished yet";
             throw new CliFailureException($"the test notification was not delivered to {channel}: {reason}"
-                + (result.GetText("state") == "pending"
+                + (result.State == "pending"
                     ? $"\n  Cavra keeps trying. Check with: {context.CommandName} notification list --state all --connector {channel}"
                     : ""));
         });
     }
 
-    private static async Task<JsonElement> WaitForAttemptAsync(ApiCommandContext call, string channel, JsonElement notification)
+    private static async Task<NotificationView> WaitForAttemptAsync(ApiCommandContext call, string channel, NotificationView notification)
     {
-        var id = notification.GetText("notification_id");
-        for (var poll = 0; poll < MaxResultPolls && notification.GetText("state") == "pending" && notification.GetText("last_error").Length == 0; poll++)
+        var id = notification.NotificationId;
+        for (var poll = 0; poll < MaxResultPolls && notification.State == "pending" && notification.LastError.Length == 0; poll++)
         {
             await call.Context.Delay(ResultPollInterval, call.CancellationToken);
-            var page = await call.Api.GetAsync($"/api/v1/notifications?limit=200&connector={Uri.EscapeDataString(channel)}", call.CancellationToken);
-            notification = page.GetItems("items").FirstOrDefault(item => item.GetText("notification_id") == id, notification);
+            var page = await call.Client.Notifications.GetAsync(new() { Limit = 200, Connector = channel }, call.CancellationToken);
+            notification = page.Items.FirstOrDefault(item => item.NotificationId == id, notification);
         }
 
         return notification;
@@ -89,15 +88,15 @@ internal static class ChannelCommands
 
     private static Command CreateRemoveCommand(CliContext context)
     {
-        var name = Resource.CreateNameArgument();
+        var name = CreateNameArgument();
         var command = new Command("remove", "Remove a notification channel\nIts undelivered notifications are marked as failed.") { name };
         return command.WithApiHandler(context, "admin", async call =>
         {
             var channel = call.GetValue(name);
-            var removed = await call.Api.DeleteAsync(Resource.GetResourcePath(channel), call.CancellationToken);
+            var removed = await call.Client.NotificationChannels[channel].DeleteAsync(call.CancellationToken);
             call.Printer.PrintResponse(removed, $"{channel} removed");
-            if (removed.GetInt64OrNull("pending") > 0)
-                call.Printer.PrintStatus($"{removed.GetText("pending")} undelivered notification(s) were marked as failed. List them with: "
+            if (removed.Pending > 0)
+                call.Printer.PrintStatus($"{removed.Pending} undelivered notification(s) were marked as failed. List them with: "
                     + $"{context.CommandName} notification list --connector {channel}");
             return ExitCodes.Ok;
         });

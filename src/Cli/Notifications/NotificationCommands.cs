@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Notifications;
@@ -8,8 +7,6 @@ namespace Cavra.Actors.Cli.Notifications;
 /// <summary>Implements <c>cavra notification</c>, which lists and resends the messages sent to notification providers.</summary>
 internal static class NotificationCommands
 {
-    private const string CollectionPath = "/api/v1/notifications";
-
     internal static Command Create(CliContext context) => new("notification", "Manage notifications and their channels")
     {
         ChannelCommands.Create(context),
@@ -36,19 +33,19 @@ internal static class NotificationCommands
             "List notifications, newest first\nBy default, only notifications that could not be delivered are listed.") { state, connector };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var providerFilter = call.GetValue(connector) is { } name ? $"&connector={Uri.EscapeDataString(name)}" : "";
-            var page = await call.Api.GetAsync($"{CollectionPath}?state={call.GetValue(state)}&limit=200{providerFilter}", call.CancellationToken);
+            var page = await call.Client.Notifications.GetAsync(
+                new() { State = call.GetValue(state), Limit = 200, Connector = call.GetValue(connector) }, call.CancellationToken);
             return call.Printer.PrintPage(
                 page,
                 $"no notifications found (state: {call.GetValue(state)})",
-                new JsonTableColumn("ID", "notification_id"),
-                new JsonTableColumn("CONNECTOR", "connector"),
-                new JsonTableColumn("EVENT", "event"),
-                new JsonTableColumn("RUN", "session_id"),
-                new JsonTableColumn("STATE", "state"),
-                new JsonTableColumn("ATTEMPTS", "attempts") { IsOptional = true },
-                new JsonTableColumn("AT", item => item.GetLocalTimeText("created_at")),
-                new JsonTableColumn("ERROR", "last_error"));
+                new("ID", item => item.NotificationId.ToText()),
+                new("CONNECTOR", item => item.Connector),
+                new("EVENT", item => item.Event),
+                new("RUN", item => item.SessionId.ToText()),
+                new("STATE", item => item.State),
+                new("ATTEMPTS", item => item.Attempts.ToText()) { IsOptional = true },
+                new("AT", item => item.CreatedAt.ToLocalTimeText()),
+                new("ERROR", item => item.LastError));
         });
     }
 
@@ -61,11 +58,10 @@ internal static class NotificationCommands
         return command.WithApiHandler(context, "admin", async call =>
         {
             var number = call.GetValue(id).ToString(CultureInfo.InvariantCulture);
-            var notification = await call.Api.PostAsync(
-                $"{CollectionPath}/{number}/resend", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+            var notification = await call.Client.Notifications[number].Resend.PostAsync(call.CancellationToken);
             return call.Printer.PrintResponse(
                 notification,
-                $"notification {number} to {notification.GetText("connector")} ({notification.GetText("event")}) is {notification.GetText("state")}");
+                $"notification {number} to {notification.Connector} ({notification.Event}) is {notification.State}");
         });
     }
 }

@@ -13,16 +13,13 @@ internal static class OnCallCommand
             OnCallCheckCommand.Create(context),
         }.WithApiHandler(context, "viewer", async call =>
         {
-            var page = await call.Api.GetAsync("/api/v1/on-call", call.CancellationToken);
-            if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
-            call.Printer.PrintTable(
-                page.GetItems("items"),
+            return call.Printer.PrintPage(
+                await call.Client.OnCall.GetAsync(call.CancellationToken),
                 "no on-call schedules; set CAVRA_ON_CALL__SCHEDULES on the server to the path of a schedule file",
-                new JsonTableColumn("SCHEDULE", "schedule"),
-                new JsonTableColumn("ON CALL", item => item.GetText("people") is { Length: > 0 } people ? people : "nobody"),
-                new JsonTableColumn("UNTIL", item => item.GetLocalTimeText("until")),
-                new JsonTableColumn("LAST SYNC", item => item.GetLocalTimeText("read_at")),
-                new JsonTableColumn("PROBLEM", "problem"));
-            return ExitCodes.Ok;
+                new("SCHEDULE", item => item.Schedule),
+                new("ON CALL", item => item.People.ToText() is { Length: > 0 } people ? people : "nobody"),
+                new("UNTIL", item => item.Until.ToLocalTimeText()),
+                new("LAST SYNC", item => item.ReadAt.ToLocalTimeText()),
+                new("PROBLEM", item => item.Problem));
         });
 }

@@ -1,14 +1,13 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Policy;
 
 /// <summary>Implements <c>cavra policy preset</c>, which shows the presets and switches between them.</summary>
 internal static class PolicyPresetCommand
 {
-    private const string PresetPath = "/api/v1/policy/preset";
-
     internal static readonly string[] Names = ["team", "strict"];
 
     internal static Command Create(CliContext context)
@@ -25,69 +24,65 @@ internal static class PolicyPresetCommand
     /// <summary>Returns the text that the active policy would have under a preset, and prints what the preset means.</summary>
     internal static async Task<string> GetSwitchedPolicyAsync(ApiCommandContext call, string name)
     {
-        var overview = await call.Api.GetAsync(PresetPath, call.CancellationToken);
-        var option = overview.GetItems("presets").First(p => p.GetText("name") == name);
-        if (option.GetText("problem") is { Length: > 0 } problem) throw new CliFailureException(problem, ExitCodes.Failed);
+        var overview = await call.Client.Policy.Preset.GetAsync(call.CancellationToken);
+        var option = overview.Presets.First(p => p.Name == name);
+        if (option.Problem is { Length: > 0 } problem) throw new CliFailureException(problem, ExitCodes.Failed);
         if (!call.Printer.IsJson)
         {
-            PrintOption(call.Printer, option, overview.GetText("current"));
-            PrintWarnings(call.Printer, option);
+            PrintOption(call.Printer, option, overview.Current);
+            PrintWarnings(call.Printer, option.Warnings);
         }
 
-        return option.GetText("data");
+        return option.Data;
     }
 
     /// <summary>Prints what a proposal's preset means, if the proposal changes the preset.</summary>
-    internal static void PrintPresetChange(CliOutputPrinter printer, JsonElement proposal)
+    internal static void PrintPresetChange(CliOutputPrinter printer, PolicyProposal proposal)
     {
-        if (proposal.GetText("preset") is not { Length: > 0 } name) return;
+        if (proposal.Preset is not { Length: > 0 } name) return;
         printer.PrintStatus($"switches to the {name} preset:");
-        foreach (var effect in proposal.GetItems("effects")) printer.PrintStatus("  " + effect.GetString());
+        foreach (var effect in proposal.Effects) printer.PrintStatus("  " + effect);
     }
 
     private static async Task<int> ShowPresetsAsync(ApiCommandContext call)
     {
-        var overview = await call.Api.GetAsync(PresetPath, call.CancellationToken);
+        var overview = await call.Client.Policy.Preset.GetAsync(call.CancellationToken);
         if (call.Printer.TryPrintJson(overview)) return ExitCodes.Ok;
-        var current = overview.GetText("current");
+        var current = overview.Current;
         if (current.Length == 0) call.Printer.PrintLine("The active policy is a custom file without a preset.");
-        foreach (var option in overview.GetItems("presets")) PrintOption(call.Printer, option, current);
+        foreach (var option in overview.Presets) PrintOption(call.Printer, option, current);
         call.Printer.PrintLine("Deny rules, requirements and two approvers for destructive steps apply under both.");
-        foreach (var option in overview.GetItems("presets").Where(p => p.GetText("name") == current)) PrintWarnings(call.Printer, option);
+        foreach (var option in overview.Presets.Where(p => p.Name == current)) PrintWarnings(call.Printer, option.Warnings);
         call.Printer.PrintStatus($"to switch, run: {CliExecutable.Name} policy preset {(current == "team" ? "strict" : "team")}");
         return ExitCodes.Ok;
     }
 
     private static async Task<int> ChoosePresetAsync(ApiCommandContext call, string name, string? reason)
     {
-        var choice = await call.Api.PostAsync(PresetPath, json =>
-        {
-            json.WriteString("preset", name);
-            if (reason is not null) json.WriteString("reason", reason);
-        }, null, call.CancellationToken);
+        var choice = await call.Client.Policy.Preset.PostAsync(new PresetRequest { Preset = name, Reason = reason }, call.CancellationToken);
         return call.Printer.PrintResponse(choice, () =>
         {
-            var state = choice.GetText("state");
-            if (state == "proposed") PolicyProposalCommands.PrintWaitingProposal(call.Printer, choice.GetText("proposal.proposal_id"));
+            var state = choice.State;
+            if (state == "proposed") PolicyProposalCommands.PrintWaitingProposal(call.Printer, choice.Proposal.ProposalId);
             else call.Printer.PrintLine($"the {name} preset is {(state == "active" ? "now" : "already")} active");
             if (state == "active")
             {
-                foreach (var effect in choice.GetItems("proposal.effects")) call.Printer.PrintWrapped(effect.GetString()!, "  ");
+                foreach (var effect in choice.Proposal.Effects) call.Printer.PrintWrapped(effect, "  ");
                 call.Printer.PrintStatus("further policy changes need a second admin");
             }
 
-            PrintWarnings(call.Printer, choice);
+            PrintWarnings(call.Printer, choice.Warnings);
         });
     }
 
-    private static void PrintOption(CliOutputPrinter printer, JsonElement option, string current)
+    private static void PrintOption(CliOutputPrinter printer, PresetOption option, string current)
     {
-        printer.PrintLine(option.GetText("name") + (option.GetText("name") == current ? " (active)" : ""));
-        foreach (var sentence in option.GetItems("description")) printer.PrintWrapped(sentence.GetString()!, "  ");
+        printer.PrintLine(option.Name + (option.Name == current ? " (active)" : ""));
+        foreach (var sentence in option.Description) printer.PrintWrapped(sentence, "  ");
     }
 
-    private static void PrintWarnings(CliOutputPrinter printer, JsonElement owner)
+    private static void PrintWarnings(CliOutputPrinter printer, IEnumerable<string> warnings)
     {
-        foreach (var warning in owner.GetItems("warnings")) printer.PrintStatus("warning: " + warning.GetString());
+        foreach (var warning in warnings) printer.PrintStatus("warning: " + warning);
     }
 }

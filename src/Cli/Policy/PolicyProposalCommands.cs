@@ -3,15 +3,17 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Proposals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Policy;
 
 /// <summary>
 /// Implements <c>cavra policy show</c>, <c>propose</c> and <c>proposal</c>. One admin proposes a policy, and another admin must accept it.
 /// </summary>
-internal static class PolicyProposalCommands
+internal sealed class PolicyProposalCommands() : ProposalCommands<PolicyProposal>(readerRole: "admin")
 {
-    private const string CollectionPath = "/api/v1/policy/proposals";
+    private readonly Option<bool> _text = new("--text") { Description = "Show the full policy instead of a diff" };
 
     internal static Command CreateShowPolicyCommand(CliContext context)
     {
@@ -22,21 +24,21 @@ internal static class PolicyProposalCommands
 
     private static async Task<int> ShowPolicyAsync(ApiCommandContext call, bool isEffective)
     {
-        var policy = await call.Api.GetAsync("/api/v1/policy", call.CancellationToken);
+        var policy = await call.Client.Policy.GetAsync(call.CancellationToken);
         if (call.Printer.TryPrintJson(policy)) return ExitCodes.Ok;
-        call.Printer.PrintStatus(policy.GetText("kept") switch
+        call.Printer.PrintStatus(policy.Kept switch
         {
-            "file" => $"loaded from {policy.GetText("file")}",
-            "accepted" when policy.IsTrue("proposal.is_initial_choice") =>
-                $"chosen by {policy.GetText("proposal.decided_by")}: {policy.GetText("proposal.reason")}",
-            "accepted" => $"proposed by {policy.GetText("proposal.proposed_by")}, accepted by {policy.GetText("proposal.decided_by")}: "
-                + policy.GetText("proposal.reason"),
+            "file" => $"loaded from {policy.File}",
+            "accepted" when policy.Proposal.IsInitialChoice =>
+                $"chosen by {policy.Proposal.DecidedBy}: {policy.Proposal.Reason}",
+            "accepted" => $"proposed by {policy.Proposal.ProposedBy}, accepted by {policy.Proposal.DecidedBy}: "
+                + policy.Proposal.Reason,
             _ => "the default policy",
         });
-        if (policy.GetText("problem") is { Length: > 0 } problem) call.Printer.PrintStatus(problem);
-        var hasPreset = policy.GetText("effective").Length > 0;
+        if (policy.Problem is { Length: > 0 } problem) call.Printer.PrintStatus(problem);
+        var hasPreset = policy.Effective.Length > 0;
         if (hasPreset && !isEffective) call.Printer.PrintStatus($"to include the preset's rules, run: {CliExecutable.Name} policy show --effective");
-        call.Printer.WriteLines(policy.GetText(hasPreset && isEffective ? "effective" : "data"));
+        call.Printer.WriteLines(hasPreset && isEffective ? policy.Effective : policy.Data);
         return ExitCodes.Ok;
     }
 
@@ -55,12 +57,9 @@ internal static class PolicyProposalCommands
     /// <summary>Submits a policy as a proposal and prints how to accept it.</summary>
     internal static async Task<int> ProposePolicyAsync(ApiCommandContext call, string text, string? reason)
     {
-        var proposal = await call.Api.PostAsync(CollectionPath, json =>
-        {
-            json.WriteString("data", text);
-            json.WriteString("reason", reason);
-        }, null, call.CancellationToken);
-        return call.Printer.PrintResponse(proposal, () => PrintWaitingProposal(call.Printer, proposal.GetText("proposal_id")));
+        var proposal = await call.Client.Policy.Proposals.PostAsync(
+            new PolicyProposalRequest { Data = text, Reason = reason }, call.CancellationToken);
+        return call.Printer.PrintResponse(proposal, () => PrintWaitingProposal(call.Printer, proposal.ProposalId));
     }
 
     internal static void PrintWaitingProposal(CliOutputPrinter printer, string id)
@@ -69,43 +68,55 @@ internal static class PolicyProposalCommands
         printer.PrintStatus($"to accept it, ask another admin to run: {CliExecutable.Name} policy proposal accept {id}");
     }
 
-    // The diff of a switch has one line, which does not show its effect.
-    private static async Task PrintPastRunsAsync(CliContext context, ApiCommandContext call, JsonElement proposal)
-    {
-        if (proposal.GetText("state") != "open" || proposal.GetText("preset").Length == 0) return;
-        var me = await call.Api.GetAsync("/api/v1/me", call.CancellationToken);
-        if (me.GetItems("roles").Any(role => role.GetString() == "admin"))
-            await PolicyTryCommand.SimulatePolicyAsync(call, proposal.GetText("data"), context.Time.GetUtcNow() - PolicyTryCommand.DefaultPeriod);
-    }
-
     internal static Command CreateProposalCommand(CliContext context)
     {
-        var builder = new ProposalCommandBuilder(context, CollectionPath, readerRole: "admin");
-        var text = new Option<bool>("--text") { Description = "Show the full policy instead of a diff" };
+        var proposals = new PolicyProposalCommands();
         return new("proposal", "Review policy proposals")
         {
-            builder.CreateListCommand(
+            proposals.CreateListCommand(
+                context,
                 "policy",
-                new JsonTableColumn("PROPOSAL", "proposal_id"),
-                new JsonTableColumn("STATE", "state"),
-                new JsonTableColumn("BY", "proposed_by"),
-                new JsonTableColumn("AT", proposal => proposal.GetLocalTimeText("proposed_at")),
-                new JsonTableColumn("DECIDED BY", "decided_by"),
-                new JsonTableColumn("REASON", "reason")),
-            builder.CreateShowCommand(
-                "Show the changes in a policy proposal",
-                "state",
-                (call, proposal) =>
-                {
-                    PolicyPresetCommand.PrintPresetChange(call.Printer, proposal);
-                    return call.GetValue(text)
-                        ? proposal.GetText("data")
-                        : UnifiedDiffFormatter.FormatDiff(proposal.GetText("former"), proposal.GetText("data"));
-                },
-                text,
-                (call, proposal) => call.GetValue(text) ? Task.CompletedTask : PrintPastRunsAsync(context, call, proposal)),
-            builder.CreateDecisionCommand("accept", "Accept a proposed policy and activate it on all Cavra servers", "state"),
-            builder.CreateDecisionCommand("decline", "Decline a policy proposal, or withdraw one that you submitted", "state"),
+                new("PROPOSAL", proposal => proposal.ProposalId),
+                new("STATE", proposal => proposal.State),
+                new("BY", proposal => proposal.ProposedBy),
+                new("AT", proposal => proposal.ProposedAt.ToLocalTimeText()),
+                new("DECIDED BY", proposal => proposal.DecidedBy),
+                new("REASON", proposal => proposal.Reason)),
+            proposals.CreateShowCommand(context, "Show the changes in a policy proposal", proposals._text),
+            proposals.CreateAcceptCommand(context, "Accept a proposed policy and activate it on all Cavra servers"),
+            proposals.CreateDeclineCommand(context, "Decline a policy proposal, or withdraw one that you submitted"),
         };
+    }
+
+    protected override async Task<IApiPage<PolicyProposal>> ListAsync(ApiCommandContext call, string? state) =>
+        await call.Client.Policy.Proposals.GetAsync(new() { Limit = 200, State = state }, call.CancellationToken);
+
+    protected override Task<PolicyProposal> GetAsync(ApiCommandContext call, string id) =>
+        call.Client.Policy.Proposals[id].GetAsync(call.CancellationToken);
+
+    protected override Task<PolicyProposal> AcceptAsync(ApiCommandContext call, string id, string? notes) =>
+        call.Client.Policy.Proposals[id].Accept.PostAsync(new PolicyDecisionNotes { Notes = notes }, call.CancellationToken);
+
+    protected override Task<PolicyProposal> DeclineAsync(ApiCommandContext call, string id, string? notes) =>
+        call.Client.Policy.Proposals[id].Decline.PostAsync(new PolicyDecisionNotes { Notes = notes }, call.CancellationToken);
+
+    protected override async Task PrintAsync(ApiCommandContext call, PolicyProposal proposal)
+    {
+        call.Printer.PrintStatus($"{proposal.State}, proposed by {proposal.ProposedBy}: {proposal.Reason}");
+        PolicyPresetCommand.PrintPresetChange(call.Printer, proposal);
+        var showsText = call.GetValue(_text);
+        call.Printer.WriteLines(showsText ? proposal.Data : UnifiedDiffFormatter.FormatDiff(proposal.Former, proposal.Data));
+        if (!showsText) await PrintPastRunsAsync(call, proposal);
+    }
+
+    protected override string FormatDecision(PolicyProposal proposal) => $"{proposal.ProposalId}: {proposal.State}";
+
+    // The diff of a switch has one line, which does not show its effect.
+    private static async Task PrintPastRunsAsync(ApiCommandContext call, PolicyProposal proposal)
+    {
+        if (proposal.State != "open" || proposal.Preset.Length == 0) return;
+        var me = await call.Client.Me.GetAsync(call.CancellationToken);
+        if (me.Roles.Contains("admin", StringComparer.Ordinal))
+            await PolicyTryCommand.SimulatePolicyAsync(call, proposal.Data, call.Context.Time.GetUtcNow() - PolicyTryCommand.DefaultPeriod);
     }
 }

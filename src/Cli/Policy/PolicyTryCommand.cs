@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tokens;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Policy;
 
@@ -45,39 +46,37 @@ internal static class PolicyTryCommand
 
     internal static async Task<int> SimulatePolicyAsync(ApiCommandContext call, string text, DateTimeOffset startTime)
     {
-        var report = await call.Api.PostAsync("/api/v1/policy/trials", json =>
-        {
-            json.WriteString("data", text);
-            json.WriteString("since", startTime);
-        }, null, call.CancellationToken);
+        var since = startTime.ToString("O", CultureInfo.InvariantCulture);
+        var report = await call.Client.Policy.Trials.PostAsync(new PolicyTrial { Data = text, Since = since }, call.CancellationToken);
         if (call.Printer.TryPrintJson(report)) return ExitCodes.Ok;
-        var check = await call.Api.PostAsync("/api/v1/policy/check", json => json.WriteString("data", text), null, call.CancellationToken);
-        var changes = report.GetItems("changes").ToList();
-        call.Printer.PrintLine($"{report.GetText("runs")} runs since {report.GetLocalTimeText("since")}"
-            + (report.IsTrue("complete") ? "" : " (only the oldest runs were evaluated)")
-            + (report.GetText("unknown") is "0" ? "" : $"; {report.GetText("unknown")} could not be evaluated because data is missing"));
+        var check = await call.Client.Policy.Check.PostAsync(new PolicyText { Data = text }, call.CancellationToken);
+        call.Printer.PrintLine($"{report.Runs} runs since {report.Since.ToLocalTimeText()}"
+            + (report.Complete ? "" : " (only the oldest runs were evaluated)")
+            + (report.Unknown == 0 ? "" : $"; {report.Unknown} could not be evaluated because data is missing"));
         call.Printer.PrintTable(
-            changes, "no runs would be affected", new JsonTableColumn("RUNS", "runs"), new JsonTableColumn("WOULD", FormatEffect),
-            new JsonTableColumn("RULE", "rule"),
-            new JsonTableColumn("EXAMPLES",
-                c => string.Join(", ", c.GetItems("examples").Select(e => $"{e.GetText("ticket_id")} (run {e.GetText("session_id")})"))));
-        foreach (var warning in check.GetItems("doubts"))
-            call.Printer.PrintLine($"warning: line {warning.GetText("line")}: {warning.GetText("message")}");
-        foreach (var condition in report.GetItems("doubtful")) call.Printer.PrintLine(FormatConditionWarning(condition));
+            report.Changes,
+            "no runs would be affected",
+            new("RUNS", c => c.Runs.ToText()),
+            new("WOULD", FormatEffect),
+            new("RULE", c => c.Rule),
+            new("EXAMPLES", c => string.Join(", ", c.Examples.Select(e => $"{e.TicketId} (run {e.SessionId})"))));
+        foreach (var warning in check.Doubts)
+            call.Printer.PrintLine($"warning: line {warning.Line}: {warning.Message}");
+        foreach (var condition in report.Doubtful) call.Printer.PrintLine(FormatConditionWarning(condition));
         return ExitCodes.Ok;
     }
 
-    private static string FormatConditionWarning(JsonElement condition) =>
-        $"warning: the condition of {condition.GetText("requirement")} matched {(condition.GetText("held") == "0" ? "none" : "all")} of "
-            + $"{condition.GetText("runs")} runs";
+    private static string FormatConditionWarning(PolicyTrialCondition condition) =>
+        $"warning: the condition of {condition.Requirement} matched {(condition.Held == 0 ? "none" : "all")} of "
+            + $"{condition.Runs} runs";
 
-    private static string FormatEffect(JsonElement change) => change.GetText("effect") switch
+    private static string FormatEffect(PolicyTrialChange change) => change.Effect switch
     {
         "denied" => "be denied",
         "allowed" => "be allowed",
         "one_approval" => "ask for approval only once",
         "more_approvals" => "ask for approval at each step",
         "nobody" => "no longer require approval",
-        _ => $"require approval from {change.GetText("people")} {(change.GetText("people") == "1" ? "person" : "people")}",
+        _ => $"require approval from {change.People} {(change.People == 1 ? "person" : "people")}",
     };
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Retention;
 
@@ -9,8 +10,6 @@ namespace Cavra.Actors.Cli.Retention;
 /// </summary>
 internal static class RetentionCommands
 {
-    private const string ApiPath = "/api/v1/retention";
-
     internal static Command Create(CliContext context) => new("retention", "Manage data retention and legal holds")
     {
         CreateStatusCommand(context),
@@ -25,41 +24,45 @@ internal static class RetentionCommands
             "status",
             "Show the data retention rules and the cleanup status of expired data").WithApiHandler(context, "auditor", async call =>
         {
-            var status = await call.Api.GetAsync(ApiPath, call.CancellationToken);
+            var status = await call.Client.Retention.GetAsync(call.CancellationToken);
             if (call.Printer.TryPrintJson(status)) return ExitCodes.Ok;
-            var sweep = status.GetByPath("last_sweep");
-            var hasSwept = sweep.ValueKind == JsonValueKind.Object;
+            var sweep = status.LastSweep;
             call.Printer.PrintFields(
-                ("retention", status.IsTrue("enabled") ? "on" : "off: data is kept indefinitely"),
-                ("holds", status.GetText("holds")),
+                ("retention", status.Enabled ? "on" : "off: data is kept indefinitely"),
+                ("holds", status.Holds.ToText()),
                 (
                     "last cleanup",
-                    !hasSwept ? "none yet"
-                    : sweep.GetText("ended_at").Length > 0 ? $"finished {sweep.GetLocalTimeText("ended_at")}"
-                    : $"running since {sweep.GetLocalTimeText("began_at")}"
+                    !sweep.Exists ? "none yet"
+                    : sweep.EndedAt is not null ? $"finished {sweep.EndedAt.ToLocalTimeText()}"
+                    : $"running since {sweep.BeganAt.ToLocalTimeText()}"
                 ),
-                ("archived", hasSwept ? sweep.GetText("archived") : ""),
-                ("output removed", hasSwept ? sweep.GetText("output_removed") : ""),
-                ("events removed", hasSwept ? sweep.GetText("events_removed") : ""),
-                ("problem", hasSwept ? sweep.GetText("problem") : ""));
+                ("archived", sweep.Exists ? sweep.Archived.ToText() : ""),
+                ("output removed", sweep.Exists ? sweep.OutputRemoved.ToText() : ""),
+                ("events removed", sweep.Exists ? sweep.EventsRemoved.ToText() : ""),
+                ("problem", sweep.Problem));
             call.Printer.PrintTable(
-                status.GetItems("rules"), "", new JsonTableColumn("ENVIRONMENT", "environment"),
-                new JsonTableColumn("OUTPUT", r => FormatRetentionPeriod(r, "output_days")),
-                new JsonTableColumn("EVENTS", r => FormatRetentionPeriod(r, "events_days")));
-            return hasSwept && sweep.GetText("problem").Length > 0 ? ExitCodes.Failed : ExitCodes.Ok;
+                status.Rules,
+                "",
+                new("ENVIRONMENT", r => r.Environment),
+                new("OUTPUT", r => FormatRetentionPeriod(r.OutputDays)),
+                new("EVENTS", r => FormatRetentionPeriod(r.EventsDays)));
+            return sweep.Problem.Length > 0 ? ExitCodes.Failed : ExitCodes.Ok;
         });
 
     private static Command CreatePlanCommand(CliContext context) =>
         new Command("plan", "Preview which expired data the retention rules would delete in the next cleanup").WithApiHandler(context, "auditor", async call =>
         {
-            var plan = await call.Api.GetAsync(ApiPath + "/plan", call.CancellationToken);
+            var plan = await call.Client.Retention.Plan.GetAsync(call.CancellationToken);
             if (call.Printer.TryPrintJson(plan)) return ExitCodes.Ok;
             call.Printer.PrintTable(
-                plan.GetItems("items"), "retention is off: nothing would be removed", new JsonTableColumn("ENVIRONMENT", "environment"),
-                new JsonTableColumn("ARCHIVE", "archive"), new JsonTableColumn("REMOVE OUTPUT", "remove_output"),
-                new JsonTableColumn("REMOVE EVENTS", "remove_events"));
-            foreach (var run in plan.GetItems("items").SelectMany(e => e.GetItems("oldest")))
-                call.Printer.PrintLine($"run {run.GetText("session_id")} for {run.GetText("ticket_id")}, ended {run.GetLocalTimeText("ended_at")}");
+                plan.Items,
+                "retention is off: nothing would be removed",
+                new("ENVIRONMENT", p => p.Environment),
+                new("ARCHIVE", p => p.Archive.ToText()),
+                new("REMOVE OUTPUT", p => p.RemoveOutput.ToText()),
+                new("REMOVE EVENTS", p => p.RemoveEvents.ToText()));
+            foreach (var run in plan.Items.SelectMany(e => e.Oldest))
+                call.Printer.PrintLine($"run {run.SessionId} for {run.TicketId}, ended {run.EndedAt.ToLocalTimeText()}");
             return ExitCodes.Ok;
         });
 
@@ -68,14 +71,14 @@ internal static class RetentionCommands
             "holds",
             "List legal holds, which protect runs from being deleted by the retention rules").WithApiHandler(context, "auditor", async call =>
         {
-            var holds = await PagedListReader.ReadAllPagesAsync(call, ApiPath + "/holds?limit=200");
+            var holds = await call.Client.Retention.Holds.GetAllAsync(call.CancellationToken);
             return call.Printer.PrintPage(
                 holds,
                 "no legal holds",
-                new JsonTableColumn("HELD", h => $"{h.GetText("kind")} {h.GetText("subject")}"),
-                new JsonTableColumn("BY", "held_by"),
-                new JsonTableColumn("SINCE", h => h.GetLocalTimeText("held_at")),
-                new JsonTableColumn("REASON", "reason")
+                new("HELD", h => $"{h.Kind} {h.Subject}"),
+                new("BY", h => h.HeldBy),
+                new("SINCE", h => h.HeldAt.ToLocalTimeText()),
+                new("REASON", h => h.Reason)
             );
         });
 
@@ -90,13 +93,9 @@ internal static class RetentionCommands
             .WithApiHandler(context, "admin", async call =>
             {
                 RequireExactlyOneTarget(call.GetValue(run), call.GetValue(ticket));
-                var hold = await call.Api.PostAsync(ApiPath + "/holds", json =>
-                {
-                    if (call.GetValue(run) is { } id) json.WriteNumber("run", id);
-                    if (call.GetValue(ticket) is { } name) json.WriteString("ticket", name);
-                    json.WriteString("reason", call.GetValue(reason));
-                }, null, call.CancellationToken);
-                return call.Printer.PrintResponse(hold, $"{hold.GetText("kind")} {hold.GetText("subject")} is on legal hold");
+                var request = new HoldRequest { Run = call.GetValue(run), Ticket = call.GetValue(ticket), Reason = call.GetValue(reason) };
+                var hold = await call.Client.Retention.Holds.PostAsync(request, call.CancellationToken);
+                return call.Printer.PrintResponse(hold, $"{hold.Kind} {hold.Subject} is on legal hold");
             });
     }
 
@@ -110,8 +109,8 @@ internal static class RetentionCommands
             var id = call.GetValue(run) is { } number
                 ? string.Create(CultureInfo.InvariantCulture, $"run:{number}")
                 : $"ticket:{call.GetValue(ticket)}";
-            var hold = await call.Api.DeleteAsync($"{ApiPath}/holds/{Uri.EscapeDataString(id)}", call.CancellationToken);
-            return call.Printer.PrintResponse(hold, $"{hold.GetText("kind")} {hold.GetText("subject")} is no longer on legal hold");
+            var hold = await call.Client.Retention.Holds[id].DeleteAsync(call.CancellationToken);
+            return call.Printer.PrintResponse(hold, $"{hold.Kind} {hold.Subject} is no longer on legal hold");
         });
     }
 
@@ -129,5 +128,5 @@ internal static class RetentionCommands
         if (sessionId is null == ticket is null) throw new CliFailureException("specify either --run or --ticket.", ExitCodes.Usage);
     }
 
-    private static string FormatRetentionPeriod(JsonElement rule, string name) => rule.GetText(name) is { Length: > 0 } days ? $"{days} d" : "kept";
+    private static string FormatRetentionPeriod(long? days) => days is null ? "kept" : $"{days} d";
 }

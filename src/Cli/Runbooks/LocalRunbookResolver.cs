@@ -1,5 +1,4 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Uses;
 
@@ -45,9 +44,9 @@ internal sealed class LocalRunbookResolver(
         var pending = new Queue<string>(file.GetUsedRunbookIds());
         if (pending.Count == 0) return false;
         _serverRunbookIds ??= call is null ? []
-            : [.. (await PagedListReader.ReadAllPagesAsync(call, "/api/v1/runbooks?limit=200")).GetItems("items")
-                .Select(r => r.GetText("runbook_id"))];
-        var (seen, needsLocalLoad) = (new HashSet<string>(StringComparer.Ordinal), false);
+            : [.. (await call.Client.Runbooks.GetAllAsync(call.CancellationToken)).Items.Select(r => r.RunbookId)];
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        var needsLocalLoad = false;
         while (pending.TryDequeue(out var id))
         {
             if (!seen.Add(id)) continue;
@@ -61,9 +60,9 @@ internal sealed class LocalRunbookResolver(
 
         foreach (var id in needsLocalLoad && call is not null ? seen.Where(id => _serverRunbookIds.Contains(id) && !_files.ContainsKey(id)) : [])
         {
-            var stored = await call!.Api.GetAsync("/api/v1/runbooks/" + Uri.EscapeDataString(id), call.CancellationToken);
-            if (RunbookLoader.LoadStored(stored.GetProperty("runbook").GetRawText()).Runbook is { } runbook)
-                _stored[id] = new(runbook, stored.GetProperty("version").GetInt32());
+            var stored = await call!.Client.Runbooks[id].GetAsync(call.CancellationToken);
+            if (RunbookLoader.LoadStored(stored.Runbook.ToJsonString()).Runbook is { } runbook)
+                _stored[id] = new(runbook, (int)stored.Version);
         }
 
         return needsLocalLoad;

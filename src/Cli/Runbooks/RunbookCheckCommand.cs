@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Runbooks;
@@ -46,6 +45,9 @@ internal static class RunbookCheckCommand
         return command;
     }
 
+    private static string FormatNotes(PageFinding finding) =>
+        string.Join("; ", new[] { finding.Needs.IsEmpty ? null : "needs " + string.Join(", ", finding.Needs), finding.Why }.OfType<string>());
+
     private static bool CheckAndPrintFindings(CliOutputPrinter printer, RunbookFile file)
     {
         if (!file.IsMarkdown)
@@ -54,16 +56,12 @@ internal static class RunbookCheckCommand
         var text = Encoding.UTF8.GetString(file.Bytes);
         var findings = MarkdownCommandScanner.Scan(text);
         printer.PrintTable(
-            findings.Select(f => new JsonObject
-            {
-                ["line"] = f.Line,
-                ["found"] = FindingLabels[f.Kind],
-                ["what"] = AdHocRunbookBuilder.FormatStepName(f.Text),
-                ["note"] = string.Join("; ", new[] { f.Needs.IsEmpty ? null : "needs " + string.Join(", ", f.Needs), f.Why }.OfType<string>()),
-            }.ToJsonElement()),
+            findings,
             $"{file.Path}: no commands or numbered lists found",
-            new JsonTableColumn("LINE", "line"), new JsonTableColumn("TYPE", "found"), new JsonTableColumn("CONTENT", "what") { IsFreeText = true },
-            new JsonTableColumn("NOTES", "note") { IsWrapped = true });
+            new("LINE", f => f.Line.ToString(CultureInfo.InvariantCulture)),
+            new("TYPE", f => FindingLabels[f.Kind]),
+            new("CONTENT", f => AdHocRunbookBuilder.FormatStepName(f.Text)) { IsFreeText = true },
+            new("NOTES", FormatNotes) { IsWrapped = true });
         foreach (var warning in file.GetWarnings()) printer.PrintLine($"{file.Path}: warning: {warning}");
         if (!MarkdownCommandScanner.IsRunbook(text))
         {

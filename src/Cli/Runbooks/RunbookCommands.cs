@@ -41,19 +41,19 @@ internal static class RunbookCommands
             if (call.GetValue(stale) && filter.IsActive(call))
                 throw new CliFailureException("--stale cannot be combined with --search or --tag.", ExitCodes.Usage);
             if (call.GetValue(stale)) return await new StaleRunbookFinder(call).PrintStaleRunbooksAsync();
-            var runbooks = await filter.ReadMatchesAsync(call, $"/api/v1/runbooks?limit=200{(call.GetValue(retired) ? "&retired=true" : "")}");
+            var runbooks = await filter.ReadMatchesAsync(call, call.GetValue(retired));
             return call.Printer.PrintPage(
                 runbooks,
                 filter.IsActive(call) ? "no matching runbooks"
                 : call.GetValue(retired) ? "no archived runbooks" : $"no runbooks; add one with: {CliExecutable.Name} runbook apply FILE",
-                new JsonTableColumn("RUNBOOK", "runbook_id"),
-                new JsonTableColumn("VERSION", "version") { IsOptional = true },
-                new JsonTableColumn("TITLE", "title") { IsFreeText = true },
-                new JsonTableColumn("OWNER", "owner") { IsOptional = true },
-                new JsonTableColumn("ENVIRONMENTS", "environments"),
-                new JsonTableColumn("STEPS", "step_count") { IsOptional = true },
-                new JsonTableColumn("UPDATED", runbook => runbook.GetLocalTimeText("updated_at")) { IsOptional = true },
-                new JsonTableColumn("BY", "updated_by") { IsOptional = true });
+                new("RUNBOOK", runbook => runbook.RunbookId),
+                new("VERSION", runbook => runbook.Version.ToText()) { IsOptional = true },
+                new("TITLE", runbook => runbook.Title) { IsFreeText = true },
+                new("OWNER", runbook => runbook.Owner) { IsOptional = true },
+                new("ENVIRONMENTS", runbook => runbook.Environments.ToText()),
+                new("STEPS", runbook => runbook.StepCount.ToText()) { IsOptional = true },
+                new("UPDATED", runbook => runbook.UpdatedAt.ToLocalTimeText()) { IsOptional = true },
+                new("BY", runbook => runbook.UpdatedBy) { IsOptional = true });
         });
     }
 
@@ -64,16 +64,15 @@ internal static class RunbookCommands
         var command = new Command("show", "Show a runbook's source") { id, version };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var query = call.GetValue(version) is { } number ? $"?version={number}" : "";
-            var runbook = await call.Api.GetAsync($"/api/v1/runbooks/{Uri.EscapeDataString(call.GetValue(id))}{query}", call.CancellationToken);
-            if (call.Printer.IsJson || runbook.GetText("source").Length == 0)
+            var runbook = await call.Client.Runbooks[call.GetValue(id)].GetAsync(new() { Version = call.GetValue(version) }, call.CancellationToken);
+            if (call.Printer.IsJson || runbook.Source.Length == 0)
             {
                 call.Printer.PrintJson(runbook);
                 return ExitCodes.Ok;
             }
-            call.Printer.PrintStatus($"{runbook.GetText("runbook_id")} version {runbook.GetText("version")} {runbook.GetText("digest")}");
+            call.Printer.PrintStatus($"{runbook.RunbookId} version {runbook.Version} {runbook.Digest}");
             RunbookRefreshCommand.PrintDependencies(call.Printer, runbook);
-            call.Printer.WriteLines(runbook.GetText("source"));
+            call.Printer.WriteLines(runbook.Source);
             return ExitCodes.Ok;
         });
     }
@@ -104,7 +103,7 @@ internal static class RunbookCommands
             foreach (var document in documents)
             {
                 var saved = await RunbookFile.UploadAsync(
-                    call.Api, document, new(context, call.Printer), call.GetValue(replace), call.CancellationToken);
+                    call.Client, document, new(context, call.Printer), call.GetValue(replace), call.CancellationToken);
                 RunbookRefreshCommand.PrintSaveResult(call, saved);
                 await RunbookPolicySummaryPrinter.PrintPolicySummaryAsync(call, document);
             }

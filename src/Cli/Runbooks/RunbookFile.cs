@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.RegularExpressions;
-using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
@@ -90,8 +90,8 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         RunbookLoader.Load(Encoding.UTF8.GetString(Bytes), Format, resolver, DefaultId);
 
     /// <summary>Validates the runbook on the server.</summary>
-    internal Task<JsonElement> ValidateAsync(ApiClient api, CancellationToken cancellationToken) => api.SendAsync(
-        HttpMethod.Post, "/api/v1/runbooks/validate" + (IsNamedByFile ? "?id=" + DefaultId : ""), ToHttpContent(), cancellationToken);
+    internal Task<RunbookValidation> ValidateAsync(CavraClient client, CancellationToken cancellationToken) =>
+        client.Runbooks.Validate.PostAsync(ToHttpContent(), new() { Id = IsNamedByFile ? DefaultId : null }, cancellationToken);
 
     /// <summary>Throws if a file's name gives it the ID of another of the files, before either is saved.</summary>
     internal static void RejectCollidingNames(IEnumerable<RunbookFile> files)
@@ -145,16 +145,18 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     internal IReadOnlyList<string> GetPlaybookDirectories(string folderPath) =>
         RunbookLoader.ReadPlaybookDirectories(Encoding.UTF8.GetString(Bytes), Format, folderPath);
 
-    internal static async Task<JsonElement> UploadAsync(
-        ApiClient api, RunbookFile file, RunbookRequirementsInstaller requirements, bool shouldReplace, CancellationToken cancellationToken)
+    internal static async Task<SavedRunbook> UploadAsync(
+        CavraClient client, RunbookFile file, RunbookRequirementsInstaller requirements, bool shouldReplace, CancellationToken cancellationToken)
     {
         if (file.GetIdForUpload() is not { Length: > 0 } id)
-            throw await file.CreateMissingIdErrorAsync(api, cancellationToken);
-        var query = await RunbookFolderUploader.UploadFoldersAsync(api, file, requirements, cancellationToken);
-        if (file.IsNamedByFile)
-            query += $"{(query.Length == 0 ? '?' : '&')}file={Uri.EscapeDataString(NamingFileLocator.Locate(file.FullPath))}"
-                + (shouldReplace ? "&replace=true" : "");
-        return await api.SendAsync(HttpMethod.Put, $"/api/v1/runbooks/{Uri.EscapeDataString(id)}{query}", file.ToHttpContent(), cancellationToken);
+            throw await file.CreateMissingIdErrorAsync(client, cancellationToken);
+        var options = new RunbooksItemPutOptions
+        {
+            Folder = await RunbookFolderUploader.UploadFoldersAsync(client, file, requirements, cancellationToken),
+            File = file.IsNamedByFile ? NamingFileLocator.Locate(file.FullPath) : null,
+            Replace = file.IsNamedByFile && shouldReplace ? true : null,
+        };
+        return await client.Runbooks[id].PutAsync(file.ToHttpContent(), options, cancellationToken);
     }
 
     /// <summary>Returns the ID that the document declares or that its file name gives it, or null if the document cannot be read.</summary>
@@ -176,11 +178,10 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     /// <summary>
     /// Builds the error for a file without a readable ID. The server validates the document so that the error can point to the faulty line.
     /// </summary>
-    private async Task<CliFailureException> CreateMissingIdErrorAsync(ApiClient api, CancellationToken cancellationToken)
+    private async Task<CliFailureException> CreateMissingIdErrorAsync(CavraClient client, CancellationToken cancellationToken)
     {
-        var validation = IsJson ? default : await ValidateAsync(api, cancellationToken);
-        var problems = validation.GetItems("problems")
-            .Select(p => $"{Path}:{p.GetText("line")}:{p.GetText("column")}: {p.GetText("message")}").ToList();
+        var validation = IsJson ? RunbookValidation.Empty : await ValidateAsync(client, cancellationToken);
+        var problems = validation.Problems.Select(p => $"{Path}:{p.Line}:{p.Column}: {p.Message}").ToList();
         return new CliFailureException(
             problems.Count > 0 ? string.Join("\n  ", problems) : $"{Path} has no top-level runbook_id.",
             ExitCodes.Usage);
@@ -190,8 +191,7 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     {
         try
         {
-            using var document = JsonDocument.Parse(Bytes);
-            return document.RootElement.GetText("runbook_id");
+            return ApiValue.Parse(Encoding.UTF8.GetString(Bytes))["runbook_id"].Text;
         }
         catch (JsonException e)
         {

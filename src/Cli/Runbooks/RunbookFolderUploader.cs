@@ -1,8 +1,8 @@
 using System.Net.Http.Headers;
-using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Sessions;
+using FolderArchiveRequest = Cavra.Actors.Client.Models.FolderArchiveRequest;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -12,46 +12,42 @@ namespace Cavra.Actors.Cli.Runbooks;
 internal static class RunbookFolderUploader
 {
     /// <summary>Packs and uploads each directory.</summary>
-    /// <returns>The query string that attaches the archives to the request that saves the runbook.</returns>
-    internal static async Task<string> UploadFoldersAsync(
-        ApiClient api, RunbookFile file, RunbookRequirementsInstaller requirements, CancellationToken cancellationToken)
+    /// <returns>A <c>PATH:DIGEST</c> pair for each archive, which attaches it to the request that saves the runbook.</returns>
+    internal static async Task<List<string>> UploadFoldersAsync(
+        CavraClient client, RunbookFile file, RunbookRequirementsInstaller requirements, CancellationToken cancellationToken)
     {
-        var query = new StringBuilder();
+        var folders = new List<string>();
         foreach (var path in file.GetFolderPaths())
         {
             using var archive = await PackFolderAsync(file, path, requirements, cancellationToken);
-            await UploadArchiveAsync(api, archive, cancellationToken);
-            query.Append(query.Length == 0 ? '?' : '&').Append("folder=").Append(Uri.EscapeDataString($"{path}:{archive.Sha256}"));
+            await UploadArchiveAsync(client, archive, cancellationToken);
+            folders.Add($"{path}:{archive.Sha256}");
         }
 
-        return query.ToString();
+        return folders;
     }
 
     /// <summary>Uploads a small archive whole. Of a large archive, uploads only the parts that the server does not have.</summary>
-    private static async Task UploadArchiveAsync(ApiClient api, FolderArchive archive, CancellationToken cancellationToken)
+    private static async Task UploadArchiveAsync(CavraClient client, FolderArchive archive, CancellationToken cancellationToken)
     {
         var isSplit = archive.Parts.Count > 1;
-        var missing = isSplit ? await JoinPartsAsync(api, archive, cancellationToken) : [archive.Sha256];
+        var missing = isSplit ? await JoinPartsAsync(client, archive, cancellationToken) : [archive.Sha256];
         foreach (var part in archive.Parts.Where(part => missing.Contains(part.Sha256)).DistinctBy(part => part.Sha256))
         {
             using var body = new ByteArrayContent(await archive.ReadPartAsync(part, cancellationToken));
             body.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
-            await api.SendAsync(HttpMethod.Post, "/api/v1/input-files?name=folder.tar", body, cancellationToken);
+            await client.InputFiles.PostAsync(body, new() { Name = "folder.tar" }, cancellationToken);
         }
 
-        if (isSplit && missing.Count > 0) await JoinPartsAsync(api, archive, cancellationToken);
+        if (isSplit && missing.Count > 0) await JoinPartsAsync(client, archive, cancellationToken);
     }
 
     /// <summary>Asks the server to save the archive, and returns the digests of the parts that it still needs.</summary>
-    private static async Task<HashSet<string>> JoinPartsAsync(ApiClient api, FolderArchive archive, CancellationToken cancellationToken)
+    private static async Task<HashSet<string>> JoinPartsAsync(CavraClient client, FolderArchive archive, CancellationToken cancellationToken)
     {
-        var answer = await api.PutAsync($"/api/v1/folder-archives/{archive.Sha256}", json =>
-        {
-            json.WriteStartArray("parts");
-            foreach (var part in archive.Parts) json.WriteStringValue(part.Sha256);
-            json.WriteEndArray();
-        }, cancellationToken);
-        return answer.GetItems("missing_parts").Select(digest => digest.ToString()).ToHashSet(StringComparer.Ordinal);
+        var answer = await client.FolderArchives[archive.Sha256].PutAsync(
+            new FolderArchiveRequest { Parts = archive.Parts.Select(part => part.Sha256) }, cancellationToken);
+        return answer.MissingParts.ToHashSet(StringComparer.Ordinal);
     }
 
     private static async Task<FolderArchive> PackFolderAsync(

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -8,22 +8,31 @@ namespace Cavra.Actors.Cli.Runbooks;
 internal static class RunbookLifecycleCommands
 {
     internal static Command CreateRetireCommand(CliContext context) =>
-        CreateCommandWithReason(context, "retire", "Archive a runbook\n"
-            + "An archived runbook is hidden from the runbook list and cannot be started. Its past runs are kept.");
+        CreateCommandWithReason(
+            context,
+            "retire",
+            "Archive a runbook\nAn archived runbook is hidden from the runbook list and cannot be started. Its past runs are kept.",
+            (call, id, request) => call.Client.Runbooks[id].Retire.PostAsync(request, call.CancellationToken));
 
-    internal static Command CreateRestoreCommand(CliContext context) => CreateCommandWithReason(context, "restore", "Restore an archived runbook");
+    internal static Command CreateRestoreCommand(CliContext context) =>
+        CreateCommandWithReason(
+            context,
+            "restore",
+            "Restore an archived runbook",
+            (call, id, request) => call.Client.Runbooks[id].Restore.PostAsync(request, call.CancellationToken));
 
     internal static Command CreateRemoveCommand(CliContext context)
     {
         var id = CreateIdArgument();
         return new Command("remove", "Delete a runbook and all its versions (only if it has never run)") { id }.WithApiHandler(context, "admin", async call =>
         {
-            PrintStateChange(call, await call.Api.DeleteAsync(GetRunbookPath(call.GetValue(id)), call.CancellationToken));
+            PrintStateChange(call, await call.Client.Runbooks[call.GetValue(id)].DeleteAsync(call.CancellationToken));
             return ExitCodes.Ok;
         });
     }
 
-    private static Command CreateCommandWithReason(CliContext context, string verb, string description)
+    private static Command CreateCommandWithReason(
+        CliContext context, string verb, string description, Func<ApiCommandContext, string, RunbookLifeRequest, Task<RunbookLifeAnswer>> send)
     {
         var id = CreateIdArgument();
         var reason = new Option<string?>("--reason", "-r")
@@ -33,25 +42,20 @@ internal static class RunbookLifecycleCommands
         };
         return new Command(verb, description) { id, reason }.WithApiHandler(context, "admin", async call =>
         {
-            PrintStateChange(call, await call.Api.PostAsync($"{GetRunbookPath(call.GetValue(id))}/{verb}", json =>
-            {
-                if (call.GetValue(reason) is { } text) json.WriteString("reason", text);
-            }, null, call.CancellationToken));
+            PrintStateChange(call, await send(call, call.GetValue(id), new() { Reason = call.GetValue(reason) }));
             return ExitCodes.Ok;
         });
     }
 
-    private static void PrintStateChange(ApiCommandContext call, JsonElement response)
+    private static void PrintStateChange(ApiCommandContext call, RunbookLifeAnswer response)
     {
         if (call.Printer.TryPrintJson(response)) return;
-        call.Printer.PrintLine($"{response.GetText("runbook_id")} {response.GetText("state")}");
-        foreach (var dependent in response.GetItems("used_by").Select(ApiJsonExtensions.ToDisplayString))
+        call.Printer.PrintLine($"{response.RunbookId} {response.State}");
+        foreach (var dependent in response.UsedBy)
             call.Printer.PrintStatus(dependent.StartsWith("runbook ", StringComparison.Ordinal)
                 ? $"still used by {dependent}, which keeps its own copy of the steps; remove the reference before you save that runbook again"
                 : $"still referenced by {dependent}, which can no longer start this runbook");
     }
 
     private static Argument<string> CreateIdArgument() => new("RUNBOOK") { Description = "Runbook ID" };
-
-    private static string GetRunbookPath(string id) => $"/api/v1/runbooks/{Uri.EscapeDataString(id)}";
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -18,16 +17,13 @@ internal sealed class RunbookListFilter
 
     internal bool IsActive(ApiCommandContext call) => call.GetValue(Search) is not null || call.GetValue(Tags) is { Length: > 0 };
 
-    /// <param name="path">The API path of the list, with a query string.</param>
-    internal async Task<JsonElement> ReadMatchesAsync(ApiCommandContext call, string path)
+    internal async Task<RunbookSummaryPage> ReadMatchesAsync(ApiCommandContext call, bool isRetired)
     {
-        var page = await PagedListReader.ReadAllPagesAsync(
-            call, call.GetValue(Search) is { Length: > 0 } text ? $"{path}&text={Uri.EscapeDataString(text)}" : path);
-        if (call.GetValue(Tags) is not { Length: > 0 } tags) return page;
-        var matches = page.GetItems("items").Where(runbook =>
-            !tags.Except(runbook.GetItems("tags").Select(ApiJsonExtensions.ToDisplayString), StringComparer.OrdinalIgnoreCase).Any());
-        var filtered = JsonObject.Create(page)!;
-        filtered["items"] = new JsonArray([.. matches.Select(runbook => JsonObject.Create(runbook))]);
-        return filtered.ToJsonElement();
+        var text = call.GetValue(Search) is { Length: > 0 } words ? words : null;
+        var page = await call.Client.Runbooks.GetAllAsync(
+            new() { Limit = 200, Retired = isRetired ? true : null, Text = text }, call.CancellationToken);
+        return call.GetValue(Tags) is { Length: > 0 } tags
+            ? page.WithItems(page.Items.Where(runbook => !tags.Except(runbook.Tags, StringComparer.OrdinalIgnoreCase).Any()))
+            : page;
     }
 }

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
@@ -19,7 +19,7 @@ internal static class RunbookPolicySummaryPrinter
     {
         if (call.Printer.IsJson || file.GetId() is not { } id)
             return;
-        var plans = new List<(string Environment, JsonElement Plan)>();
+        var plans = new List<(string Environment, PreviewSheet Plan)>();
         foreach (var environment in Environments)
         {
             if (await TryPreviewPlanAsync(call, file, id, environment) is not { } plan)
@@ -32,34 +32,34 @@ internal static class RunbookPolicySummaryPrinter
             plans.RemoveAll(p => LacksTargets(p.Plan));
         foreach (var (environment, plan) in plans)
         {
-            var label = plan.GetText("environment_profile") == "prod-critical" ? "prod-critical" : environment;
+            var label = plan.EnvironmentProfile == "prod-critical" ? "prod-critical" : environment;
             foreach (var (line, i) in SummarizePlan(plan).Concat(ListReplacedActions(plan)).Select((line, i) => (line, i)))
                 call.Printer.PrintStatus($"  {(i == 0 ? label : "").PadRight(Math.Max(8, label.Length))} {line}");
-            if (RefusalFormatter.HasUnlistedProgram(plan.GetItems("problems").FirstOrDefault())) RefusalFormatter.PrintNextSteps(call, plan, file.Path);
+            if (plan.Problems is [var first, ..] && RefusalFormatter.HasUnlistedProgram(first))
+                RefusalFormatter.PrintNextSteps(call, plan, file.Path);
         }
     }
 
-    private static bool HasProblem(JsonElement plan, ApiError code) =>
-        plan.GetItems("problems").Any(p => p.ValueKind == JsonValueKind.Object && p.GetText("code") == code);
+    private static bool HasProblem(PreviewSheet plan, ApiError code) => plan.Problems.Any(p => p.Code == code);
 
-    private static bool LacksTargets(JsonElement plan) => HasProblem(plan, ApiError.HostsInvalid) || HasProblem(plan, ApiError.KubeClusterInvalid);
+    private static bool LacksTargets(PreviewSheet plan) => HasProblem(plan, ApiError.HostsInvalid) || HasProblem(plan, ApiError.KubeClusterInvalid);
 
     /// <summary>
     /// Returns the previewed plan, or null if the request fails. The summary is optional, so a failure must not fail the command.
     /// </summary>
-    private static async Task<JsonElement?> TryPreviewPlanAsync(ApiCommandContext call, RunbookFile file, string id, string environment)
+    private static async Task<PreviewSheet?> TryPreviewPlanAsync(ApiCommandContext call, RunbookFile file, string id, string environment)
     {
         try
         {
             try
             {
-                return await PreviewAsync("environment", environment);
+                return await PreviewAsync(new() { Environment = environment });
             }
             catch (CliFailureException error) when (EnvironmentProfileSelector.IsFieldRejected(error, "environment"))
             {
                 // A server of an earlier release gives prod-critical to a prod-only runbook, if the request names no profile.
                 return (environment == "prod" ? await TryPreviewProdOnlyAsync() : null)
-                    ?? await PreviewAsync("environment_profile", EnvironmentProfileSelector.GetStandardProfile(environment));
+                    ?? await PreviewAsync(new() { EnvironmentProfile = EnvironmentProfileSelector.GetStandardProfile(environment) });
             }
         }
         catch (CliFailureException)
@@ -67,11 +67,11 @@ internal static class RunbookPolicySummaryPrinter
             return null;
         }
 
-        async Task<JsonElement?> TryPreviewProdOnlyAsync()
+        async Task<PreviewSheet?> TryPreviewProdOnlyAsync()
         {
             try
             {
-                return await PreviewAsync("environment_profile", null) is var plan && plan.GetText("environment") == "prod" ? plan : null;
+                return await PreviewAsync(new()) is var plan && plan.Environment == "prod" ? plan : null;
             }
             catch (CliFailureException error) when (error.Code == ApiError.EnvironmentProfileNotDerivable)
             {
@@ -79,42 +79,41 @@ internal static class RunbookPolicySummaryPrinter
             }
         }
 
-        Task<JsonElement> PreviewAsync(string field, string? value) => call.Api.PostAsync("/api/v1/executions/preview", json =>
+        Task<PreviewSheet> PreviewAsync(PreviewRequest request)
         {
-            json.WriteString("ticket_id", $"PLAN-{id}");
-            json.WriteString(field, value);
-            json.WriteString("runbook_id", id);
-            json.WriteString("draft", file.Bytes);
-        }, null, call.CancellationToken);
+            request.TicketId = $"PLAN-{id}";
+            request.RunbookId = id;
+            request.Draft = Encoding.UTF8.GetString(file.Bytes);
+            return call.Client.Executions.Preview.PostAsync(request, call.CancellationToken);
+        }
     }
 
     /// <summary>Returns the warnings about <c>on_failure</c>, which depend on the environment. The command has printed the file's own.</summary>
-    private static IEnumerable<string> ListReplacedActions(JsonElement plan) =>
+    private static IEnumerable<string> ListReplacedActions(PreviewSheet plan) =>
         HasProblem(plan, ApiError.EnvironmentNotAllowed)
             ? []
-            : plan.GetItems("warnings").Select(w => ApiJsonExtensions.ToDisplayString(w))
-                .Where(w => w.StartsWith("on_failure: ", StringComparison.Ordinal)).Select(w => "warning: " + w);
+            : plan.Warnings.Where(w => w.StartsWith("on_failure: ", StringComparison.Ordinal)).Select(w => "warning: " + w);
 
-    private static IEnumerable<string> SummarizePlan(JsonElement plan)
+    private static IEnumerable<string> SummarizePlan(PreviewSheet plan)
     {
-        var problems = plan.GetItems("problems").Where(p => p.ValueKind == JsonValueKind.Object).ToList();
-        if (problems.Exists(p => p.GetText("code") == ApiError.EnvironmentNotAllowed))
+        var problems = plan.Problems;
+        if (HasProblem(plan, ApiError.EnvironmentNotAllowed))
             return [];
         if (problems is [var first, ..] && RefusalFormatter.HasUnlistedProgram(first))
-            return [$"denied: {RefusalFormatter.RemoveAdvice(first.GetText("detail"))}"];
-        if (problems.Find(p => p.GetText("code") != ApiError.QuorumUnsatisfiable) is { ValueKind: JsonValueKind.Object } problem)
-            return [$"{(problem.GetText("code") == ApiError.InputsInvalid ? "depends on inputs" : "denied")}: {problem.GetText("detail")}"];
-        var gatedSteps = plan.GetItems("steps").Where(s => s.GetText("gate.quorum").Length > 0 && !s.IsTrue("gate.automatic")).ToList();
+            return [$"denied: {RefusalFormatter.RemoveAdvice(first.Detail)}"];
+        if (problems.FirstOrDefault(p => p.Code != ApiError.QuorumUnsatisfiable) is { } problem)
+            return [$"{(problem.Code == ApiError.InputsInvalid ? "depends on inputs" : "denied")}: {problem.Detail}"];
+        var gatedSteps = plan.Steps.Where(s => s.Gate.Quorum.Length > 0 && !s.Gate.Automatic).ToList();
         if (gatedSteps.Count == 0)
             return ["no approval required"];
-        var rules = gatedSteps.SelectMany(s => s.GetItems("rules")).ToList();
+        var rules = gatedSteps.SelectMany(s => s.Rules).ToList();
         // Report the highest quorum that any step requires.
-        var quorum = gatedSteps.Select(s => s.GetText("gate.quorum")).Max(StringComparer.Ordinal);
+        var quorum = gatedSteps.Select(s => s.Gate.Quorum).Max(StringComparer.Ordinal);
         return
         [
-            $"requires approval ({quorum}): {ApprovalReasonFormatter.FormatReasons(rules.Select(Client.Models.RuleHit.Create))}",
-            .. problems.Select(p => $"cannot start yet: {p.GetText("detail")}"),
-            .. ApprovalReasonFormatter.GetRemedies(rules.Select(Client.Models.RuleHit.Create)).Select(r => $"To change this: {r}."),
+            $"requires approval ({quorum}): {ApprovalReasonFormatter.FormatReasons(rules)}",
+            .. problems.Select(p => $"cannot start yet: {p.Detail}"),
+            .. ApprovalReasonFormatter.GetRemedies(rules).Select(r => $"To change this: {r}."),
         ];
     }
 }

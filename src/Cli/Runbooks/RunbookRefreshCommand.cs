@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Http.Headers;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -22,13 +23,12 @@ internal static class RunbookRefreshCommand
         {
             foreach (var id in call.GetValue(ids))
             {
-                var path = "/api/v1/runbooks/" + Uri.EscapeDataString(id);
-                var runbook = await call.Api.GetAsync(path, call.CancellationToken);
-                using var source = new ByteArrayContent(Encoding.UTF8.GetBytes(runbook.GetText("source")))
+                var runbook = await call.Client.Runbooks[id].GetAsync(call.CancellationToken);
+                using var source = new ByteArrayContent(Encoding.UTF8.GetBytes(runbook.Source))
                 {
-                    Headers = { ContentType = new MediaTypeHeaderValue(runbook.GetText("content_type")) },
+                    Headers = { ContentType = new MediaTypeHeaderValue(runbook.ContentType) },
                 };
-                PrintSaveResult(call, await call.Api.PutIfMatchAsync(path, source, runbook.GetText("digest"), call.CancellationToken));
+                PrintSaveResult(call, await call.Client.Runbooks[id].PutAsync(source, new() { IfMatch = runbook.Digest }, call.CancellationToken));
             }
 
             return ExitCodes.Ok;
@@ -36,35 +36,34 @@ internal static class RunbookRefreshCommand
     }
 
     /// <summary>Prints the saved version, any warnings, and the runbooks that still use an earlier version.</summary>
-    internal static void PrintSaveResult(ApiCommandContext call, JsonElement stored)
+    internal static void PrintSaveResult(ApiCommandContext call, SavedRunbook stored)
     {
         if (call.Printer.TryPrintJson(stored)) return;
-        var uses = string.Concat(
-            stored.GetItems("uses").Where(IsDirectDependency).Select(u => $", uses {u.GetText("runbook_id")} version {u.GetText("version")}"));
+        var uses = string.Concat(stored.Uses.Where(IsDirectDependency).Select(u => $", uses {u.RunbookId} version {u.Version}"));
         call.Printer.PrintLine(
-            $"{stored.GetText("runbook_id")}: version {stored.GetText("version")}{(stored.IsTrue("unchanged") ? ", unchanged" : "")}{uses}"
+            $"{stored.RunbookId}: version {stored.Version}{(stored.Unchanged ? ", unchanged" : "")}{uses}"
         );
-        foreach (var dependent in stored.GetItems("used_by").Select(ApiJsonExtensions.ToDisplayString))
+        foreach (var dependent in stored.UsedBy)
             call.Printer.PrintStatus($"{dependent} still uses an earlier version; to update it: {FormatRefreshCommand(dependent.Split(' ')[^1])}");
-        foreach (var warning in stored.GetItems("warnings")) call.Printer.PrintStatus("warning: " + ApiJsonExtensions.ToDisplayString(warning));
+        foreach (var warning in stored.Warnings) call.Printer.PrintStatus("warning: " + warning);
     }
 
     /// <summary>Prints the runbooks that a saved runbook uses, with the command that updates each outdated one.</summary>
-    internal static void PrintDependencies(CliOutputPrinter printer, JsonElement runbook)
+    internal static void PrintDependencies(CliOutputPrinter printer, RunbookVersion runbook)
     {
-        foreach (var dependency in runbook.GetItems("uses"))
+        foreach (var dependency in runbook.Uses)
         {
-            var through = dependency.GetItems("through").Select(ApiJsonExtensions.ToDisplayString).ToList();
-            var newest = dependency.GetText("newest_version");
-            var state = newest.Length == 0 ? ", which was removed"
-                : newest == dependency.GetText("version") ? ""
-                : $"; to update to version {newest}: {FormatRefreshCommand([.. Enumerable.Reverse(through), runbook.GetText("runbook_id")])}";
+            var through = dependency.Through;
+            var newest = dependency.NewestVersion;
+            var state = newest is null ? ", which was removed"
+                : newest == dependency.Version ? ""
+                : $"; to update to version {newest}: {FormatRefreshCommand([.. through.Reverse(), runbook.RunbookId])}";
             var via = through.Count == 0 ? "" : $" through {string.Join(" and ", through)}";
-            printer.PrintStatus($"uses {dependency.GetText("runbook_id")} version {dependency.GetText("version")}{via}{state}");
+            printer.PrintStatus($"uses {dependency.RunbookId} version {dependency.Version}{via}{state}");
         }
     }
 
     private static string FormatRefreshCommand(params string[] ids) => $"{CliExecutable.Name} runbook refresh {string.Join(' ', ids)}";
 
-    private static bool IsDirectDependency(JsonElement dependency) => !dependency.GetItems("through").Any();
+    private static bool IsDirectDependency(RunbookUseView dependency) => dependency.Through.Count == 0;
 }

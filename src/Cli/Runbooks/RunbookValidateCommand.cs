@@ -1,8 +1,7 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -52,34 +51,15 @@ internal static class RunbookValidateCommand
 
             var resolver = new LocalRunbookResolver(null, specifiedFiles, f => f.ReadSiblingFiles(context));
             await resolver.ResolveReferencesAsync(file);
-            var result = BuildValidationResult(file.LoadRunbook(resolver), file.GetWarnings());
+            var result = RunbookValidationBuilder.FromLoadResult(file.LoadRunbook(resolver), file.GetWarnings());
             allValid &= PrintValidationResult(printer, path, AddPlaybookWarnings(result, file));
         }
 
         return allValid ? ExitCodes.Ok : ExitCodes.Failed;
     }
 
-    private static JsonElement AddPlaybookWarnings(JsonElement result, RunbookFile file)
-    {
-        if (LocalPlaybookScanner.FindWarnings(file).ToList() is not [_, ..] warnings) return result;
-        var extended = JsonObject.Create(result)!;
-        extended["warnings"] = new JsonArray([.. result.GetItems("warnings").Select(w => w.GetString()).Concat(warnings).Select(w => JsonValue.Create(w))]);
-        return extended.ToJsonElement();
-    }
-
-    private static JsonElement BuildValidationResult(RunbookLoadResult loaded, IEnumerable<string> warnings) => new JsonObject
-    {
-        ["valid"] = loaded.IsValid,
-        ["problems"] = new JsonArray([.. loaded.Problems.Select(p => new JsonObject
-        {
-            ["line"] = p.Line,
-            ["column"] = p.Column,
-            ["path"] = p.Path,
-            ["message"] = p.Message,
-            ["code"] = p.Code,
-        })]),
-        ["warnings"] = new JsonArray([.. (loaded.IsValid ? warnings : []).Select(w => JsonValue.Create(w))]),
-    }.ToJsonElement();
+    private static RunbookValidation AddPlaybookWarnings(RunbookValidation result, RunbookFile file) =>
+        LocalPlaybookScanner.FindWarnings(file).ToList() is [_, ..] warnings ? RunbookValidationBuilder.AddWarnings(result, warnings) : result;
 
     /// <summary>Reads a file, or returns null and an error message, so that one unreadable file does not stop validation of the rest.</summary>
     private static RunbookFile? ReadFileOrNull(CliContext context, string path, out string? problem)
@@ -99,30 +79,29 @@ internal static class RunbookValidateCommand
     /// <summary>
     /// Validates a file on the server or, if it references unsaved local files, locally. The result has the same format either way.
     /// </summary>
-    private static async Task<JsonElement> ValidateFileAsync(
+    private static async Task<RunbookValidation> ValidateFileAsync(
         CliContext context, ApiCommandContext call, RunbookFile file, IReadOnlyList<RunbookFile> specifiedFiles)
     {
         var resolver = new LocalRunbookResolver(call, specifiedFiles, f => f.ReadSiblingFiles(context));
         if (!await resolver.ResolveReferencesAsync(file))
-            return await file.ValidateAsync(call.Api, call.CancellationToken);
+            return await file.ValidateAsync(call.Client, call.CancellationToken);
         var loaded = file.LoadRunbook(resolver);
         var filesToApply = string.Join(' ', resolver.DiscoveredFiles.Select(f => f.Path).Prepend(file.Path));
-        return BuildValidationResult(loaded, resolver.DiscoveredFiles.Select(f =>
+        return RunbookValidationBuilder.FromLoadResult(loaded, resolver.DiscoveredFiles.Select(f =>
             $"{f.GetId()} is not saved yet, so its steps were read from {f.Path}. To save the runbooks together: {CliExecutable.Name} runbook apply "
                 + $"{filesToApply}").Concat(file.GetWarnings()));
     }
 
     private static bool PrintReadError(CliOutputPrinter printer, string message)
     {
-        var problem = new JsonObject { ["line"] = 1, ["column"] = 1, ["path"] = "", ["message"] = message };
-        if (printer.IsJson) printer.PrintJson(new JsonObject { ["valid"] = false, ["problems"] = new JsonArray(problem) }.ToJsonElement());
+        if (printer.IsJson) printer.PrintJson(RunbookValidationBuilder.FromReadError(message));
         else printer.PrintLine(message);
         return false;
     }
 
-    private static bool PrintValidationResult(CliOutputPrinter printer, string file, JsonElement result)
+    private static bool PrintValidationResult(CliOutputPrinter printer, string file, RunbookValidation result)
     {
-        var isValid = result.IsTrue("valid");
+        var isValid = result.Valid;
         if (printer.IsJson)
         {
             printer.PrintJson(result);
@@ -130,14 +109,14 @@ internal static class RunbookValidateCommand
         }
 
         if (isValid) printer.PrintLine($"{file}: valid");
-        foreach (var problem in result.GetItems("problems"))
+        foreach (var problem in result.Problems)
         {
-            var code = problem.GetText("code") is { Length: > 0 } problemCode ? $" [{problemCode}]" : "";
+            var code = problem.Code is { Length: > 0 } problemCode ? $" [{problemCode}]" : "";
             printer.PrintLine(
-                $"{file}:{problem.GetText("line")}:{problem.GetText("column")}: {problem.GetText("path")}: {problem.GetText("message")}{code}");
+                $"{file}:{problem.Line}:{problem.Column}: {problem.Path}: {problem.Message}{code}");
         }
 
-        foreach (var warning in result.GetItems("warnings")) printer.PrintLine($"{file}: warning: {ApiJsonExtensions.ToDisplayString(warning)}");
+        foreach (var warning in result.Warnings) printer.PrintLine($"{file}: warning: {warning}");
         return isValid;
     }
 }

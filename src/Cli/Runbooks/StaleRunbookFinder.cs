@@ -1,6 +1,7 @@
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
@@ -14,42 +15,33 @@ internal sealed class StaleRunbookFinder(ApiCommandContext call)
     private static readonly TimeSpan StaleAfter = TimeSpan.FromDays(90);
     private static readonly string[] Phases = ["prechecks", "steps", "postchecks"];
 
-    private readonly Dictionary<string, bool> _selectorMatchCache = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Environment, string Selector), bool> _selectorMatchCache = [];
     private HashSet<string>? _credentials;
 
     internal async Task<int> PrintStaleRunbooksAsync()
     {
         _credentials = await GetCredentialIdsAsync();
-        var stale = new JsonArray();
-        foreach (var id in (await PagedListReader.ReadAllPagesAsync(call, "/api/v1/runbooks?limit=200")).GetItems("items")
-            .Select(r => r.GetText("runbook_id")))
+        var stale = new List<(StaleRunbook Runbook, DateTimeOffset? LastSuccess)>();
+        foreach (var id in (await call.Client.Runbooks.GetAllAsync(call.CancellationToken)).Items.Select(r => r.RunbookId))
         {
-            var latestPage = await call.Api.GetAsync(
-                $"/api/v1/executions?limit=1&steps=false&state=completed&runbook_id={Uri.EscapeDataString(id)}", call.CancellationToken);
-            var lastSuccess = latestPage.GetItems("items").FirstOrDefault();
-            var missing = await FindMissingReferencesAsync(
-                await call.Api.GetAsync($"/api/v1/runbooks/{Uri.EscapeDataString(id)}", call.CancellationToken));
-            var isOld = lastSuccess.ValueKind != JsonValueKind.Object
-                || lastSuccess.GetByPath("created_at").GetDateTimeOffset() < call.Context.Time.GetUtcNow() - StaleAfter;
-            if (!isOld && missing.Count == 0) continue;
-            stale.Add((JsonNode)new JsonObject
-            {
-                ["runbook_id"] = id,
-                ["last_worked"] = lastSuccess.ValueKind == JsonValueKind.Object ? lastSuccess.GetText("created_at") : null,
-                ["environment"] = lastSuccess.GetText("environment"),
-                ["requested_by"] = lastSuccess.GetText("requested_by"),
-                ["gone"] = new JsonArray([.. missing.Select(name => JsonValue.Create(name))]),
-            });
+            var latestPage = await call.Client.Executions.GetAsync(
+                new() { Limit = 1, Steps = false, State = SessionStateValues.Completed, RunbookId = id }, call.CancellationToken);
+            var run = latestPage.Items is [var latest, ..] ? latest : SessionView.Empty;
+            var missing = await FindMissingReferencesAsync(await call.Client.Runbooks[id].GetAsync(call.CancellationToken));
+            var isRecent = run.CreatedAt >= call.Context.Time.GetUtcNow() - StaleAfter;
+            if (isRecent && missing.Count == 0) continue;
+            stale.Add((new(id, run.Exists ? run.CreatedAt.ToText() : null, run.Environment, run.RequestedBy, missing), run.CreatedAt));
         }
 
-        return call.Printer.PrintPage(
-            new JsonObject { ["items"] = stale }.ToJsonElement(),
+        var list = new StaleRunbookList(stale.ConvertAll(row => row.Runbook));
+        return call.Printer.PrintResponse(ApiValue.Serialize(list, RunbookJsonContext.Default.StaleRunbookList), () => call.Printer.PrintTable(
+            stale,
             $"no stale runbooks: all succeeded in the last {StaleAfter.Days} days and have no missing references",
-            new JsonTableColumn("RUNBOOK", "runbook_id"),
-            new JsonTableColumn("LAST SUCCESS", r => r.GetText("last_worked").Length > 0 ? r.GetLocalTimeText("last_worked") : "never"),
-            new JsonTableColumn("ENVIRONMENT", "environment"),
-            new JsonTableColumn("BY", "requested_by"),
-            new JsonTableColumn("MISSING", "gone"));
+            new("RUNBOOK", row => row.Runbook.RunbookId),
+            new("LAST SUCCESS", row => row.LastSuccess is null ? "never" : row.LastSuccess.ToLocalTimeText()),
+            new("ENVIRONMENT", row => row.Runbook.Environment),
+            new("BY", row => row.Runbook.RequestedBy),
+            new("MISSING", row => row.Runbook.Gone.ToText())));
     }
 
     /// <summary>Returns the IDs of all credentials, or null if the user is not allowed to list them.</summary>
@@ -57,8 +49,8 @@ internal sealed class StaleRunbookFinder(ApiCommandContext call)
     {
         try
         {
-            var credentials = await PagedListReader.ReadAllPagesAsync(call, "/api/v1/credentials?limit=200");
-            return [.. credentials.GetItems("items").Select(c => c.GetText("credential_id"))];
+            var credentials = await call.Client.Credentials.GetAllAsync(call.CancellationToken);
+            return [.. credentials.Items.Select(c => c.CredentialId)];
         }
         catch (CliFailureException e) when (e.Code == ApiError.Forbidden)
         {
@@ -67,15 +59,15 @@ internal sealed class StaleRunbookFinder(ApiCommandContext call)
         }
     }
 
-    private async Task<List<string>> FindMissingReferencesAsync(JsonElement runbook)
+    private async Task<List<string>> FindMissingReferencesAsync(RunbookVersion stored)
     {
-        var missing = runbook.GetItems("uses").Where(u => u.GetByPath("newest_version").ValueKind == JsonValueKind.Null)
-            .Select(u => u.GetText("runbook_id")).ToList();
-        var steps = Phases.SelectMany(phase => runbook.GetItems("runbook." + phase)).ToList();
+        var missing = stored.Uses.Where(u => u.NewestVersion is null).Select(u => u.RunbookId).ToList();
+        // The definition has the format of a runbook file. Its loader is not part of the native CLI.
+        var steps = Phases.SelectMany(phase => stored.Runbook[phase].Items).ToList();
         if (_credentials is { } credentialIds)
-            missing.AddRange(steps.SelectMany(s => s.GetItems("credentials")).Select(c => c.GetText("id")).Where(c => !credentialIds.Contains(c)));
-        var environments = runbook.GetItems("runbook.environments").Select(ApiJsonExtensions.ToDisplayString).ToList();
-        foreach (var selector in steps.Select(s => s.GetText("hosts")).Where(h => h.Length > 0).Distinct())
+            missing.AddRange(steps.SelectMany(s => s["credentials"].Items).Select(c => c["id"].Text).Where(c => !credentialIds.Contains(c)));
+        var environments = stored.Runbook["environments"].Items.Select(e => e.Text).ToList();
+        foreach (var selector in steps.Select(s => s["hosts"].Text).Where(h => h.Length > 0).Distinct())
             if (!selector.Contains("{{", StringComparison.Ordinal) && !await MatchesAnyHostAsync(selector, environments))
                 missing.Add($"hosts {selector}");
         return [.. missing.Distinct(StringComparer.Ordinal)];
@@ -85,10 +77,14 @@ internal sealed class StaleRunbookFinder(ApiCommandContext call)
     {
         foreach (var environment in environments)
         {
-            var key = $"environment={environment}&selector={Uri.EscapeDataString(selector)}";
-            if (!_selectorMatchCache.TryGetValue(key, out var hasMatch))
-                _selectorMatchCache[key] = hasMatch = (await call.Api.GetAsync("/api/v1/host-selection?" + key, call.CancellationToken))
-                    .GetItems("hosts").Any();
+            if (!_selectorMatchCache.TryGetValue((environment, selector), out var hasMatch))
+            {
+                var selection = await call.Client.HostSelection.GetAsync(
+                    new() { Environment = environment, Selector = selector }, call.CancellationToken);
+                hasMatch = selection.Hosts.Count > 0;
+                _selectorMatchCache[(environment, selector)] = hasMatch;
+            }
+
             if (hasMatch) return true;
         }
 

@@ -46,7 +46,7 @@ internal static class RunShowCommand
         PrintSummary(printer, session, ConsoleLinks.GetRunUrl(call, session.SessionId), verbose);
         printer.PrintLine("");
         PrintSteps(printer, session, verbose);
-        foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session.Json)) printer.PrintLine(line);
+        foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session)) printer.PrintLine(line);
         if (BriefResponseReader.IsExcerpt(session)) RunTotalsPrinter.PrintTotals(printer, session);
         else PrintAllHostResults(printer, session);
         // Leave out approvals that the policy granted or that ended without a vote.

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Schedules;
@@ -74,21 +75,21 @@ internal sealed class ScheduleAddCommand
 
     private async Task<int> AddScheduleAsync(ApiCommandContext call)
     {
-        var writeTiming = _timing.CreateBodyWriter(call);
-        var values = (await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_inputs) ?? []))
-            .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
-        var environment = call.GetValue(_environment);
-        EnvironmentProfileSelector.Validate(call.GetValue(_profile), environment);
-        JsonElement stored;
+        var request = await CreateRequestAsync(call);
+        var resource = call.Client.Schedules[call.GetValue(_name)];
+        Schedule stored;
         try
         {
-            stored = await SaveAsync(call.GetValue(_profile));
+            stored = await resource.PutAsync(request, call.CancellationToken);
         }
-        catch (CliFailureException e) when (environment is not null && EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
+        catch (CliFailureException e) when (call.GetValue(_environment) is { } environment
+            && EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
         {
-            stored = await SaveAsync(await EnvironmentProfileSelector.SelectForOldServerAsync(call, environment, call.GetValue(_runbook), "SCHEDULE-1"));
+            request.Environment = null;
+            request.EnvironmentProfile = await EnvironmentProfileSelector.SelectForOldServerAsync(call, environment, request.RunbookId, "SCHEDULE-1");
+            stored = await resource.PutAsync(request, call.CancellationToken);
         }
-        catch (CliFailureException e) when (e.Problem.GetText("errors.environment_profile") is var problem
+        catch (CliFailureException e) when (e.Details.Errors.GetValueOrDefault("environment_profile")?.ToText() is { } problem
             && problem.Contains("several environments", StringComparison.Ordinal))
         {
             // The server reports this as a field error, but it has the same next steps as for a run.
@@ -96,34 +97,29 @@ internal sealed class ScheduleAddCommand
         }
 
         return ScheduleCommands.PrintSchedule(call, stored);
-
-        Task<JsonElement> SaveAsync(string? profile) => PutScheduleAsync(call, profile, values, writeTiming);
     }
 
-    private Task<JsonElement> PutScheduleAsync(
-        ApiCommandContext call, string? profile, IReadOnlyList<(string Name, JsonElement Value)> values, Action<Utf8JsonWriter> writeTiming)
+    private async Task<ScheduleRequest> CreateRequestAsync(ApiCommandContext call)
     {
-        return call.Api.PutAsync(ScheduleCommands.Resource.GetResourcePath(call.GetValue(_name)), json =>
+        var timing = _timing.CreateRequest(call);
+        var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_inputs) ?? []);
+        var profile = call.GetValue(_profile);
+        EnvironmentProfileSelector.Validate(profile, call.GetValue(_environment));
+        var request = new ScheduleRequest
         {
-            json.WriteString("runbook_id", call.GetValue(_runbook));
-            json.WriteString("ticket_id", call.GetValue(_ticket));
-            json.WriteString("environment_profile", profile);
-            if (profile is null && call.GetValue(_environment) is { } environment) json.WriteString("environment", environment);
-            json.WriteString("validation_mode", call.GetValue(_mode));
-            json.WriteString("reason", call.GetValue(_reason));
-            json.WriteString("catch_up", call.GetValue(_catchUp));
-            json.WriteString("max_lateness", call.GetValue(_lateness));
-            if (call.GetValue(_readOnly)) json.WriteBoolean("only_reads", true);
-            json.WriteStartObject("inputs");
-            foreach (var (input, value) in values)
-            {
-                json.WritePropertyName(input);
-                value.WriteTo(json);
-            }
-
-            json.WriteEndObject();
-            writeTiming(json);
-            if (!call.GetValue(_replace)) json.WriteNumber("version", 0);
-        }, call.CancellationToken);
+            RunbookId = call.GetValue(_runbook),
+            TicketId = call.GetValue(_ticket),
+            EnvironmentProfile = profile,
+            Environment = profile is null ? call.GetValue(_environment) : null,
+            ValidationMode = call.GetValue(_mode),
+            Reason = call.GetValue(_reason),
+            CatchUp = call.GetValue(_catchUp),
+            MaxLateness = call.GetValue(_lateness),
+            OnlyReads = call.GetValue(_readOnly) ? true : null,
+            Inputs = inputs,
+            Version = call.GetValue(_replace) ? null : 0,
+        };
+        timing.CopyTo(request);
+        return request;
     }
 }

@@ -1,13 +1,14 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Schedules;
 
 /// <summary>Implements <c>cavra schedule</c>, which manages recurring runs (see docs/guides/schedules.md).</summary>
 internal static class ScheduleCommands
 {
-    internal static readonly ResourceCommandFactory Resource = new("/api/v1/schedules", "schedule");
+    internal static readonly ResourceCommandFactory<Schedule> Resource = new("schedule", client => client.Schedules);
 
     internal static Command Create(CliContext context) => new("schedule", "Manage scheduled runs")
     {
@@ -17,57 +18,55 @@ internal static class ScheduleCommands
         CreateShowCommand(context),
         CreateNextCommand(context),
         CreateRunNowCommand(context),
-        CreatePauseOrResumeCommand(context, "pause", "Pause a schedule", needsReason: true),
-        CreatePauseOrResumeCommand(context, "resume", "Resume a paused schedule\n"
-            + "Runs start again at their scheduled times.", needsReason: false),
+        CreatePauseCommand(context),
+        CreateResumeCommand(context),
         Resource.CreateRemoveCommand(context, "operator", "Remove a schedule and its history\n"
             + "Runs that the schedule has already started are not stopped."),
     };
 
     /// <summary>Prints a schedule and its next run times, or the raw response for JSON output.</summary>
-    internal static int PrintSchedule(ApiCommandContext call, JsonElement schedule) => call.Printer.PrintResponse(schedule, () =>
+    internal static int PrintSchedule(ApiCommandContext call, Schedule schedule) => call.Printer.PrintResponse(schedule, () =>
     {
         call.Printer.PrintFields(
         [
-            ("schedule", schedule.GetText("name")), ("runbook", schedule.GetText("runbook_id")),
-            ("steps", schedule.GetText("only_reads") == "true" ? "read-only steps only" : ""), ("ticket", schedule.GetText("ticket_id")),
-            ("dates", FormatRecurrence(schedule)), ("quiet", string.Join(", ", schedule.GetItems("quiet").Select(ApiJsonExtensions.ToDisplayString))),
-            ("catch up", schedule.GetText("catch_up")), ("state", FormatState(schedule)),
-            ("owner", schedule.GetText("owner")), ("updated", $"{schedule.GetLocalTimeText("updated_at")} by {schedule.GetText("updated_by")}"),
+            ("schedule", schedule.Name), ("runbook", schedule.RunbookId),
+            ("steps", schedule.OnlyReads ? "read-only steps only" : ""), ("ticket", schedule.TicketId),
+            ("dates", FormatRecurrence(schedule)), ("quiet", schedule.Quiet.ToText()),
+            ("catch up", schedule.CatchUp), ("state", FormatState(schedule)),
+            ("owner", schedule.Owner), ("updated", $"{schedule.UpdatedAt.ToLocalTimeText()} by {schedule.UpdatedBy}"),
             .. ScheduleOutlookFormatter.FormatFields(schedule, call.Context.CommandName),
         ]);
-        PrintNextRunTimes(call, schedule);
+        PrintRunTimes(call, schedule.Next);
     });
 
     private static Command CreateListCommand(CliContext context) => Resource.CreateListCommand(
         context,
         "List schedules",
         $"no schedules; add one with: {CliExecutable.Name} schedule add NAME --runbook ID --cron '0 3 * * *'",
-        new JsonTableColumn("SCHEDULE", "name"),
-        new JsonTableColumn("RUNBOOK", "runbook_id"),
-        new JsonTableColumn("WHEN", FormatRecurrence),
-        new JsonTableColumn("NEXT", s => s.GetItems("next").Select(d => d.GetText("local")).FirstOrDefault() ?? ""),
-        new JsonTableColumn("LAST RUN", s => s.GetByPath("last_run") is { ValueKind: JsonValueKind.Object } run ? FormatTriggerResult(run) : ""),
-        new JsonTableColumn("STATE", FormatState));
+        new("SCHEDULE", s => s.Name),
+        new("RUNBOOK", s => s.RunbookId),
+        new("WHEN", FormatRecurrence),
+        new("NEXT", s => s.Next.Select(d => d.Local).FirstOrDefault() ?? ""),
+        new("LAST RUN", s => FormatTriggerResult(s.LastRun)),
+        new("STATE", FormatState));
 
     private static Command CreateShowCommand(CliContext context)
     {
         var name = Resource.CreateNameArgument();
         return new Command("show", "Show a schedule with its next run times and history") { name }.WithApiHandler(context, "viewer", async call =>
         {
-            PrintSchedule(call, await call.Api.GetAsync(Resource.GetResourcePath(call.GetValue(name)), call.CancellationToken));
+            PrintSchedule(call, await call.Client.Schedules[call.GetValue(name)].GetAsync(call.CancellationToken));
             if (call.Printer.IsJson) return ExitCodes.Ok;
-            var runs = await call.Api.GetAsync(Resource.GetResourcePath(call.GetValue(name)) + "/runs", call.CancellationToken);
+            var runs = await call.Client.Schedules[call.GetValue(name)].Runs.GetAsync(call.CancellationToken);
             call.Printer.PrintLine("");
             call.Printer.PrintTable(
-                runs.GetItems("items"),
+                runs.Items,
                 "no runs yet",
-                new JsonTableColumn(
-                    "DUE", r => r.GetText("due_at").Length > 0 ? r.GetLocalTimeText("due_at") : $"{r.GetLocalTimeText("at")} by {r.GetText("by")}"),
-                new JsonTableColumn("COUNT", "count"),
-                new JsonTableColumn("RUN", "session_id"),
-                new JsonTableColumn("RESULT", FormatTriggerResult),
-                new JsonTableColumn("DETAIL", "detail"));
+                new("DUE", r => r.DueAt is not null ? r.DueAt.ToLocalTimeText() : $"{r.At.ToLocalTimeText()} by {r.By}"),
+                new("COUNT", r => r.Count.ToText()),
+                new("RUN", r => r.SessionId.ToText()),
+                new("RESULT", FormatTriggerResult),
+                new("DETAIL", r => r.Detail));
             return ExitCodes.Ok;
         });
     }
@@ -81,10 +80,14 @@ internal static class ScheduleCommands
         rule.AddToCommand(command);
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var schedule = call.GetValue(name) is { Length: > 0 } scheduleName
-                ? await call.Api.GetAsync(Resource.GetResourcePath(scheduleName), call.CancellationToken)
-                : await call.Api.PostAsync(Resource.CollectionPath + "/preview", rule.CreateBodyWriter(call), null, call.CancellationToken);
-            return call.Printer.PrintResponse(schedule, () => PrintNextRunTimes(call, schedule));
+            if (call.GetValue(name) is { Length: > 0 } scheduleName)
+            {
+                var schedule = await call.Client.Schedules[scheduleName].GetAsync(call.CancellationToken);
+                return call.Printer.PrintResponse(schedule, () => PrintRunTimes(call, schedule.Next));
+            }
+
+            var preview = await call.Client.Schedules.Preview.PostAsync(rule.CreateRequest(call), call.CancellationToken);
+            return call.Printer.PrintResponse(preview, () => PrintRunTimes(call, preview.Next));
         });
     }
 
@@ -96,55 +99,57 @@ internal static class ScheduleCommands
             "Start a schedule's runbook now, even if the schedule is paused\nYou are recorded as the person who requested the run.") { name };
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var run = await call.Api.PostAsync(
-                Resource.GetResourcePath(call.GetValue(name)) + "/run", static _ => { }, Guid.NewGuid().ToString("N"), call.CancellationToken);
+            var run = await call.Client.Schedules[call.GetValue(name)].Run.PostAsync(call.CancellationToken);
             return call.Printer.PrintResponse(
-                run, $"run {run.GetText("session_id")} started; watch it with: {CliExecutable.Name} run watch {run.GetText("session_id")}");
+                run, $"run {run.SessionId} started; watch it with: {CliExecutable.Name} run watch {run.SessionId}");
         });
     }
 
-    private static Command CreatePauseOrResumeCommand(CliContext context, string verb, string description, bool needsReason)
+    private static Command CreatePauseCommand(CliContext context)
     {
         var name = Resource.CreateNameArgument();
-        var reason = new Option<string>("--reason") { Description = "Reason for the change", Required = needsReason, HelpName = "TEXT" };
-        var command = new Command(verb, description) { name };
-        if (needsReason) command.Add(reason);
-        return command.WithApiHandler(context, "operator", async call =>
+        var reason = new Option<string>("--reason") { Description = "Reason for the change", Required = true, HelpName = "TEXT" };
+        return new Command("pause", "Pause a schedule") { name, reason }.WithApiHandler(context, "operator", async call =>
         {
-            Action<Utf8JsonWriter> body = needsReason ? json => json.WriteString("reason", call.GetValue(reason)) : static _ => { };
-            return PrintSchedule(
-                call, await call.Api.PostAsync($"{Resource.GetResourcePath(call.GetValue(name))}/{verb}", body, null, call.CancellationToken));
+            var request = new ScheduleReason { Reason = call.GetValue(reason) };
+            return PrintSchedule(call, await call.Client.Schedules[call.GetValue(name)].Pause.PostAsync(request, call.CancellationToken));
         });
     }
 
-    private static void PrintNextRunTimes(ApiCommandContext call, JsonElement schedule)
+    private static Command CreateResumeCommand(CliContext context)
     {
-        foreach (var date in schedule.GetItems("next")) call.Printer.PrintLine(date.GetText("local"));
+        var name = Resource.CreateNameArgument();
+        var command = new Command("resume", "Resume a paused schedule\nRuns start again at their scheduled times.") { name };
+        return command.WithApiHandler(context, "operator", async call =>
+            PrintSchedule(call, await call.Client.Schedules[call.GetValue(name)].Resume.PostAsync(call.CancellationToken)));
     }
 
-    private static string FormatRecurrence(JsonElement schedule) =>
-        schedule.GetText("every") is { Length: > 0 } every
+    private static void PrintRunTimes(ApiCommandContext call, IEnumerable<ScheduleDate> dates)
+    {
+        foreach (var date in dates) call.Printer.PrintLine(date.Local);
+    }
+
+    private static string FormatRecurrence(Schedule schedule) =>
+        schedule.Every is { Length: > 0 } every
             ? "every " + every
-            : $"{schedule.GetText("cron")}{FormatCronDaysNote(schedule)} {schedule.GetText("time_zone")}";
+            : $"{schedule.Cron}{FormatCronDaysNote(schedule)} {schedule.TimeZone}";
 
     // Call out this mode because it differs from crontab, which runs when either day field matches.
-    private static string FormatCronDaysNote(JsonElement schedule) =>
-        schedule.GetText("cron_days") == "both" ? " (day of month and day of week must both match)" : "";
+    private static string FormatCronDaysNote(Schedule schedule) =>
+        schedule.CronDays == "both" ? " (day of month and day of week must both match)" : "";
 
-    private static string FormatState(JsonElement schedule)
+    private static string FormatState(Schedule schedule)
     {
-        if (schedule.GetByPath("paused") is { ValueKind: JsonValueKind.Object } paused)
-            return $"paused by {paused.GetText("by")}: {paused.GetText("reason")}";
-        return schedule.GetText("refused_in_a_row") is { Length: > 0 } rejectionCount && rejectionCount != "0"
-            ? $"rejected {rejectionCount} times in a row"
-            : "active";
+        if (schedule.Paused is { Exists: true } paused)
+            return $"paused by {paused.By}: {paused.Reason}";
+        return schedule.RefusedInARow > 0 ? $"rejected {schedule.RefusedInARow} times in a row" : "active";
     }
 
     // For a run that was started, show its current state.
-    private static string FormatTriggerResult(JsonElement run) => run.GetText("outcome") switch
+    private static string FormatTriggerResult(ScheduleRun run) => run.Outcome switch
     {
-        "started" => run.GetText("state") is { Length: > 0 } state ? StateNameFormatter.FormatSessionState(state) : "started",
-        "refused" => $"rejected: {run.GetText("code")}",
-        _ => run.GetText("code"),
+        "started" => run.State is { Length: > 0 } state ? StateNameFormatter.FormatSessionState(state) : "started",
+        "refused" => $"rejected: {run.Code}",
+        _ => run.Code,
     };
 }

@@ -1,13 +1,12 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Schedules;
 
 /// <summary>Implements <c>cavra schedule edit</c>.</summary>
-internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleCommands.Resource)
+internal sealed class ScheduleEditCommand() : ResourceEditCommand<Schedule>(ScheduleCommands.Resource)
 {
     protected override string[] ReadOnlyFields => ["anchor", "paused", "owner", "refused_in_a_row", "last_run", "next", "outlook"];
 
@@ -28,15 +27,14 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleComman
         _ => null,
     };
 
-    protected override async Task<Action<JsonObject>> ReadChangeAsync(ApiCommandContext call, Option option, JsonElement stored)
+    protected override async Task<Action<ResourceSettings>> ReadChangeAsync(ApiCommandContext call, Option option, Schedule stored)
     {
-        var runbook = call.Parsed.GetValue<string>("--runbook") ?? stored.GetText("runbook_id");
+        var runbook = call.Parsed.GetValue<string>("--runbook") ?? stored.RunbookId;
         if (option.Name == "--environment") return SetEnvironment(call, option, stored);
         if (option.Name == "--input")
         {
-            var inputs = (await InputArgumentParser.ResolveInputsAsync(call, runbook, call.Parsed.GetRequiredValue<string[]>(option.Name)))
-                .Select(input => (Name: input.Key, Value: input.Value.Json)).ToList();
-            return SetEntries(call, option, [.. inputs.Select(input => (input.Name, JsonNode.Parse(input.Value.GetRawText())))]);
+            var inputs = await InputArgumentParser.ResolveInputsAsync(call, runbook, call.Parsed.GetRequiredValue<string[]>(option.Name));
+            return SetEntries(call, option, [.. inputs.Select(input => (input.Key, input.Value))]);
         }
 
         var change = await base.ReadChangeAsync(call, option, stored);
@@ -50,11 +48,11 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleComman
         };
     }
 
-    protected override Task<int> CompleteAsync(ApiCommandContext call, JsonElement saved, JsonElement former) =>
+    protected override Task<int> CompleteAsync(ApiCommandContext call, Schedule saved, Schedule former) =>
         Task.FromResult(ScheduleCommands.PrintSchedule(call, saved));
 
-    protected override async Task<(JsonElement Saved, JsonElement Former)> SaveAsync(
-        ApiCommandContext call, string path, JsonElement stored, Action<JsonObject> change)
+    protected override async Task<(Schedule Saved, Schedule Former)> SaveAsync(
+        ApiCommandContext call, string path, Schedule stored, Action<ResourceSettings> change)
     {
         try
         {
@@ -63,8 +61,8 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleComman
         catch (CliFailureException e) when (EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
         {
             var profile = await EnvironmentProfileSelector.SelectForOldServerAsync(
-                call, call.Parsed.GetRequiredValue<string>("--environment"), call.Parsed.GetValue<string>("--runbook") ?? stored.GetText("runbook_id"),
-                stored.GetText("ticket_id"));
+                call, call.Parsed.GetRequiredValue<string>("--environment"), call.Parsed.GetValue<string>("--runbook") ?? stored.RunbookId,
+                stored.TicketId);
             return await base.SaveAsync(call, path, stored, change + (settings =>
             {
                 settings.Remove("environment");
@@ -74,10 +72,10 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand(ScheduleComman
     }
 
     // Naming the environment that the schedule already has must not switch between the prod profiles.
-    private Action<JsonObject> SetEnvironment(ApiCommandContext call, Option option, JsonElement stored)
+    private Action<ResourceSettings> SetEnvironment(ApiCommandContext call, Option option, Schedule stored)
     {
         var environment = call.Parsed.GetRequiredValue<string>("--environment");
-        var current = stored.GetText("environment_profile");
+        var current = stored.EnvironmentProfile;
         var profile = call.Parsed.GetValue<string>("--profile") ?? (EnvironmentProfileSelector.GetEnvironment(current) == environment ? current : null);
         EnvironmentProfileSelector.Validate(profile, environment);
         var change = SetField(call, option, profile);

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Schedules;
 
@@ -6,32 +7,29 @@ namespace Cavra.Actors.Cli.Schedules;
 internal static class ScheduleOutlookFormatter
 {
     /// <summary>Returns no fields if the server is of an earlier release and sent no outlook.</summary>
-    internal static (string Name, string Value)[] FormatFields(JsonElement schedule, string commandName)
+    internal static (string Name, string Value)[] FormatFields(Schedule schedule, string commandName)
     {
-        if (schedule.GetByPath("outlook") is not { ValueKind: JsonValueKind.Object } outlook) return [];
-        var problem = outlook.GetText("problem");
-        var nextCommand = outlook.GetText("next_command");
+        if (schedule.Outlook is not { Exists: true } outlook) return [];
+        var problem = outlook.Problem;
+        var nextCommand = outlook.NextCommand;
         return
         [
-            ("environment", outlook.GetText("environment")),
+            ("environment", outlook.Environment),
             ("warning", problem.Length > 0 ? $"a run cannot start now: {problem}" : ""),
             ("approval", FormatApprovals(outlook, canStart: problem.Length == 0)),
-            ("on failure", FormatRecipients(outlook, "failure_channels")),
+            ("on failure", FormatRecipients(outlook.FailureChannels)),
             ("to fix", nextCommand.Split(' ', 2) is [_, var arguments] ? $"as an admin, run: {commandName} {arguments}" : ""),
         ];
     }
 
-    private static string FormatApprovals(JsonElement outlook, bool canStart)
+    private static string FormatApprovals(ScheduleOutlook outlook, bool canStart)
     {
-        var quorums = outlook.GetItems("approvals").Select(ApiJsonExtensions.ToDisplayString).ToList();
+        var quorums = outlook.Approvals;
         if (quorums.Count == 0) return canStart ? "not needed" : "";
         var count = quorums.Count == 1 ? "approval" : FormattableString.Invariant($"{quorums.Count} approvals");
         return $"each run waits for {count} ({string.Join("; ", quorums.Distinct(StringComparer.Ordinal))}); "
-            + FormatRecipients(outlook, "approval_channels");
+            + FormatRecipients(outlook.ApprovalChannels);
     }
 
-    private static string FormatRecipients(JsonElement outlook, string field) =>
-        string.Join(", ", outlook.GetItems(field).Select(ApiJsonExtensions.ToDisplayString)) is { Length: > 0 } names
-            ? $"notifies {names}"
-            : "nobody is notified";
+    private static string FormatRecipients(IReadOnlyList<string> channels) => channels.Count > 0 ? $"notifies {channels.ToText()}" : "nobody is notified";
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Schedules;
 
@@ -44,22 +45,20 @@ internal sealed class ScheduleTimingOptions
         foreach (var option in (Option[])[_cron, _days, _every, _zone, _quiet, _jitter]) command.Add(option);
     }
 
-    /// <summary>Returns a callback that writes the timing options to a request body.</summary>
+    /// <summary>Returns a request that contains only the timing options.</summary>
     /// <exception cref="CliFailureException">Neither or both of <c>--cron</c> and <c>--every</c> were specified.</exception>
-    internal Action<Utf8JsonWriter> CreateBodyWriter(ApiCommandContext call)
+    internal SchedulePreviewRequest CreateRequest(ApiCommandContext call)
     {
         if (call.GetValue(_cron) is null == call.GetValue(_every) is null)
             throw new CliFailureException("specify either --cron or --every.", ExitCodes.Usage);
-        return json =>
+        return new()
         {
-            json.WriteString("cron", call.GetValue(_cron));
-            if (call.GetValue(_days) is { } days) json.WriteString("cron_days", days);
-            json.WriteString("every", call.GetValue(_every));
-            json.WriteString("time_zone", call.GetValue(_zone));
-            json.WriteString("jitter", call.GetValue(_jitter));
-            json.WriteStartArray("quiet");
-            foreach (var period in call.GetValue(_quiet) ?? []) json.WriteStringValue(period);
-            json.WriteEndArray();
+            Cron = call.GetValue(_cron),
+            CronDays = call.GetValue(_days),
+            Every = call.GetValue(_every),
+            TimeZone = call.GetValue(_zone),
+            Jitter = call.GetValue(_jitter),
+            Quiet = call.GetValue(_quiet) ?? [],
         };
     }
 }

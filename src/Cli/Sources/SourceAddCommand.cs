@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Sources;
@@ -94,24 +95,23 @@ internal sealed class SourceAddCommand(CliContext context)
     {
         int? interval = call.GetValue(_every) is { } text ? ParseIntervalSeconds(text) : null;
         var allowedSigners = call.GetValue(_signers) is { } file ? await ReadSignersAsync(call, file) : null;
-        await call.Api.PutAsync(SourceCommands.Resource.GetResourcePath(call.GetValue(_name)), json =>
+        var request = new SourceRequest
         {
-            json.WriteString("url", call.GetValue(_url));
-            json.WriteString("ref", call.GetValue(_branch));
-            json.WriteString("path", call.GetValue(_path));
-            if (interval is { } seconds) json.WriteNumber("every_seconds", seconds);
-            json.WriteString("credential", call.GetValue(_credential));
-            json.WriteStartArray("host_keys");
-            foreach (var key in call.GetValue(_hostKeys) ?? []) json.WriteStringValue(key);
-            json.WriteEndArray();
-            json.WriteString("signers", allowedSigners);
-            json.WriteString("inventory", call.GetValue(_inventory));
-            json.WriteString("environment", call.GetValue(_environment));
-            json.WriteString("user", call.GetValue(_user));
-            json.WriteString("key_credential", call.GetValue(_key));
-            json.WriteString("policy", call.GetValue(_policy));
-            if (!call.GetValue(_replace)) json.WriteNumber("version", 0);
-        }, call.CancellationToken);
+            Url = call.GetValue(_url),
+            Ref = call.GetValue(_branch),
+            Path = call.GetValue(_path),
+            EverySeconds = interval,
+            Credential = call.GetValue(_credential),
+            HostKeys = call.GetValue(_hostKeys) ?? [],
+            Signers = allowedSigners,
+            Inventory = call.GetValue(_inventory),
+            Environment = call.GetValue(_environment),
+            User = call.GetValue(_user),
+            KeyCredential = call.GetValue(_key),
+            Policy = call.GetValue(_policy),
+            Version = call.GetValue(_replace) ? null : 0,
+        };
+        await call.Client.Sources[call.GetValue(_name)].PutAsync(request, call.CancellationToken);
         return await SourceCommands.SyncAndPrintStatusAsync(call, call.GetValue(_name));
     }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Sources;
@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Sources;
 /// <summary>Implements <c>cavra source</c>, which syncs runbooks from Git repositories (see docs/guides/git-repositories.md).</summary>
 internal static class SourceCommands
 {
-    internal static readonly ResourceCommandFactory Resource = new("/api/v1/sources", "source");
+    internal static readonly ResourceCommandFactory<RunbookSource> Resource = new("source", client => client.Sources);
 
     internal static Command Create(CliContext context) => new("source", "Sync runbooks from Git repositories")
     {
@@ -25,9 +25,9 @@ internal static class SourceCommands
     /// <summary>Syncs a repository now and prints its status. Returns a failure exit code if the sync reported a problem.</summary>
     internal static async Task<int> SyncAndPrintStatusAsync(ApiCommandContext call, string name)
     {
-        var source = await call.Api.PostAsync($"{Resource.GetResourcePath(name)}/look", static _ => { }, null, call.CancellationToken);
+        var source = await call.Client.Sources[name].Look.PostAsync(call.CancellationToken);
         call.Printer.PrintResponse(source, () => PrintRepositoryStatus(call, source));
-        return source.GetByPath("state.problem") is { ValueKind: JsonValueKind.Object } ? ExitCodes.Failed : ExitCodes.Ok;
+        return source.State.Problem.Exists ? ExitCodes.Failed : ExitCodes.Ok;
     }
 
     private static Command CreateSyncCommand(CliContext context)
@@ -41,41 +41,42 @@ internal static class SourceCommands
         context,
         "List the Git repositories that runbooks are synced from",
         $"no repositories; add one with: {CliExecutable.Name} source add NAME --git URL --path runbooks",
-        new JsonTableColumn("SOURCE", "name"),
-        new JsonTableColumn("REPOSITORY", "url"),
-        new JsonTableColumn("REF", "ref"),
-        new JsonTableColumn("COMMIT", s => ShortenCommitId(s.GetText("state.commit.id"))),
-        new JsonTableColumn("RUNBOOKS", "state.runbooks"),
-        new JsonTableColumn("SYNCED", s => s.GetLocalTimeText("state.taken_at")),
-        new JsonTableColumn("PROBLEM", "state.problem.code"));
+        new("SOURCE", s => s.Name),
+        new("REPOSITORY", s => s.Url),
+        new("REF", s => s.Ref),
+        new("COMMIT", s => ShortenCommitId(s.State.Commit.Id)),
+        new("RUNBOOKS", s => FormatCount(s.State, s.State.Runbooks)),
+        new("SYNCED", s => s.State.TakenAt.ToLocalTimeText()),
+        new("PROBLEM", s => s.State.Problem.Code));
 
-    private static void PrintRepositoryStatus(ApiCommandContext call, JsonElement source)
+    private static void PrintRepositoryStatus(ApiCommandContext call, RunbookSource source)
     {
-        var interval = DurationFormat.Format(TimeSpan.FromSeconds(source.GetInt64OrNull("every_seconds") ?? 0));
-        var pushUrl = call.Api.Target.BaseUrl.ToString().TrimEnd('/') + source.GetText("push_path");
-        var skipped = source.GetByPath("state") is { ValueKind: JsonValueKind.Object } state ? state.GetItems("left_out") : [];
+        var interval = DurationFormat.Format(TimeSpan.FromSeconds(source.EverySeconds));
+        var pushUrl = call.Api.Target.BaseUrl.ToString().TrimEnd('/') + source.PushPath;
         call.Printer.PrintFields(
-            ("source", source.GetText("name")), ("repository", $"{source.GetText("url")} {source.GetText("ref")} {source.GetText("path")}".TrimEnd()),
+            ("source", source.Name), ("repository", $"{source.Url} {source.Ref} {source.Path}".TrimEnd()),
             ("sync", $"every {interval}, and on each push webhook sent to {pushUrl}"),
-            ("credential", source.GetText("credential")), ("signers", source.GetText("signers").Length > 0 ? "commits must be signed" : ""),
-            ("commit", FormatCommit(source, "state.commit")), ("taken", source.GetLocalTimeText("state.taken_at")),
-            ("runbooks", source.GetText("state.runbooks")),
-            ("hosts", source.GetText("inventory").Length > 0 ? $"{source.GetText("state.hosts")} in {source.GetText("inventory")}" : ""),
-            ("policy", source.GetText("state.policy_proposal") is { Length: > 0 } proposalId ?
-                $"a policy change is waiting for an admin to accept it: {proposalId}" : source.GetText("policy")),
-            ("skipped", string.Join(", ", skipped.Select(ApiJsonExtensions.ToDisplayString))),
-            ("updated", $"{source.GetLocalTimeText("updated_at")} by {source.GetText("updated_by")}"));
-        if (source.GetByPath("state.problem") is not { ValueKind: JsonValueKind.Object } problem)
+            ("credential", source.Credential), ("signers", source.Signers.Length > 0 ? "commits must be signed" : ""),
+            ("commit", FormatCommit(source.State.Commit)), ("taken", source.State.TakenAt.ToLocalTimeText()),
+            ("runbooks", FormatCount(source.State, source.State.Runbooks)),
+            ("hosts", source.Inventory.Length > 0 ? $"{FormatCount(source.State, source.State.Hosts)} in {source.Inventory}" : ""),
+            ("policy", source.State.PolicyProposal is { Length: > 0 } proposalId ?
+                $"a policy change is waiting for an admin to accept it: {proposalId}" : source.Policy),
+            ("skipped", source.State.LeftOut.ToText()),
+            ("updated", $"{source.UpdatedAt.ToLocalTimeText()} by {source.UpdatedBy}"));
+        if (source.State.Problem is not { Exists: true } problem)
             return;
-        var summary = problem.GetText("commit.id") is { Length: > 0 } ? $"commit {FormatCommit(problem, "commit")} was rejected" : "sync failed";
-        call.Printer.PrintLine($"{summary} (since {problem.GetLocalTimeText("since")}); the last synced content is still in use:");
-        var files = problem.GetItems("files")
-            .Select(f => $"{f.GetText("path")}:{f.GetText("line")}:{f.GetText("column")}: {f.GetText("message")}").ToList();
-        foreach (var line in files.Count > 0 ? files : [problem.GetText("detail")]) call.Printer.PrintLine("  " + line);
+        var summary = problem.Commit.Exists ? $"commit {FormatCommit(problem.Commit)} was rejected" : "sync failed";
+        call.Printer.PrintLine($"{summary} (since {problem.Since.ToLocalTimeText()}); the last synced content is still in use:");
+        var files = problem.Files.Select(f => $"{f.Path}:{f.Line}:{f.Column}: {f.Message}").ToList();
+        foreach (var line in files.Count > 0 ? files : [problem.Detail]) call.Printer.PrintLine("  " + line);
     }
 
-    private static string FormatCommit(JsonElement element, string path) => element.GetText($"{path}.id") is { Length: > 0 } id
-        ? $"{ShortenCommitId(id)} {element.GetText($"{path}.subject")} ({element.GetText($"{path}.author")}, {element.GetLocalTimeText($"{path}.at")})" : "";
+    // A source that has not been synced has no counts.
+    private static string FormatCount(SourceState state, long count) => state.Exists ? count.ToText() : "";
 
-    private static string ShortenCommitId(string id) => id[..Math.Min(id.Length, RunbookOrigin.ShortHashLength)];
+    private static string FormatCommit(RepositoryCommit commit) =>
+        commit.Exists ? $"{ShortenCommitId(commit.Id)} {commit.Subject} ({commit.Author}, {commit.At.ToLocalTimeText()})" : "";
+
+    private static string ShortenCommitId(string id) => id[..Math.Min(id.Length, Actors.Runbooks.RunbookOrigin.ShortHashLength)];
 }

@@ -1,12 +1,11 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Sources;
 
 /// <summary>Implements <c>cavra source edit</c>.</summary>
-internal sealed class SourceEditCommand() : ResourceEditCommand(SourceCommands.Resource)
+internal sealed class SourceEditCommand() : ResourceEditCommand<RunbookSource>(SourceCommands.Resource)
 {
     protected override string[] ReadOnlyFields => ["push_id", "push_path", "state"];
 
@@ -21,13 +20,14 @@ internal sealed class SourceEditCommand() : ResourceEditCommand(SourceCommands.R
         _ => null,
     };
 
-    protected override async Task<Action<JsonObject>> ReadChangeAsync(ApiCommandContext call, Option option, JsonElement stored) => option.Name switch
+    protected override async Task<Action<ResourceSettings>> ReadChangeAsync(
+        ApiCommandContext call, Option option, RunbookSource stored) => option.Name switch
     {
         "--every" => SetField(call, option, SourceAddCommand.ParseIntervalSeconds(call.Parsed.GetRequiredValue<string>(option.Name))),
         "--signers" => SetField(call, option, await SourceAddCommand.ReadSignersAsync(call, call.Parsed.GetRequiredValue<string>(option.Name))),
         _ => await base.ReadChangeAsync(call, option, stored),
     };
 
-    protected override Task<int> CompleteAsync(ApiCommandContext call, JsonElement saved, JsonElement former) =>
-        SourceCommands.SyncAndPrintStatusAsync(call, saved.GetText("name"));
+    protected override Task<int> CompleteAsync(ApiCommandContext call, RunbookSource saved, RunbookSource former) =>
+        SourceCommands.SyncAndPrintStatusAsync(call, saved.Name);
 }

@@ -65,6 +65,21 @@ public sealed class ScheduleCommandTests
         api.Requests.ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("true", true)]
+    [InlineData("false", false)]
+    public async Task ScheduleShow_OnlyReads_SaysWhetherStepsAreLeftOut(string onlyReads, bool isShown)
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("GET /api/v1/schedules/nightly", $$"""{"name":"nightly","only_reads":{{onlyReads}} }""")
+            .AddResponse("GET /api/v1/schedules/nightly/runs", """{"items":[]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("schedule", "show", "nightly")).ShouldBe(0, cli.Error);
+
+        cli.Out.Contains("read-only steps", StringComparison.Ordinal).ShouldBe(isShown);
+    }
+
     [Fact]
     public async Task ScheduleList_RejectedStarts_PrintsCountAndCode()
     {

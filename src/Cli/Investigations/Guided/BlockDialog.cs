@@ -1,7 +1,6 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
@@ -14,20 +13,19 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
 {
     private BlockOverrides _overrides = new();
 
-    private JsonElement Block => client.Blocks.FirstOrDefault(b => b.GetText("id") == blockId) is { ValueKind: JsonValueKind.Object } block
-        ? block
-        : throw new InvalidDataException("someone replaced the investigation's document, and this block is no longer in it. Run the command again with --guided");
+    private CommandBlock Block => client.Blocks.FirstOrDefault(b => b.Id == blockId)
+        ?? throw new InvalidDataException("someone replaced the investigation's document, and this block is no longer in it. Run the command again with --guided");
 
     // An edited command no longer takes its values from the placeholders, but it can still read variables.
-    private List<JsonElement> OpenPlaceholders =>
-        [.. Block.GetItems("placeholders").Where(p => !p.IsTrue("is_answered") && _overrides.Command?.Contains(p.GetText("text"), StringComparison.Ordinal) != false)];
+    private List<BlockPlaceholder> OpenPlaceholders =>
+        [.. Block.Placeholders.Where(p => !p.IsAnswered && _overrides.Command?.Contains(p.Text, StringComparison.Ordinal) != false)];
 
     internal async Task<BlockOutcome> RunAsync()
     {
         try
         {
             printer.PrintBlock(Block);
-            if (Block.GetText("state") == "running" && await ResumeWatchingAsync() is { } resumed) return resumed;
+            if (Block.State == "running" && await ResumeWatchingAsync() is { } resumed) return resumed;
             await AskForValuesAsync(OpenPlaceholders, "press Enter to decide later", keepsEmpty: false);
             await ShowCommandAsync(isAfterSource: true);
             while (true)
@@ -96,11 +94,11 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
         switch (answer)
         {
             case "e" or "edit":
-                _overrides = _overrides with { Command = await answers.EditAsync(_overrides.Command ?? Block.GetText("command")) ?? _overrides.Command };
+                _overrides = _overrides with { Command = await answers.EditAsync(_overrides.Command ?? Block.Command) ?? _overrides.Command };
                 break;
             case "v" or "values":
                 if (_overrides.Command is not null) call.Printer.PrintStatus("You edited this command, so new placeholder values affect only the shell variables that it uses.");
-                await AskForValuesAsync([.. Block.GetItems("placeholders")], "press Enter to keep the current value", keepsEmpty: false);
+                await AskForValuesAsync([.. Block.Placeholders], "press Enter to keep the current value", keepsEmpty: false);
                 break;
             case "t" or "target":
                 await AskForTargetAsync();
@@ -120,7 +118,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
             default:
                 // The answer is not repeated, because a misplaced line of piped input could be a secret.
                 throw new CliFailureException(
-                    $"unknown answer for block {Block.GetText("number")}; enter r (run), e (edit), s (skip), q (quit) or ? (help)", ExitCodes.Usage);
+                    $"unknown answer for block {Block.Number}; enter r (run), e (edit), s (skip), q (quit) or ? (help)", ExitCodes.Usage);
         }
     }
 
@@ -135,20 +133,20 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
     }
 
     /// <param name="keepsEmpty">Whether an empty answer is saved, which leaves the placeholder as written from then on.</param>
-    private async Task AskForValuesAsync(List<JsonElement> placeholders, string emptyHint, bool keepsEmpty)
+    private async Task AskForValuesAsync(List<BlockPlaceholder> placeholders, string emptyHint, bool keepsEmpty)
     {
         foreach (var placeholder in placeholders)
         {
-            var isSecret = placeholder.IsTrue("is_secret");
+            var isSecret = placeholder.IsSecret;
             string?[] hints =
             [
-                placeholder.GetText("value") is { Length: > 0 } current ? $"currently {current}" : null,
-                placeholder.GetText("set_by_block") is { Length: > 0 } setter ? $"normally set by block {setter}" : null,
+                placeholder.Value is { Length: > 0 } current ? $"currently {current}" : null,
+                placeholder.SetByBlock is { } setter ? $"normally set by block {setter}" : null,
                 isSecret ? "secret, stored encrypted" : null, emptyHint,
             ];
-            var label = placeholder.GetText("text") == "***" ? placeholder.GetText("name") : placeholder.GetText("text");
+            var label = placeholder.Text == "***" ? placeholder.Name : placeholder.Text;
             var value = await answers.AskAsync($"Value for {label} ({string.Join("; ", hints.OfType<string>())}): ", isSecret);
-            if (value.Length > 0 || keepsEmpty) await client.SaveValuesAsync([(placeholder.GetText("name"), isSecret ? value : value.Trim())]);
+            if (value.Length > 0 || keepsEmpty) await client.SaveValuesAsync([(placeholder.Name, isSecret ? value : value.Trim())]);
         }
     }
 
@@ -177,7 +175,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
             return null;
         }
 
-        JsonElement session;
+        SessionView session;
         try
         {
             session = await client.StartAsync(Block, _overrides);
@@ -195,15 +193,15 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
 
     private async Task<BlockOutcome?> ResumeWatchingAsync()
     {
-        var id = Block.GetInt64OrNull("session_id") ?? 0;
+        var id = Block.SessionId ?? 0;
         call.Printer.PrintStatus($"This block is already in progress as run {id}.");
-        return await WatchAsync(await call.Api.GetAsync(RunCommands.GetSessionPath(id), call.CancellationToken));
+        return await WatchAsync(await call.Client.Executions[id].GetAsync(call.CancellationToken));
     }
 
     /// <summary>Streams the run's output. Returns null if the block failed and the user can choose again.</summary>
-    private async Task<BlockOutcome?> WatchAsync(JsonElement session)
+    private async Task<BlockOutcome?> WatchAsync(SessionView session)
     {
-        var watched = new WatchedSession(new(session), 0);
+        var watched = new WatchedSession(session, 0);
         await using var view = new RemoteCommandView(call, watched);
         try
         {
@@ -220,12 +218,12 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
         await client.LoadAsync();
         if (watched.State == "completed")
         {
-            call.Printer.PrintStatus($"Block {Block.GetText("number")} succeeded (run {watched.Id}).");
+            call.Printer.PrintStatus($"Block {Block.Number} succeeded (run {watched.Id}).");
             return new();
         }
 
         call.Printer.PrintStatus(watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code && watched.HasEnded
-            ? $"Block {Block.GetText("number")} failed with exit code {code} (run {watched.Id})."
+            ? $"Block {Block.Number} failed with exit code {code} (run {watched.Id})."
             : watched.FormatSummary());
         return answers.IsInteractive ? null : new(ExitCode: ExitCodes.FromSessionState(watched.State));
     }

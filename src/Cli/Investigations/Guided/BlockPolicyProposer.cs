@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Policy;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
@@ -9,7 +10,7 @@ namespace Cavra.Actors.Cli.Investigations.Guided;
 /// <summary>Proposes the policy entries that a denied block needs. A user who is not an admin gets the command to pass to one.</summary>
 internal sealed class BlockPolicyProposer(ApiCommandContext call, NotebookClient client)
 {
-    internal async Task ProposeAsync(JsonElement block, BlockOverrides overrides)
+    internal async Task ProposeAsync(CommandBlock block, BlockOverrides overrides)
     {
         // On a development instance, this acts as the same test user as `cavra policy suggest`.
         var target = call.Api.Target.IsDevelopment
@@ -18,18 +19,18 @@ internal sealed class BlockPolicyProposer(ApiCommandContext call, NotebookClient
         using var api = new ApiClient(target, call.Context.Delay, call.Printer.PrintStatus);
         try
         {
-            var suggestion = await client.SuggestPolicyAsync(api, block, overrides);
+            var suggestion = await client.SuggestPolicyAsync(api.Client, block, overrides);
             await PolicySuggestCommand.PrintAndProposeAsync(
-                call with { Api = api }, suggestion, $"Allow block {block.GetText("number")} of the investigation {client.Investigation.GetText("ticket_id")}");
+                call with { Api = api }, suggestion, $"Allow block {block.Number} of the investigation {client.Investigation.TicketId}");
         }
         catch (CliFailureException error) when (error.Code == ApiError.Forbidden)
         {
             var (hosts, cluster) = client.GetTarget(block, overrides);
             (string Name, string Value)[] options =
             [
-                ("--command", overrides.Command ?? block.GetText("command")), ("--hosts", string.Join(' ', hosts)), ("--cluster", cluster),
-                ("--become", overrides.Become ?? block.GetText("become")), ("--rollback", overrides.Rollback ?? block.GetText("rollback")),
-                ("--profile", client.Investigation.GetText("environment_profile")),
+                ("--command", overrides.Command ?? block.Command), ("--hosts", string.Join(' ', hosts)), ("--cluster", cluster),
+                ("--become", overrides.Become ?? block.Become), ("--rollback", overrides.Rollback ?? block.Rollback),
+                ("--profile", client.Investigation.EnvironmentProfile),
             ];
             var step = new RefusedCommand(call, error.Message, error.Details).SuggestToAdmin(
                 "Only an admin can propose a policy change. Ask one to run", "policy suggest",

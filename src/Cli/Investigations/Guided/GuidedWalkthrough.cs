@@ -1,5 +1,5 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
 
@@ -11,13 +11,15 @@ internal sealed class GuidedWalkthrough
     private readonly NotebookPrinter _printer;
     private readonly string _ticket;
 
-    internal GuidedWalkthrough(ApiCommandContext call, JsonElement investigation)
+    internal GuidedWalkthrough(ApiCommandContext call, Investigation investigation)
     {
-        (_call, _client, _ticket) = (call, new(call, investigation), investigation.GetText("ticket_id"));
+        _call = call;
+        _client = new(call, investigation);
+        _ticket = investigation.TicketId;
         _printer = new(call, _client);
-        if (investigation.GetText("closed_at").Length > 0)
+        if (investigation.ClosedAt is not null)
             throw new CliFailureException($"the investigation of {_ticket} is closed. To open a new one, add --environment and --with FILE");
-        if (investigation.GetText("page").Length == 0)
+        if (investigation.Page.Length == 0)
             throw new CliFailureException($"the investigation of {_ticket} has no document to walk through. To attach one, add --with FILE", ExitCodes.Usage);
     }
 
@@ -27,8 +29,8 @@ internal sealed class GuidedWalkthrough
     internal async Task<int> RunAsync(GuidedOptions options, bool usesCluster)
     {
         await _client.LoadAsync();
-        if (_client.Notebook.GetText("problem") is { Length: > 0 } problem) throw new CliFailureException(problem);
-        if (usesCluster && _client.Notebook.GetItems("hosts").Any()) await _client.SetHostsAsync([]);
+        if (_client.Notebook.Problem is { Length: > 0 } problem) throw new CliFailureException(problem);
+        if (usesCluster && _client.Notebook.Hosts.Count > 0) await _client.SetHostsAsync([]);
         await ApplyOptionsAsync(options);
         if (_call.Printer.TryPrintJson(_client.Notebook)) return ExitCodes.Ok;
         if (!_client.Blocks.Any())
@@ -76,20 +78,20 @@ internal sealed class GuidedWalkthrough
     private List<string> FindPlaceholderNames(string given)
     {
         static string Normalize(string name) => name.Trim('$', '<', '>').Replace('-', '_').Replace(' ', '_').ToLowerInvariant();
-        var names = _client.Blocks.SelectMany(b => b.GetItems("placeholders")).Select(p => p.GetText("name")).Distinct(StringComparer.Ordinal).ToList();
+        var names = _client.Blocks.SelectMany(b => b.Placeholders).Select(p => p.Name).Distinct(StringComparer.Ordinal).ToList();
         return names.FindAll(name => Normalize(name) == Normalize(given)) is { Count: > 0 } found ? found : throw new CliFailureException(
             $"--set {given}: the document has no such placeholder; its placeholders are: {string.Join(", ", names.DefaultIfEmpty("none"))}", ExitCodes.Usage);
     }
 
     private async Task<int> WalkAsync(AnswerReader answers, int? firstBlock)
     {
-        var running = _client.Blocks.FirstOrDefault(b => b.GetText("state") == "running");
-        var number = firstBlock ?? (int?)running.GetInt64OrNull("number") ?? FindNextOpenBlock(0);
-        if (_client.Blocks.Any(b => b.GetText("state") != "pending")) _call.Printer.PrintStatus($"Progress: {_printer.FormatProgress()}.");
+        var running = _client.Blocks.FirstOrDefault(b => b.State == "running");
+        var number = firstBlock ?? (int?)running?.Number ?? FindNextOpenBlock(0);
+        if (_client.Blocks.Any(b => b.State != "pending")) _call.Printer.PrintStatus($"Progress: {_printer.FormatProgress()}.");
         while (number <= _client.Blocks.Count())
         {
             _printer.PrintTextBefore(number);
-            var outcome = await new BlockDialog(_call, _client, _printer, answers, _client.Blocks.ElementAt(number - 1).GetText("id")).RunAsync();
+            var outcome = await new BlockDialog(_call, _client, _printer, answers, _client.Blocks.ElementAt(number - 1).Id).RunAsync();
             if (outcome.ExitCode is { } exitCode) return Stop(exitCode);
             number = outcome.GoTo ?? FindNextOpenBlock(number);
         }
@@ -104,7 +106,7 @@ internal sealed class GuidedWalkthrough
 
     /// <summary>Returns the first later block that has neither succeeded nor been skipped, or the number after the last block.</summary>
     private int FindNextOpenBlock(int after) =>
-        after + 1 + _client.Blocks.Skip(after).TakeWhile(b => b.GetText("state") is "succeeded" or "skipped").Count();
+        after + 1 + _client.Blocks.Skip(after).TakeWhile(b => b.State is "succeeded" or "skipped").Count();
 
     private int Stop(int exitCode)
     {

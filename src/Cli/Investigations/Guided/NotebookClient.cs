@@ -1,7 +1,8 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Policy;
-using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Client.Resources;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
 
@@ -20,88 +21,77 @@ internal sealed record BlockOverrides
 }
 
 /// <summary>Loads and changes an investigation's notebook, and submits its blocks.</summary>
-internal sealed class NotebookClient(ApiCommandContext call, JsonElement investigation)
+internal sealed class NotebookClient(ApiCommandContext call, Investigation investigation)
 {
-    internal JsonElement Investigation => investigation;
+    internal Investigation Investigation => investigation;
 
     /// <summary>The notebook as last loaded.</summary>
-    internal JsonElement Notebook { get; private set; }
+    internal Notebook Notebook { get; private set; } = Notebook.Empty;
 
-    internal IEnumerable<JsonElement> Blocks =>
-        Notebook.GetItems("cells").Select(c => c.GetByPath("block")).Where(b => b.ValueKind == JsonValueKind.Object);
+    internal IEnumerable<CommandBlock> Blocks => Notebook.Cells.Select(c => c.Block).Where(b => b.Exists);
 
-    internal async Task LoadAsync() =>
-        Notebook = await call.Api.GetAsync(InvestigationResolver.GetApiPath(investigation, "/notebook"), call.CancellationToken);
+    private InvestigationsItemResource Resource => call.Client.Investigations[investigation.InvestigationId.ToText()];
 
-    internal Task SaveValuesAsync(IEnumerable<(string Name, string Value)> values) => UpdateAsync(json =>
-    {
-        json.WriteStartArray("values");
-        foreach (var (name, value) in values)
-        {
-            json.WriteStartObject();
-            json.WriteString("name", name);
-            json.WriteString("value", value);
-            json.WriteEndObject();
-        }
+    internal async Task LoadAsync() => Notebook = await Resource.Notebook.GetAsync(call.CancellationToken);
 
-        json.WriteEndArray();
-    });
+    internal Task SaveValuesAsync(IEnumerable<(string Name, string Value)> values) =>
+        UpdateAsync(new() { Values = values.Select(v => new NotebookChangeValuesItem { Name = v.Name, Value = v.Value }) });
 
-    internal Task SetHostsAsync(IEnumerable<string> hosts) => UpdateAsync(json => WriteHosts(json, hosts));
+    internal Task SetHostsAsync(IEnumerable<string> hosts) => UpdateAsync(new() { Hosts = hosts });
 
-    internal Task SkipAsync(JsonElement block) => UpdateAsync(json => json.WriteString("skip", block.GetText("id")));
+    internal Task SkipAsync(CommandBlock block) => UpdateAsync(new() { Skip = block.Id });
 
-    internal Task ResetShellAsync() => UpdateAsync(json => json.WriteBoolean("reset_shell", true));
+    internal Task ResetShellAsync() => UpdateAsync(new() { ResetShell = true });
 
     /// <summary>Returns the hosts that a block runs on or, if there are none, its Kubernetes cluster, which may be empty.</summary>
-    internal (List<string> Hosts, string Cluster) GetTarget(JsonElement block, BlockOverrides overrides)
+    internal (IReadOnlyList<string> Hosts, string Cluster) GetTarget(CommandBlock block, BlockOverrides overrides)
     {
         if (overrides.Cluster is { } chosen) return ([], chosen);
-        var owner = !overrides.IgnoresOwnTarget && (block.GetItems("hosts").Any() || block.GetText("cluster").Length > 0) ? block : Notebook;
-        List<string> hosts = [.. owner.GetItems("hosts").Select(h => h.GetString()!)];
-        return (hosts, hosts.Count > 0 ? "" : owner.GetText("cluster"));
+        var usesOwnTarget = !overrides.IgnoresOwnTarget && (block.Hosts.Count > 0 || block.Cluster.Length > 0);
+        var hosts = usesOwnTarget ? block.Hosts : Notebook.Hosts;
+        var cluster = usesOwnTarget ? block.Cluster : Notebook.Cluster;
+        return (hosts, hosts.Count > 0 ? "" : cluster);
     }
 
-    internal Task<JsonElement> PreviewAsync(JsonElement block, BlockOverrides overrides) => SubmitAsync("/commands/preview", block, overrides, null);
+    internal Task<PreviewSheet> PreviewAsync(CommandBlock block, BlockOverrides overrides)
+    {
+        var request = new CommandOfHandPreview();
+        CreateRequest(block, overrides).CopyTo(request);
+        return Resource.Commands.Preview.PostAsync(request, call.CancellationToken);
+    }
 
-    internal Task<JsonElement> StartAsync(JsonElement block, BlockOverrides overrides) =>
-        SubmitAsync("/commands", block, overrides, RunStartCommand.CreateIdempotencyKey());
+    internal Task<SessionView> StartAsync(CommandBlock block, BlockOverrides overrides) =>
+        Resource.Commands.PostAsync(CreateRequest(block, overrides), call.CancellationToken);
 
     /// <summary>Asks for the policy entries that would allow a block, with the variables that earlier blocks set.</summary>
-    internal Task<JsonElement> SuggestPolicyAsync(ApiClient api, JsonElement block, BlockOverrides overrides) =>
-        api.PostAsync(PolicySuggestCommand.ApiPath, json =>
-        {
-            json.WriteNumber("investigation_id", investigation.GetInt64OrNull("investigation_id") ?? 0);
-            WriteBlock(json, block, overrides with { Timeout = "", NoRollback = overrides.NoRollback is null ? null : "" });
-        }, null, call.CancellationToken);
-
-    private Task<JsonElement> SubmitAsync(string path, JsonElement block, BlockOverrides overrides, string? idempotencyKey) => call.Api.PostAsync(
-        InvestigationResolver.GetApiPath(investigation, path), json => WriteBlock(json, block, overrides), idempotencyKey, call.CancellationToken);
-
-    private void WriteBlock(Utf8JsonWriter json, JsonElement block, BlockOverrides overrides)
+    internal Task<PolicySuggestionResponse> SuggestPolicyAsync(CavraClient client, CommandBlock block, BlockOverrides overrides)
     {
-        json.WriteString("block", block.GetText("id"));
+        var command = CreateRequest(block, overrides);
+        command.Timeout = null;
+        command.NoRollback = null;
+        var request = new PolicySuggestionRequest { InvestigationId = investigation.InvestigationId };
+        command.CopyTo(request);
+        return client.Policy.Suggest.PostAsync(request, call.CancellationToken);
+    }
+
+    private CommandOfHandRequest CreateRequest(CommandBlock block, BlockOverrides overrides)
+    {
         var (hosts, cluster) = GetTarget(block, overrides);
-        WriteHosts(json, hosts);
-        (string Name, string? Value)[] fields =
-        [
-            ("command", overrides.Command), ("become", overrides.Become), ("timeout", overrides.Timeout),
-            ("rollback", overrides.NoRollback is null ? overrides.Rollback : ""), ("no_rollback", overrides.NoRollback),
-            ("cluster", cluster), ("namespace", cluster.Length > 0 ? null : ""),
-        ];
-        foreach (var (name, value) in fields)
+        return new()
         {
-            if ((value ?? block.GetText(name)) is { Length: > 0 } text) json.WriteString(name, text);
-        }
+            Block = block.Id,
+            Hosts = hosts,
+            Command = OmitIfEmpty(overrides.Command ?? block.Command),
+            Become = OmitIfEmpty(overrides.Become ?? block.Become),
+            Timeout = OmitIfEmpty(overrides.Timeout ?? block.Timeout),
+            Rollback = overrides.NoRollback is null ? OmitIfEmpty(overrides.Rollback ?? block.Rollback) : null,
+            NoRollback = overrides.NoRollback,
+            Cluster = OmitIfEmpty(cluster),
+            Namespace = cluster.Length > 0 ? OmitIfEmpty(block.Namespace) : null,
+        };
     }
 
-    private async Task UpdateAsync(Action<Utf8JsonWriter> writeChange) =>
-        Notebook = await call.Api.PostAsync(InvestigationResolver.GetApiPath(investigation, "/notebook"), writeChange, null, call.CancellationToken);
+    private async Task UpdateAsync(NotebookChange change) => Notebook = await Resource.Notebook.PostAsync(change, call.CancellationToken);
 
-    private static void WriteHosts(Utf8JsonWriter json, IEnumerable<string> hosts)
-    {
-        json.WriteStartArray("hosts");
-        foreach (var host in hosts) json.WriteStringValue(host);
-        json.WriteEndArray();
-    }
+    private static string? OmitIfEmpty(string text) => text.Length > 0 ? text : null;
 }

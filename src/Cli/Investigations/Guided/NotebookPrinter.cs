@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Spectre.Console;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
@@ -29,17 +30,17 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
     internal void PrintTextBefore(int number)
     {
         var previous = 0L;
-        foreach (var cell in client.Notebook.GetItems("cells"))
+        foreach (var cell in client.Notebook.Cells)
         {
-            if (cell.GetInt64OrNull("block.number") is { } current)
+            if (cell.Block.Exists)
             {
-                previous = current;
+                previous = cell.Block.Number;
                 continue;
             }
 
             if (previous != number - 1) continue;
             call.Printer.PrintLine("");
-            foreach (var line in cell.GetText("text").Split('\n'))
+            foreach (var line in cell.Text.Split('\n'))
             {
                 if (line.StartsWith('#')) PrintStyled(line, new(decoration: Decoration.Bold));
                 else call.Printer.PrintLine(ExpandTabs(line));
@@ -48,53 +49,53 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
     }
 
     /// <summary>Prints a block as the document shows it, with its notes.</summary>
-    internal void PrintBlock(JsonElement block)
+    internal void PrintBlock(CommandBlock block)
     {
-        var state = block.GetText("state") is var name and not "pending" ? $" ({name})" : "";
+        var state = block.State is var name and not "pending" ? $" ({name})" : "";
         call.Printer.PrintLine("");
-        PrintStyled($"--- Block {block.GetText("number")} of {client.Blocks.Count()}, {block.GetText("shell")}{state} ---", new(Color.Teal));
-        var source = client.Notebook.GetItems("cells").First(c => c.GetText("block.id") == block.GetText("id"));
-        call.Printer.PrintIndented(ExpandTabs(source.GetText("text")));
-        foreach (var note in block.GetItems("notes")) PrintStyled($"Note: {note.GetString()}", new(Color.Olive));
+        PrintStyled($"--- Block {block.Number} of {client.Blocks.Count()}, {block.Shell}{state} ---", new(Color.Teal));
+        var source = client.Notebook.Cells.First(c => c.Block.Id == block.Id);
+        call.Printer.PrintIndented(ExpandTabs(source.Text));
+        foreach (var note in block.Notes) PrintStyled($"Note: {note}", new(Color.Olive));
     }
 
     /// <summary>Prints what would run and where. The command is left out if it is the same as the text that was just printed.</summary>
-    internal void PrintCommand(JsonElement block, BlockOverrides overrides, bool isAfterSource)
+    internal void PrintCommand(CommandBlock block, BlockOverrides overrides, bool isAfterSource)
     {
-        var command = overrides.Command ?? block.GetText("command");
-        if (!isAfterSource || command != client.Notebook.GetItems("cells").First(c => c.GetText("block.id") == block.GetText("id")).GetText("text"))
+        var command = overrides.Command ?? block.Command;
+        if (!isAfterSource || command != client.Notebook.Cells.First(c => c.Block.Id == block.Id).Text)
         {
             call.Printer.PrintLine("Command to run:");
             call.Printer.PrintIndented(ExpandTabs(command));
         }
 
-        if (overrides.NoRollback is null && (overrides.Rollback ?? block.GetText("rollback")) is { Length: > 0 } rollback)
+        if (overrides.NoRollback is null && (overrides.Rollback ?? block.Rollback) is { Length: > 0 } rollback)
         {
             call.Printer.PrintLine("Rollback:");
             call.Printer.PrintIndented(ExpandTabs(rollback));
         }
 
         var (hosts, cluster) = client.GetTarget(block, overrides);
-        var user = (overrides.Become ?? block.GetText("become")) is { Length: > 0 } become ? $", as {become}" : "";
+        var user = (overrides.Become ?? block.Become) is { Length: > 0 } become ? $", as {become}" : "";
         call.Printer.PrintLine($"Target: {(hosts.Count > 0 ? string.Join(' ', hosts) : cluster.Length > 0 ? $"cluster {cluster}" : "worker sandbox")}{user}");
     }
 
-    internal void PrintPreview(JsonElement preview)
+    internal void PrintPreview(PreviewSheet preview)
     {
-        var step = preview.GetItems("steps").FirstOrDefault();
-        if (preview.GetItems("problems").FirstOrDefault() is { ValueKind: JsonValueKind.Object } problem)
+        var gate = preview.Steps is [var step, ..] ? step.Gate : PreviewGate.Empty;
+        if (preview.Problems is [var problem, ..])
         {
-            if (problem.GetText("code") == "rollback_required") call.Printer.PrintLine("Policy: the block makes changes, so it needs a rollback.");
+            if (problem.Code == "rollback_required") call.Printer.PrintLine("Policy: the block makes changes, so it needs a rollback.");
             else if (RefusalFormatter.HasUnlistedProgram(problem))
-                PrintProblem($"Cannot run: {RefusalFormatter.RemoveAdvice(problem.GetText("detail"))}\nTo propose a policy entry that allows it, enter p.");
-            else PrintProblem($"Cannot run: {problem.GetText("detail")}");
+                PrintProblem($"Cannot run: {RefusalFormatter.RemoveAdvice(problem.Detail)}\nTo propose a policy entry that allows it, enter p.");
+            else PrintProblem($"Cannot run: {problem.Detail}");
             return;
         }
 
-        call.Printer.PrintLine(step.GetText("gate.quorum") is { Length: > 0 } quorum && !step.IsTrue("gate.automatic")
+        call.Printer.PrintLine(gate.Quorum is { Length: > 0 } quorum && !gate.Automatic
             ? $"Policy: requires approval ({quorum})."
             : "Policy: no approval required.");
-        foreach (var warning in preview.GetItems("warnings")) PrintStyled($"Warning: {warning.GetString()}", new(Color.Olive));
+        foreach (var warning in preview.Warnings) PrintStyled($"Warning: {warning}", new(Color.Olive));
     }
 
     internal void PrintProblem(string text)
@@ -103,13 +104,17 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
     }
 
     internal void PrintList() => call.Printer.PrintTable(
-        client.Blocks, "the document has no command blocks", new("BLOCK", "number"), new("STATE", "state"), new("HEADING", "heading"),
-        new("COMMAND", b => b.GetText("command").Split('\n') is [var first, _, ..] ? first + " ..." : b.GetText("command")));
+        client.Blocks,
+        "the document has no command blocks",
+        new("BLOCK", b => b.Number.ToText()),
+        new("STATE", b => b.State),
+        new("HEADING", b => b.Heading),
+        new("COMMAND", b => b.Command.Split('\n') is [var first, _, ..] ? first + " ..." : b.Command));
 
     internal void PrintShellState() => call.Printer.PrintIndented(
-        string.Join('\n', client.Notebook.GetItems("shell_state").Select(l => l.GetString()).DefaultIfEmpty("No block has set a variable or changed the directory.")));
+        string.Join('\n', client.Notebook.ShellState.DefaultIfEmpty("No block has set a variable or changed the directory.")));
 
-    internal string FormatProgress() => string.Join(", ", client.Blocks.GroupBy(b => b.GetText("state")).OrderByDescending(g => g.Key, StringComparer.Ordinal)
+    internal string FormatProgress() => string.Join(", ", client.Blocks.GroupBy(b => b.State).OrderByDescending(g => g.Key, StringComparer.Ordinal)
         .Select(g => $"{g.Count()} {g.Key}"));
 
     private static string ExpandTabs(string text) => text.Replace("\t", "    ", StringComparison.Ordinal);

@@ -138,7 +138,7 @@ internal sealed class WatchedSession
         Detail = session.Detail;
         StoppedBy = session.StoppedBy;
         WorkerId = session.WorkerId;
-        LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session.Json)];
+        LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session)];
         NextActionHints = [.. Runs.NextActionFormatter.FormatNextActions(session)];
         CurrentStep = session.CurrentStep ?? 1;
         _awaitsManualRollback = session.Steps.Any(s => s.Rollback.State == "pending");
