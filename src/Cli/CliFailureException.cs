@@ -11,9 +11,7 @@ internal class CliFailureException(string message, int exitCode = ExitCodes.Fail
     internal string? Code { get; init; }
 
     /// <summary>The API's error response, which is empty if there is none.</summary>
-    internal Problem Details { get; init; } = Client.Models.Problem.Empty;
-
-    internal JsonElement Problem { get => Details.Json; init => Details = new(value); }
+    internal Problem Details { get; init; } = Problem.Empty;
 
     /// <summary>Creates a failure whose message starts with a stable code, as those from the API do.</summary>
     internal static CliFailureException WithCode(string code, string message, int exitCode = ExitCodes.Failed) =>

@@ -14,7 +14,7 @@ namespace Cavra.Actors.Cli.Connection;
 /// </summary>
 /// <param name="wait">Waits between retries.</param>
 /// <param name="reportRetry">Prints a message that explains why a request is being retried.</param>
-internal sealed partial class ApiClient(
+internal sealed class ApiClient(
     ApiConnectionSettings target, Func<TimeSpan, CancellationToken, Task>? wait = null, Action<string>? reportRetry = null, TimeProvider? time = null)
     : ApiTransport(target.BaseUrl, target.Token, new BearerTokenHandler(target))
 {

@@ -62,7 +62,4 @@ internal static class ConsoleLinks
     }
 
     internal static string GetRunUrl(ApiCommandContext call, long id) => call.Api.Target.GetConsoleUrl("/executions/" + id.ToText());
-
-    internal static string GetRunUrl(ApiCommandContext call, JsonElement session) =>
-        call.Api.Target.GetConsoleUrl("/executions/" + session.GetText("session_id"));
 }

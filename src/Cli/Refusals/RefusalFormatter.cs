@@ -68,11 +68,6 @@ internal static partial class RefusalFormatter
     internal static bool HasUnlistedProgram(ApiModel problem) =>
         new Problem(problem.Json).Rules.Any(rule => rule.Id == PolicyEvaluator.AllowListRule);
 
-    internal static bool HasUnlistedProgram(JsonElement problem) => HasUnlistedProgram(new Problem(problem));
-
-    internal static void PrintNextSteps(ApiCommandContext call, JsonElement preview, string? file = null) =>
-        PrintNextSteps(call, new PreviewSheet(preview), file);
-
     internal static string RemoveAdvice(string message) => string.Join('\n', message.Split('\n').Select(line => string.Join(' ', SentenceBreakRegex()
         .Split(line).Where(sentence => !IsReplacedAdvice(sentence)))));
 

@@ -34,6 +34,4 @@ internal static class RunCommands
     internal static RunIdArgument CreateIdArgument() => new("ID") { Description = "Run ID or ticket ID. A ticket ID selects the ticket's active or latest run." };
 
     internal static Option<bool> CreateVerboseOption(string description) => new("--verbose", "-v") { Description = description };
-
-    internal static string GetSessionPath(long id, string suffix = "") => $"/api/v1/executions/{id}{suffix}";
 }

@@ -4,7 +4,7 @@ using Spectre.Console;
 namespace Cavra.Actors.Cli.Terminal;
 
 /// <summary>Prints command results as JSON (<c>-o json</c>), or as tables and text.</summary>
-internal sealed partial class CliOutputPrinter(CliContext context, bool isJson)
+internal sealed class CliOutputPrinter(CliContext context, bool isJson)
 {
     private static readonly JsonWriterOptions Indented = new() { Indented = true };
 

@@ -4,7 +4,7 @@ using LockWaitDetail = Cavra.Actors.Sessions.LockWaitDetail;
 namespace Cavra.Actors.Cli.Terminal;
 
 /// <summary>Converts API state values to the names that the console displays, in lowercase. JSON output keeps the API values.</summary>
-internal static partial class StateNameFormatter
+internal static class StateNameFormatter
 {
     /// <summary>The state of a paused run that is waiting for an answer to a manual step.</summary>
     internal const string NeedsAnswer = "paused (needs answer)";

@@ -1,4 +1,3 @@
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Connection;
@@ -99,6 +98,6 @@ public sealed class ResourceEditTests
 
         (await cli.RunAsync("host", "edit", "web-1", "--user", "u", "--env", "dev", "--replace")).ShouldBe(0, cli.Error);
 
-        JsonElement.Parse(api.Requests.Single().Body).GetText("address").ShouldBe("web-1");
+        JsonElement.Parse(api.Requests.Single().Body).GetProperty("address").GetString().ShouldBe("web-1");
     }
 }

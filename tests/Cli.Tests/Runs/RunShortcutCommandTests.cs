@@ -1,4 +1,3 @@
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Testing;
 using static Cavra.Actors.Cli.Tests.StandIn.ApiResponseSamples;
@@ -37,7 +36,8 @@ public sealed class RunShortcutCommandTests
 
         (await cli.RunAsync("run", verb, "7", "-r", "why")).ShouldBe(sent is null ? 1 : 0, cli.Error);
 
-        api.Requests.Where(r => r.Method == "POST").Select(r => JsonElement.Parse(r.Body).GetText("directive")).SingleOrDefault().ShouldBe(sent);
+        api.Requests.Where(r => r.Method == "POST")
+            .Select(r => Client.ApiValue.Parse(r.Body)["directive"].Text).SingleOrDefault().ShouldBe(sent);
         api.Requests.Any(r => r.Body.Contains("\"fail_if_rejected\":true", StringComparison.Ordinal)).ShouldBe(verb == "resume" && sent is not null);
     }
 
@@ -117,7 +117,8 @@ public sealed class RunShortcutCommandTests
 
         await cli.RunAsync("run", "start", "rb-x", "-t", "T-1", "--env", "prod");
 
-        GetStartRequests(api).Skip(1).Select(body => body.GetText("environment_profile")).SingleOrDefault().ShouldBe(profile);
+        GetStartRequests(api).Skip(1)
+            .Select(body => new Client.ApiValue(body)["environment_profile"].Text).SingleOrDefault().ShouldBe(profile);
     }
 
     [Fact]

@@ -103,7 +103,7 @@ public sealed class CommandLineTests
 
         (await cli.RunAsync("host", verb, "web-1", "--address", "a", "--user", "u", "--env", "dev", "--key", "cred-a")).ShouldBe(0, cli.Error);
 
-        (JsonElement.Parse(api.GetSingleRequest("PUT", "/api/v1/hosts/web-1").Body).GetInt64OrNull("version") == 0).ShouldBe(mustBeNew);
+        (Client.ApiValue.Parse(api.GetSingleRequest("PUT", "/api/v1/hosts/web-1").Body)["version"].Number == 0).ShouldBe(mustBeNew);
     }
 
     [Fact]

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Cli.Tests.Terminal;
 public sealed class CommandTextTests
 {
     [Fact]
-    public void GetCommandSummary_ScriptWithInputs_ShowsTheCommandWithItsValues() =>
-        JsonElement.Parse("""{"command":"cavra_input_size='20'\necho \"pool_size = ${cavra_input_size}\" > app.conf"}""")
-            .GetCommandSummary("command").ShouldBe("echo \"pool_size = 20\" > app.conf");
+    public void ToCommandSummary_ScriptWithInputs_ShowsTheCommandWithItsValues() =>
+        Client.ApiValue.Parse("""{"command":"cavra_input_size='20'\necho \"pool_size = ${cavra_input_size}\" > app.conf"}""")
+            ["command"].ToCommandSummary().ShouldBe("echo \"pool_size = 20\" > app.conf");
 }

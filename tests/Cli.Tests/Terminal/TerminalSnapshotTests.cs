@@ -45,13 +45,14 @@ public sealed class TerminalSnapshotTests
     [InlineData("runbook-list", 80)]
     public async Task List_AnyWidth_HasOneLinePerRowAndWholeIds(string name, int width)
     {
-        var items = JsonElement.Parse(await ReadResponseAsync(name)).GetItems("items").ToList();
+        var items = JsonElement.Parse(await ReadResponseAsync(name)).GetProperty("items").EnumerateArray().ToList();
 
         var rows = (await RunAsync(name, width)).Split('\n', StringSplitOptions.RemoveEmptyEntries)[1..];
 
         rows.Length.ShouldBe(items.Count);
         foreach (var (row, item) in rows.Zip(items))
-            row.Split(' ').Where(word => word.StartsWith("rb-", StringComparison.Ordinal)).ShouldAllBe(word => word == item.GetText("runbook_id"));
+            row.Split(' ').Where(word => word.StartsWith("rb-", StringComparison.Ordinal))
+                .ShouldAllBe(word => word == item.GetProperty("runbook_id").GetString());
     }
 
     [Fact]
@@ -68,7 +69,7 @@ public sealed class TerminalSnapshotTests
     [Fact]
     public void Table_WideCharactersAndLongText_StaysAlignedWithinWidth()
     {
-        JsonTableColumn[] columns = [new("ID", ""), new("TITLE", "") { IsFreeText = true }, new("LABELS", ""), new("STATE", "")];
+        TableColumnLayout[] columns = [new("ID"), new("TITLE") { IsFreeText = true }, new("LABELS"), new("STATE")];
         string[][] cells = [["a", "b"], [new string('設', 5000), "short"], ["role=web zone=eu-central-1 team=payments", ""], ["ok", "failed"]];
 
         var layout = new TableLayout(columns, cells, maxWidth: 52);

@@ -1,4 +1,3 @@
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy.Rules;
@@ -64,7 +63,8 @@ public sealed class UpgradeCheckCommandTests
 
         (await CheckAsync(cli)).ShouldBe("");
 
-        JsonElement.Parse(api.Requests.First(request => request.Path == Preview).Body).GetText("inputs.path").ShouldBe("/srv/example");
+        JsonElement.Parse(api.Requests.First(request => request.Path == Preview).Body)
+            .GetProperty("inputs").GetProperty("path").GetString().ShouldBe("/srv/example");
     }
 
     [Theory]
@@ -134,7 +134,8 @@ public sealed class UpgradeCheckCommandTests
     private static async Task<string> CheckAsync(CliTestHarness cli)
     {
         (await cli.RunAsync("upgrade", "check", "-o", "json")).ShouldBe(0, cli.Error);
-        return string.Join(' ', JsonElement.Parse(cli.Out).GetItems("findings").Select(finding => finding.GetText("code")));
+        return string.Join(' ', JsonElement.Parse(cli.Out).GetProperty("findings").EnumerateArray()
+            .Select(finding => finding.GetProperty("code").GetString()));
     }
 
     private static string Store(string step, string inputs = "", StepFolder? folder = null)
