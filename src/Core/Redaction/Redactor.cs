@@ -89,6 +89,15 @@ public sealed partial class Redactor(RedactionRules rules) : IDisposable
         }
     }
 
+    /// <summary>
+    /// Builds the matcher for the registered secrets, which takes milliseconds for an SSH key. Otherwise, the first output waits for it.
+    /// </summary>
+    public void PrepareMatcher()
+    {
+        lock (SyncRoot)
+            GetOrBuildAutomaton();
+    }
+
     /// <summary>Opens a redaction stream. Use separate streams for standard output and standard error.</summary>
     public RedactionStream OpenStream() => new(this);
 

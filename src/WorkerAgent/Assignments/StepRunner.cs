@@ -199,7 +199,10 @@ internal sealed partial class StepRunner(
                 ShellStateKey = leased.ShellStateKey,
                 LoginSharing = leased.LoginSharing,
             };
-            var end = await executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
+            var running = executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
+            // Overlaps with the journal write and the start of the command.
+            redactor.PrepareMatcher();
+            var end = await running;
             processesExited = end.AllProcessesExited;
             await leased.ReleaseAsync(processesExited);
             // Explain the credential's expiry, because the step's own output shows only a failed login.
