@@ -250,7 +250,7 @@ internal sealed class DoCommand
         var isOutputDamaged = view is RemoteCommandView commandView && commandView.WarnIfOutputAltered();
         if (watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code)
             return code;
-        if (watched.State != "completed") call.Printer.PrintStatus(watched.FormatSummary());
+        if (watched.State != "completed") watched.PrintSummary(call.Printer.PrintStatus);
         return isInputDropped || (isOutputDamaged && watched.State == "completed") ? ExitCodes.Failed : ExitCodes.FromSessionState(watched.State);
     }
 

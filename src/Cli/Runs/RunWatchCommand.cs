@@ -54,7 +54,7 @@ internal static class RunWatchCommand
         }
         await view.CloseAsync();
         foreach (var warning in watched.LeaseWarnings) call.Printer.PrintStatus(warning);
-        if (!call.Printer.IsJson) call.Printer.PrintLine(watched.FormatSummary());
+        if (!call.Printer.IsJson) watched.PrintSummary(call.Printer.PrintLine);
         return useExitStatus ? ExitCodes.FromSessionState(watched.State) : ExitCodes.Ok;
     }
 }

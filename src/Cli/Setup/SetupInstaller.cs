@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Processes;
-using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Setup;
 

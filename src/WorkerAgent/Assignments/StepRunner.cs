@@ -199,10 +199,7 @@ internal sealed partial class StepRunner(
                 ShellStateKey = leased.ShellStateKey,
                 LoginSharing = leased.LoginSharing,
             };
-            var running = executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
-            // Overlaps with the journal write and the start of the command.
-            redactor.PrepareMatcher();
-            var end = await running;
+            var end = await RunPreparedStepAsync(prepared, command, execution);
             processesExited = end.AllProcessesExited;
             await leased.ReleaseAsync(processesExited);
             // Explain the credential's expiry, because the step's own output shows only a failed login.
@@ -215,6 +212,14 @@ internal sealed partial class StepRunner(
             // Release the leases before the result is reported, so that a reported result implies that they have ended.
             await leased.ReleaseAsync(processesExited);
         }
+    }
+
+    private Task<StepExecutionResult> RunPreparedStepAsync(StepExecution prepared, CommandFrame command, ActiveStepExecution execution)
+    {
+        var running = executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
+        // Overlaps with the journal write and the start of the command.
+        prepared.Redactor.PrepareMatcher();
+        return running;
     }
 
     /// <summary>

@@ -54,8 +54,8 @@ public sealed class OpenApiDocumentTests(ApiFixture fixture)
         const int MaxUntypedRoutes = 214;
 
         var untyped = fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints
-            .Count(endpoint => endpoint.Metadata.GetMetadata<RouteDoc>() is
-                { IsTyped: false, ResponseMediaType: "application/json", Status: not (101 or 204) });
+            .Select(endpoint => endpoint.Metadata.GetMetadata<RouteDoc>())
+            .Count(route => route is { IsTyped: false, ResponseMediaType: "application/json", Status: not (101 or 204) });
 
         untyped.ShouldBeLessThanOrEqualTo(MaxUntypedRoutes);
     }

@@ -169,7 +169,7 @@ public sealed class RunWatchCommandTests
 
         (await cli.RunAsync("run", "watch", "7", "--exit-status")).ShouldBe(4, cli.Error);
 
-        cli.Out.Split('\n').Count(l => l.Contains($"to continue: {CliExecutable.Name} run answer 7")).ShouldBe(1);
+        cli.Out.Split('\n').Count(l => l.StartsWith($"to continue: {CliExecutable.Name} run answer 7", StringComparison.Ordinal)).ShouldBe(1);
         cli.Out.ShouldNotContain("directive");
     }
 

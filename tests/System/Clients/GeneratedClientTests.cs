@@ -71,6 +71,7 @@ public sealed class GeneratedClientTests(DefaultInstallationFixture fixture)
         using var process = Process.Start(new ProcessStartInfo("bash", ["-euc", script])
         {
             WorkingDirectory = folder,
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             Environment =

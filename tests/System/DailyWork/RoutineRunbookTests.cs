@@ -63,7 +63,7 @@ public sealed class RoutineRunbookTests
     {
         var machines = await DemoHostManager.StartAsync(installation.Data, CancellationToken.None);
         using var api = new ApiClient(new ApiConnectionSettings(new Uri(installation.Dev.Api), installation.Dev.Tokens["admin"]));
-        await new DemoInventoryClient(api).RegisterHostsAsync(machines, environment, CancellationToken.None);
+        await new DemoInventoryClient(api.Client).RegisterHostsAsync(machines, environment, CancellationToken.None);
     }
 
     /// <summary>

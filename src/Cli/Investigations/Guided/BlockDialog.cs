@@ -222,9 +222,10 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
             return new();
         }
 
-        call.Printer.PrintStatus(watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code && watched.HasEnded
-            ? $"Block {Block.Number} failed with exit code {code} (run {watched.Id})."
-            : watched.FormatSummary());
+        if (watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code && watched.HasEnded)
+            call.Printer.PrintStatus($"Block {Block.Number} failed with exit code {code} (run {watched.Id}).");
+        else
+            watched.PrintSummary(call.Printer.PrintStatus);
         return answers.IsInteractive ? null : new(ExitCode: ExitCodes.FromSessionState(watched.State));
     }
 }

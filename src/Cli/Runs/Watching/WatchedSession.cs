@@ -185,18 +185,18 @@ internal sealed class WatchedSession
         return step;
     }
 
-    /// <summary>Formats the session's outcome as one line, followed by the available actions if the session is paused.</summary>
-    internal string FormatSummary()
+    /// <summary>Prints the session's outcome as one line, followed by a line for each available action if the session is paused.</summary>
+    internal void PrintSummary(Action<string> printLine)
     {
         var succeededCount = CountSteps("succeeded");
         var skipped = CountSteps("skipped") is > 0 and var number ? $", {number} skipped" : "";
         var reason = Reason.Length > 0 ? $" ({Reason})" : "";
         var stoppedBySuffix = StoppedBy.Length > 0 && State is "paused" or "cancelled" ? " by " + StoppedBy : "";
-        var nextActions = string.Concat(NextActionHints.Select(line => "\n" + line));
-        return string.Create(
+        printLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"run {Id} {StateNameFormatter.FormatSessionState(State)}{reason}{stoppedBySuffix}, {succeededCount} of {_steps.Count} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}{nextActions}"
-        );
+            $"run {Id} {StateNameFormatter.FormatSessionState(State)}{reason}{stoppedBySuffix}, {succeededCount} of {_steps.Count} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}"
+        ));
+        foreach (var hint in NextActionHints) printLine(hint);
     }
 
     private long CountSteps(string state) =>

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Assertions;
+namespace Cavra.Actors.MessageChecks;
 
 /// <summary>
 /// Checks the values in a message without fixing its wording. A pattern such as <c>web-9 ... prod ... dev</c> matches a line that has these
