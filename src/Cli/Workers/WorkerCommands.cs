@@ -59,7 +59,8 @@ internal static class WorkerCommands
                 new("STATE", worker => StateNameFormatter.FormatWorkerState(worker.State)),
                 new("LOAD", worker => $"{GetUsedSlotCount(worker)}/{worker.MaxConcurrency}"),
                 new("ENVIRONMENTS", worker => worker.Environments.ToText()),
-                new("CAPABILITIES", worker => call.Printer.IsWide ? worker.Capabilities.ToText() : SummarizeCapabilities(worker.Capabilities))
+                // Scripts search redirected output for a capability, so abbreviate only on a terminal.
+                new("CAPABILITIES", w => call.Printer.MaxWidth is null ? w.Capabilities.ToText() : SummarizeCapabilities(w.Capabilities))
                 {
                     IsOptional = true,
                 },

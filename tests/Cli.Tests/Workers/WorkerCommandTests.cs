@@ -29,14 +29,15 @@ public sealed class WorkerCommandTests
     }
 
     [Theory]
-    [InlineData("table", false)]
-    [InlineData("wide", true)]
-    public async Task WorkerList_ManyCapabilities_ListsAllOnlyIfWide(string format, bool listsAll)
+    [InlineData("table", 400, false)]
+    [InlineData("wide", 400, true)]
+    [InlineData("table", null, true)]
+    public async Task WorkerList_ManyCapabilities_AbbreviatesOnlyOnTerminal(string format, int? width, bool listsAll)
     {
         var builtIn = WorkerCapabilityResolver.BuiltInCapabilities.Select(capability => capability.Name).ToList();
         var worker = WorkerJson.Replace("""["shell","ssh"]""", JsonSerializer.Serialize(builtIn.Append("own")), StringComparison.Ordinal);
         await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/workers", $$"""{"items":[{{worker}}]}""");
-        using var cli = new CliTestHarness(api);
+        using var cli = new CliTestHarness(api) { Width = width };
 
         (await cli.RunAsync("worker", "list", "-o", format)).ShouldBe(0, cli.Error);
 
