@@ -91,9 +91,10 @@ internal sealed class SandboxInfrastructure
 
         _launcher.UseControls(Cgroups, _mac.Ok ? AppArmorProfileManager.SandboxProfileName : null);
         Proofs.ActiveControls = (_mac.Ok, Cgroups is not null);
+        (bool Ok, string Detail)? passedTest = test.Ok && before == Proofs.ActiveControls ? test : null;
         var detected = await MachineSandboxSupport.DetectControlsAsync(
             _launcher, _cgroupDetail, Cgroups is not null, _mac, _options.MacAssumed, _probeFolder, _label,
-            !shouldRetest && test.Ok && before == Proofs.ActiveControls ? test : null);
+            earlierTest: shouldRetest ? null : passedTest, resultOnTimeout: passedTest);
         Machine.DetectedControls = detected.DetectedControls;
     }
 

@@ -40,6 +40,7 @@ internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok
     /// </param>
     /// <param name="label">Labels the test sandbox, so that the next worker can clean it up if this one is killed.</param>
     /// <param name="earlierTest">The result of an earlier test sandbox that still applies, or null to run one.</param>
+    /// <param name="resultOnTimeout">The result to keep if the test sandbox times out, which shows only that the machine is overloaded.</param>
     internal static async Task<MachineSandboxSupport> DetectControlsAsync(
         ISandboxLauncher launcher,
         string cgroupDetail,
@@ -48,10 +49,11 @@ internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok
         bool macAssumed,
         string workFolder,
         string label,
-        (bool Ok, string Detail)? earlierTest = null
+        (bool Ok, string Detail)? earlierTest = null,
+        (bool Ok, string Detail)? resultOnTimeout = null
     )
     {
-        var (started, detail) = earlierTest ?? await RunTestSandboxAsync(launcher, workFolder, label);
+        var (started, detail) = earlierTest ?? await RunTestSandboxAsync(launcher, workFolder, label, resultOnTimeout);
         var controls = ImmutableDictionary.CreateBuilder<string, (bool, string)>(StringComparer.Ordinal);
         controls[SandboxControlNames.Namespaces] = (started, detail);
         controls[SandboxControlNames.UidMapping] = CheckStepUser(launcher.User);
@@ -66,7 +68,8 @@ internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok
         SystemFolders.Concat((path ?? "").Split(':').Where(folder => folder.StartsWith('/')))
             .Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
-    private static async Task<(bool Ok, string Detail)> RunTestSandboxAsync(ISandboxLauncher launcher, string workFolder, string label)
+    private static async Task<(bool Ok, string Detail)> RunTestSandboxAsync(
+        ISandboxLauncher launcher, string workFolder, string label, (bool Ok, string Detail)? resultOnTimeout)
     {
         var stopwatch = Stopwatch.StartNew();
         try
@@ -88,6 +91,10 @@ internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok
             return exit.ExitCode == 0
                 ? (true, $"{launcher.Description}, test took {stopwatch.ElapsedMilliseconds} ms")
                 : (false, $"the test sandbox did not start: {stderrText.Trim()}{AppArmorProfileManager.GetUserNamespaceAdvice()}");
+        }
+        catch (SandboxException error) when (error.IsTimeout && resultOnTimeout is { } earlier)
+        {
+            return earlier;
         }
         catch (SandboxException error)
         {
