@@ -130,9 +130,10 @@ internal sealed class AgentWorkerGrain(
 
     public Task CloseChannelAsync(string channelId, string reason)
     {
-        if (Status.Channel?.ChannelId == channelId)
+        if (Status.Channel is { } channel && channel.ChannelId == channelId)
         {
-            _connection.RecordClosed(AdvanceToCurrentTime() - Status.Channel.LastPongAt);
+            // Advancing the time can expire the channel and remove it from the status.
+            _connection.RecordClosed(AdvanceToCurrentTime() - channel.LastPongAt);
             log.LogChannelClosed(_services.Id, reason, Status.Slots.Count);
         }
 
