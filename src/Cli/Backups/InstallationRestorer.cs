@@ -132,6 +132,7 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
         var units = await locations.ListUnitsAsync(_runner);
         void CommitFiles() => Array.ForEach(directories, directory => directory.Commit());
         void UndoFiles() => Array.ForEach(directories, directory => directory.Undo());
+        string? previous;
         try
         {
             foreach (var unit in Enumerable.Reverse(units)) await _runner.RunOrFailAsync(["systemctl", "stop", unit]);
@@ -150,8 +151,7 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
             }
 
             foreach (var name in await database.DropLeftoversAsync()) _printer.PrintLine($"Dropped {name}, which an interrupted restore left.");
-            if (await database.RestoreAsync(dump, backup.Manifest, _now, CommitFiles) is { } previous)
-                _printer.PrintLine($"The previous database is now named {previous}.");
+            previous = await database.RestoreAsync(dump, backup.Manifest, _now, CommitFiles);
         }
         catch
         {
@@ -160,6 +160,9 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
             foreach (var unit in units) await ProgramRunner.Uninterruptible.RunAsync(["systemctl", "start", unit]);
             throw;
         }
+
+        // The database has been replaced, so a failure to print must not put the previous keys back.
+        if (previous is not null) _printer.PrintLine($"The previous database is now named {previous}.");
     }
 
     private async Task RestoreEmbeddedAsync(string dump, StagedDirectory data)

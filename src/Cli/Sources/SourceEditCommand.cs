@@ -20,13 +20,16 @@ internal sealed class SourceEditCommand() : ResourceEditCommand<RunbookSource>(S
         _ => null,
     };
 
-    protected override async Task<Action<ResourceSettings>> ReadChangeAsync(
-        ApiCommandContext call, Option option, RunbookSource stored) => option.Name switch
+    protected override async Task<Action<ResourceSettings>> ReadChangeAsync(ApiCommandContext call, Option option, RunbookSource stored)
     {
-        "--every" => SetField(call, option, SourceAddCommand.ParseIntervalSeconds(call.Parsed.GetRequiredValue<string>(option.Name))),
-        "--signers" => SetField(call, option, await SourceAddCommand.ReadSignersAsync(call, call.Parsed.GetRequiredValue<string>(option.Name))),
-        _ => await base.ReadChangeAsync(call, option, stored),
-    };
+        string GetText() => call.Parsed.GetRequiredValue<string>(option.Name);
+        return option.Name switch
+        {
+            "--every" => SetField(call, option, SourceAddCommand.ParseIntervalSeconds(GetText())),
+            "--signers" => SetField(call, option, await SourceAddCommand.ReadSignersAsync(call, GetText())),
+            _ => await base.ReadChangeAsync(call, option, stored),
+        };
+    }
 
     protected override Task<int> CompleteAsync(ApiCommandContext call, RunbookSource saved, RunbookSource former) =>
         SourceCommands.SyncAndPrintStatusAsync(call, saved.Name);
