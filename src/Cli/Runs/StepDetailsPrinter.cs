@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -32,7 +33,7 @@ internal static class StepDetailsPrinter
     /// <summary>Formats the targets that the step locks, excluding its hosts, which are listed separately.</summary>
     private static string FormatLockTargets(PreviewStep step)
     {
-        var hosts = step.Hosts.Select(h => "host:" + h).ToHashSet();
+        var hosts = step.Hosts.Select(TargetLockNames.ForHost).ToHashSet();
         return RangeListFormatter.FormatNames(step.Targets.Where(t => !hosts.Contains(t)));
     }
 

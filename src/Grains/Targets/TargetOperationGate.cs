@@ -1,5 +1,5 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Grains.Targets;
 
@@ -15,7 +15,7 @@ internal sealed class TargetOperationGate
     public async Task RunAsync(SessionId session, ImmutableArray<string> targets, Func<Task> operation)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var scopes = targets.Select(KubeLockTargets.GetOutermostTarget).Distinct(StringComparer.Ordinal).ToList();
+        var scopes = targets.Select(TargetLockNames.GetOutermostTarget).Distinct(StringComparer.Ordinal).ToList();
         List<Task> earlier = [];
         Enter(_lastBySession, session, done.Task, earlier);
         foreach (var scope in scopes) Enter(_lastByTarget, scope, done.Task, earlier);

@@ -12,6 +12,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 
@@ -80,7 +81,7 @@ internal sealed class ApprovalEndpoints(
             .. item.Steps.Select(s =>
             {
                 if (s.Hosts.IsDefaultOrEmpty || s.Hosts.Length <= MaxHostsPerStep) return s;
-                var hostLockTargets = s.Hosts.Select(h => "host:" + h).ToHashSet(StringComparer.Ordinal);
+                var hostLockTargets = s.Hosts.Select(TargetLockNames.ForHost).ToHashSet(StringComparer.Ordinal);
                 return s with
                 {
                     Hosts = s.Hosts[..MaxHostsPerStep],

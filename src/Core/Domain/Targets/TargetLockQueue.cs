@@ -1,5 +1,4 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Domain.Targets;
@@ -53,7 +52,7 @@ internal sealed class TargetLockQueue
         return null;
     }
 
-    private static bool ConflictsWithAny(string target, ImmutableArray<string> targets) => KubeLockTargets.IsKubeTarget(target)
-        ? targets.Any(other => KubeLockTargets.AreConflicting(target, other))
+    private static bool ConflictsWithAny(string target, ImmutableArray<string> targets) => TargetLockNames.HasScopes(target)
+        ? targets.Any(other => TargetLockNames.AreConflicting(target, other))
         : targets.Contains(target, StringComparer.Ordinal);
 }

@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -56,7 +57,7 @@ internal sealed class KubeStepPlanner(CompileRequest request, IReadOnlyDictionar
         return planned with
         {
             Cluster = cluster,
-            Targets = step.Lock ? [.. planned.Targets.Union(KubeLockTargets.ForCluster(cluster), StringComparer.Ordinal)] : planned.Targets,
+            Targets = step.Lock ? [.. planned.Targets.Union(TargetLockNames.ForCluster(cluster), StringComparer.Ordinal)] : planned.Targets,
         };
     }
 

@@ -10,6 +10,7 @@ using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -244,7 +245,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     {
         var declared = InputSubstitution.SubstituteInputs(step.Targets, _inputs);
         return hosts.IsDefaultOrEmpty || !step.Lock ? declared
-            : [.. declared.Concat(hosts.Select(h => "host:" + h.Name)).Distinct(StringComparer.Ordinal)];
+            : [.. declared.Concat(hosts.Select(h => TargetLockNames.ForHost(h.Name))).Distinct(StringComparer.Ordinal)];
     }
 
     private PolicyDecision PlaceholderDecision => new() { Verdict = Verdict.Deny, Reason = "", Revision = request.PolicyRevision };

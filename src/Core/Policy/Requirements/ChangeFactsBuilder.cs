@@ -73,12 +73,23 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
         _ => new string?[] { null },
     };
 
-    private Dictionary<string, object?> BuildClusterFacts(PlannedKubeCluster? cluster)
+    private Dictionary<string, object?> BuildClusterFacts(PlannedKubeCluster? cluster) =>
+        BuildTargetFacts(cluster?.Name ?? "", cluster?.Labels ?? ImmutableSortedDictionary<string, string>.Empty);
+
+    /// <summary>Describes a target of any kind to a condition, by its name and labels.</summary>
+    /// <param name="targetLabels">Null if the labels were not recorded with a run. They are then unknown, not empty.</param>
+    private Dictionary<string, object?> BuildTargetFacts(string name, ImmutableSortedDictionary<string, string>? targetLabels)
     {
-        var facts = labels.ToDictionary(label => label, object? (_) => "", StringComparer.Ordinal);
-        foreach (var (label, value) in cluster?.Labels ?? ImmutableSortedDictionary<string, string>.Empty)
-            facts[label] = value;
-        facts["name"] = cluster?.Name ?? "";
+        var facts = new Dictionary<string, object?>(StringComparer.Ordinal);
+        if (targetLabels is not null)
+        {
+            foreach (var label in labels)
+                facts[label] = "";
+            foreach (var (label, value) in targetLabels)
+                facts[label] = value;
+        }
+
+        facts["name"] = name;
         return facts;
     }
 
@@ -175,17 +186,7 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
     {
         if (_hostFacts.TryGetValue(name, out var cached))
             return cached;
-        var host = new Dictionary<string, object?>(StringComparer.Ordinal);
-        // Labels that were not recorded with a run are unknown, not empty.
-        if ((change.HostLabels.GetValueOrDefault(name) ?? change.Inventory.GetValueOrDefault(name)?.Labels) is { } hostLabels)
-        {
-            foreach (var label in labels)
-                host[label] = "";
-            foreach (var (label, value) in hostLabels)
-                host[label] = value;
-        }
-
-        host["name"] = name;
-        return _hostFacts[name] = host;
+        var hostLabels = change.HostLabels.GetValueOrDefault(name) ?? change.Inventory.GetValueOrDefault(name)?.Labels;
+        return _hostFacts[name] = BuildTargetFacts(name, hostLabels);
     }
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks.Model;
 
@@ -12,7 +13,6 @@ public sealed class RunbookSearchQuery
 {
     // Limits how many hosts a name prefix expands to. An exact host name is always found.
     private const int MaxHostsPerPrefix = 50;
-    private const string HostTargetPrefix = "host:";
 
     private const int OtherEndingDistance = 1;
     private const int DescriptionDistance = 4;
@@ -89,8 +89,8 @@ public sealed class RunbookSearchQuery
     private static bool ContainsIgnoreCase(string? text, string word) => text?.Contains(word, StringComparison.OrdinalIgnoreCase) == true;
 
     private static bool HasMatchingHostTarget(RunbookStep step, string word) => step.Targets.Any(t =>
-        t.StartsWith(HostTargetPrefix, StringComparison.Ordinal)
-            && t.AsSpan(HostTargetPrefix.Length).StartsWith(word, StringComparison.OrdinalIgnoreCase));
+        t.StartsWith(TargetLockNames.HostPrefix, StringComparison.Ordinal)
+            && t.AsSpan(TargetLockNames.HostPrefix.Length).StartsWith(word, StringComparison.OrdinalIgnoreCase));
 
     private static int? GetHostMatchDistance(Runbook runbook, InventoryHost host) =>
         host.MissingSince is null && (runbook.Environments.IsEmpty || runbook.Environments.Contains(host.Environment))

@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 using Npgsql;
 
@@ -63,7 +64,7 @@ internal static class SessionListStepMapper
     private static ImmutableArray<string> GetDeclaredTargets(PlannedStep planned)
     {
         if (planned.Hosts.IsDefaultOrEmpty) return planned.Targets;
-        var hostLocks = planned.Hosts.Select(h => "host:" + h.Name).ToHashSet(StringComparer.Ordinal);
+        var hostLocks = planned.Hosts.Select(h => TargetLockNames.ForHost(h.Name)).ToHashSet(StringComparer.Ordinal);
         return [.. planned.Targets.Where(t => !hostLocks.Contains(t))];
     }
 }

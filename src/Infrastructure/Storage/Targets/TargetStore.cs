@@ -1,7 +1,6 @@
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Targets;
 using Npgsql;
@@ -26,7 +25,7 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
 
     private const string SelectHoldersSql = "SELECT target, session_id FROM target_locks WHERE tenant_id = $1 AND target = ANY ($2) ORDER BY target";
 
-    // A Kubernetes cluster's target conflicts with the targets of its namespaces (see KubeLockTargets).
+    // A Kubernetes cluster's target conflicts with the targets of its namespaces (see TargetLockNames).
     private const string SelectOverlappingHoldersSql = """
         SELECT target, session_id FROM target_locks l WHERE tenant_id = $1 AND (target = ANY ($2) OR (starts_with(target, 'kube:') AND EXISTS (
             SELECT FROM unnest($2::text[]) AS w (name)
@@ -77,7 +76,7 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
     public Task<ImmutableArray<TargetLockView>> GetLockHoldersAsync(TenantId tenant, ImmutableArray<string> targets)
         => database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(
-                targets.Any(KubeLockTargets.IsKubeTarget) ? SelectOverlappingHoldersSql : SelectHoldersSql, tenant.Value, targets.ToArray()),
+                targets.Any(TargetLockNames.HasScopes) ? SelectOverlappingHoldersSql : SelectHoldersSql, tenant.Value, targets.ToArray()),
             DatabaseExecutor.CreateArrayReader(ReadLock));
 
     public Task ReleaseLocksAsync(TenantId tenant, SessionId session)
@@ -110,7 +109,7 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
             cancellationToken);
 
     private async Task<ImmutableArray<TargetLockView>> FindKubeConflictsAsync(TenantId tenant, SessionId session, ImmutableArray<string> targets) =>
-        targets.Any(KubeLockTargets.IsKubeTarget) ? (await GetLockHoldersAsync(tenant, targets)).RemoveAll(h => h.HeldBySession == session) : [];
+        targets.Any(TargetLockNames.HasScopes) ? (await GetLockHoldersAsync(tenant, targets)).RemoveAll(h => h.HeldBySession == session) : [];
 
     private static TargetLockView ReadLock(NpgsqlDataReader row) => new(row.GetString(0), new(row.GetInt64(1)));
 }

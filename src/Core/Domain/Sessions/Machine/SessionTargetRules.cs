@@ -1,6 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
@@ -12,8 +13,6 @@ internal sealed record OrphanRun(RunKey Key, WorkerId Worker, DateTimeOffset Unt
 /// <summary>Determines which target locks a session needs, keeps and can release.</summary>
 internal static class SessionTargetRules
 {
-    private const string HostPrefix = "host:";
-
     public static ImmutableSortedSet<string> EmptySet { get; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
     /// <summary>Returns the plan's distinct targets in sorted order. They are locked together.</summary>
@@ -66,7 +65,7 @@ internal static class SessionTargetRules
         if (step.Hosts.IsDefaultOrEmpty || StepConnectorRegistry.FindByName(step.Connector ?? "") is { HandlesMultipleHosts: true })
             return step.Targets;
         var untouched = step.Hosts.Where(h => progress.Hosts.GetValueOrDefault(h.Name) is not { MayHaveActed: true })
-            .Select(h => HostPrefix + h.Name).ToHashSet(StringComparer.Ordinal);
+            .Select(h => TargetLockNames.ForHost(h.Name)).ToHashSet(StringComparer.Ordinal);
         return step.Targets.Where(target => !untouched.Contains(target));
     }
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
@@ -128,7 +129,7 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
     {
         var view = SessionViewBuilder.BuildStepView(session.Plan.Steps[number - 1], session.Steps[number - 1]);
         if (view.Hosts.IsDefault || view.Hosts.Length <= maxHosts) return view;
-        var hostLocks = view.Hosts.Select(h => "host:" + h.Host).ToHashSet(StringComparer.Ordinal);
+        var hostLocks = view.Hosts.Select(h => TargetLockNames.ForHost(h.Host)).ToHashSet(StringComparer.Ordinal);
         return view with
         {
             Hosts = [.. view.Hosts.OrderBy(GetListingOrder).Take(maxHosts)],
