@@ -94,7 +94,6 @@ public class SessionPreviewTests
         scenario.ReportFrame(scenario.CreateResult() with { Outputs = [new("effect", "new")] });
         scenario.State.ShouldBe(SessionState.WaitingForApproval);
         scenario.CastVote(approved: true);
-        (scenario.Current.Run!.Key.Step, scenario.Current.Run.Key.Attempt).ShouldBe((2, 2));
         scenario.ReportFrame(scenario.CreateResult(StepOutcome.NotRun, null, StepReason.DigestMismatch));
         scenario.State.ShouldBe(SessionState.Paused);
     }

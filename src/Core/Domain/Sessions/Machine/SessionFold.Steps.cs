@@ -29,7 +29,6 @@ internal static partial class SessionFold
                 {
                     State = StepState.Running,
                     Dispatched = true,
-                    AwaitsNewPreview = false,
                     WorkerRelease = session.Placement.Release,
                     RetryAt = null,
                     StartedAt = null,
@@ -131,7 +130,6 @@ internal static partial class SessionFold
                     Reason = null,
                     Outcome = null,
                     Attempt = e.Attempt,
-                    AwaitsNewPreview = e.Reason == StepReason.DigestMismatch,
                     Gate = e.Approval,
                     RetryAt = e.NextTryAt,
                     AutomaticRetries = e.Automatic ? s.AutomaticRetries + 1 : s.AutomaticRetries,

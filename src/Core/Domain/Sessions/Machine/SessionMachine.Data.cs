@@ -71,7 +71,7 @@ internal static partial class SessionMachine
             new StepFilled
             {
                 Step = number,
-                Attempt = GetAttemptForNewValues(turn.Session, number),
+                Attempt = progress.Attempt + (progress.IsFilled ? 1 : 0),
                 Values = values,
                 AwaitsOpinion = turn.DecisionContext.HasExternalPolicy,
             }
@@ -96,7 +96,7 @@ internal static partial class SessionMachine
             if (values.IsEmpty && hostValues.IsDefaultOrEmpty) continue;
             if (progress.IsFilled && progress.Values.SequenceEqual(values) && StepDataFold.AreHostValuesCurrent(step.HostValues, hostValues))
                 continue;
-            turn.EmitEvent(new StepFilled { Step = number, Attempt = GetAttemptForNewValues(turn.Session, number), Values = values });
+            turn.EmitEvent(new StepFilled { Step = number, Attempt = progress.Attempt + (progress.IsFilled ? 1 : 0), Values = values });
             anyFilled = true;
         }
 

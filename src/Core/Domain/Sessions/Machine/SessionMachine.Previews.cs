@@ -8,17 +8,6 @@ internal static partial class SessionMachine
     private static bool HasPreviews(Session session) => session.Plan.Steps.Any(step => step.Preview is not null);
 
     /// <summary>
-    /// Returns the attempt that receives new values. Replacing values starts a new attempt, so that no earlier approval covers them. A retry
-    /// after a different preview has already started one.
-    /// </summary>
-    private static int GetAttemptForNewValues(Session session, int number)
-    {
-        var progress = session.Steps[number - 1];
-        var isUnused = progress.AwaitsNewPreview && !session.Approvals.Any(approval => approval.Request.CoversAttempt(number, progress.Attempt));
-        return progress.IsFilled && !isUnused ? progress.Attempt + 1 : progress.Attempt;
-    }
-
-    /// <summary>
     /// Previews a step again and asks for a new approval if its preview differs and was made by another release, which may describe the same
     /// change differently. The new preview is from the current release, so a second difference fails the step.
     /// </summary>

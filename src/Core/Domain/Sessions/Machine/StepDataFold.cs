@@ -25,7 +25,6 @@ internal static class StepDataFold
             {
                 Values = e.Values,
                 IsFilled = true,
-                AwaitsNewPreview = false,
                 AwaitsOpinion = e.AwaitsOpinion,
                 Attempt = e.Attempt,
                 Gate = s.Gate == RetryGate.Human ? RetryGate.Human : RetryGate.AsPlanned,

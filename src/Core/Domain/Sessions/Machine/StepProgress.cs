@@ -77,9 +77,6 @@ internal sealed record StepProgress
     /// <summary>Whether the values from earlier steps have been substituted.</summary>
     public bool IsFilled { get; init; }
 
-    /// <summary>Whether the attempt follows one whose preview differed, and has neither received values nor been dispatched.</summary>
-    public bool AwaitsNewPreview { get; init; }
-
     /// <summary>Whether the external policy engine must still evaluate the command with the substituted values.</summary>
     public bool AwaitsOpinion { get; init; }
 
