@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Tokens;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Accounts;
 
@@ -22,5 +23,5 @@ internal static class LifetimeOptionHelper
 
     /// <summary>Returns when something with this lifetime expires, or null if no lifetime was specified.</summary>
     internal static string? FormatExpiry(CliContext context, TimeSpan? lifetime) =>
-        (context.Time.GetUtcNow() + lifetime)?.ToString("O", CultureInfo.InvariantCulture);
+        lifetime is { } duration ? WireTimeFormatter.FormatTimestamp(context.Time.GetUtcNow() + duration) : null;
 }

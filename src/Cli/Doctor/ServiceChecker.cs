@@ -116,18 +116,18 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
     /// <summary>Returns the command that enrolls a worker again with its current environments and policy.</summary>
     private string GetJoinCommand(string name)
     {
-        var settings = new EnvironmentFile("");
+        var variables = new EnvironmentFile("");
         try
         {
-            settings = new(File.ReadAllText(Path.Combine(root, "etc/cavra/workers", name, "worker.env")));
+            variables = new(File.ReadAllText(Path.Combine(root, "etc/cavra/workers", name, "worker.env")));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // The worker's defaults apply.
         }
 
-        var environments = ShellQuoting.Quote(settings["CAVRA_WORKER__ENVIRONMENTS"] ?? "dev");
-        var policy = settings["CAVRA_WORKER__POLICY"] is ("team" or "accepted") and var source ? " --policy " + source : "";
+        var environments = ShellQuoting.Quote(variables["CAVRA_WORKER__ENVIRONMENTS"] ?? "dev");
+        var policy = variables["CAVRA_WORKER__POLICY"] is ("team" or "accepted") and var source ? " --policy " + source : "";
         return $"cavra worker token {ShellQuoting.Quote(name)} --env {environments}{policy} | sudo cavra worker join --force  # logged in as an admin";
     }
 

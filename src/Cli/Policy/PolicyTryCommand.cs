@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tokens;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Policy;
 
@@ -46,7 +47,7 @@ internal static class PolicyTryCommand
 
     internal static async Task<int> SimulatePolicyAsync(ApiCommandContext call, string text, DateTimeOffset startTime)
     {
-        var since = startTime.ToString("O", CultureInfo.InvariantCulture);
+        var since = WireTimeFormatter.FormatTimestamp(startTime);
         var report = await call.Client.Policy.Trials.PostAsync(new PolicyTrial { Data = text, Since = since }, call.CancellationToken);
         if (call.Printer.TryPrintJson(report)) return ExitCodes.Ok;
         var check = await call.Client.Policy.Check.PostAsync(new PolicyText { Data = text }, call.CancellationToken);

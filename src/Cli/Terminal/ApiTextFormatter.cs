@@ -28,7 +28,7 @@ internal static class ApiTextFormatter
 
     /// <summary>Formats a timestamp as the API does, in UTC.</summary>
     internal static string ToText(this DateTimeOffset? time) =>
-        time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture) ?? "";
+        time is { } value ? WireTimeFormatter.FormatTimestamp(value) : "";
 
     /// <summary>Formats a timestamp in the local time zone, to the second.</summary>
     internal static string ToLocalTimeText(this DateTimeOffset? time) =>
