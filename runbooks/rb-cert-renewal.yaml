@@ -58,8 +58,6 @@ steps:
     command: [openssl, verify, -CAfile, ca.crt, renewed.crt]
     blast_radius: low
     idempotent: true
-    rollback:
-      command: ["true"]
     expect: {exit_code: 0, stdout_matches: "OK"}
 
   - name: Install the new certificate

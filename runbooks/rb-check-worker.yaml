@@ -10,10 +10,8 @@ steps:
   - name: Show uptime and load
     command: [uptime]
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   # The sandbox's root directory is in memory, so check /usr, which is on the worker's disk.
   - name: Show free disk space
     command: [df, -h, /usr]
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}

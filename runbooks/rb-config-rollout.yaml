@@ -22,15 +22,12 @@ steps:
     hosts: "{{inputs.hosts}}"
     rollout: {canary: 1, at_once: 2}
     steps:
-      # Rollbacks run in reverse order: the old configuration is restored first, and then the service restarts.
-      - name: Back up the configuration
-        command: [cp, -p, /etc/web/web.conf, /etc/web/web.conf.before]
-        rollback: {command: [service, web, restart]}
+      # A rollback restores the old configuration first, and then restarts the service.
       - name: Update the setting
         command: [sed, -i, "s|^{{inputs.setting}} .*|{{inputs.setting}} = {{inputs.value}}|", /etc/web/web.conf]
-        rollback: {command: [cp, -p, /etc/web/web.conf.before, /etc/web/web.conf]}
+        rollback: auto
       - name: Restart the service
         command: [service, web, restart]
         timeout: 2m
         on_failure: rollback
-        rollback: {command: ["true"]}
+        rollback: auto

@@ -13,7 +13,7 @@ hosts: "{{inputs.balancer}}"
 steps:
   - name: Add the IP address to the deny list
     command: [sed, -i, "$a deny {{inputs.address}};", /etc/lb/deny]
-    rollback: {command: [sed, -i, "/^deny {{inputs.address}};$/d", /etc/lb/deny], conditions: [failure, manual]}
+    rollback: auto
 
 postchecks:
   - name: Verify the deny list

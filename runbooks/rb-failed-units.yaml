@@ -17,7 +17,6 @@ steps:
       - {name: count, pattern: '^failed: (\d+)'}
       - {name: unit, pattern: '^first: ([A-Za-z0-9@._-]*)'}
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   - name: Show status and logs of the first failed unit
     when: int(steps.find.count) > 0
@@ -26,4 +25,3 @@ steps:
       systemctl status --no-pager --lines 0 {{steps.find.unit}}
       journalctl --no-pager -o short-iso -n 40 -u {{steps.find.unit}}
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}

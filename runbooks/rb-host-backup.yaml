@@ -23,4 +23,4 @@ steps:
   - name: Delete the archive from the host
     become: root
     command: [rm, -f, "/var/backups/{{inputs.folder}}.tgz"]
-    rollback: {command: ["true"]}
+    rollback: {command: [tar, -czf, "/var/backups/{{inputs.folder}}.tgz", -C, /etc, "{{inputs.folder}}"]}

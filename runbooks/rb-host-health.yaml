@@ -10,7 +10,6 @@ steps:
     connector: host
     command: df -hP -x tmpfs -x devtmpfs -x squashfs -x overlay
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   - name: Show load, memory and top processes
     connector: host
@@ -19,13 +18,11 @@ steps:
       free -h
       ps -eo pid,pcpu,pmem,etime,comm --sort=-pcpu | head -n 11
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   - name: List failed units
     connector: host
     command: systemctl list-units --failed --no-pager 2>/dev/null || echo "this machine has no service manager to ask"
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
   - name: Show recent logs
     connector: host
@@ -39,4 +36,3 @@ steps:
         done
       fi
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}

@@ -13,13 +13,8 @@ hosts: "{{inputs.hosts}}"
 rollout: {at_once: 10, stop_after: 1}
 
 steps:
-  - name: Back up the current message
-    become: root
-    command: [cp, -p, /etc/motd, /etc/motd.before]
-    idempotent: true
-    rollback: {command: [rm, -f, /etc/motd.before], conditions: [failure, manual]}
-
   - name: Install the notice
     become: root
     command: [install, -m, "644", "{{inputs.notice}}", /etc/motd]
-    rollback: {command: [cp, -p, /etc/motd.before, /etc/motd], conditions: [failure, manual]}
+    preview: auto
+    rollback: auto

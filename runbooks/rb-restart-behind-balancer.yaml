@@ -23,14 +23,14 @@ steps:
   - name: Remove from the load balancer
     hosts: "{{inputs.balancer}}"
     command: echo drained > /etc/lb/backends/{{inputs.server}}
-    rollback: {command: "echo ready > /etc/lb/backends/{{inputs.server}}", conditions: [failure, manual]}
+    rollback: auto
 
   - name: Restart the service
     hosts: "{{inputs.server}}"
     command: [service, "{{inputs.service}}", restart]
     blast_radius: medium
     timeout: 2m
-    rollback: {command: [service, "{{inputs.service}}", start], conditions: [failure, manual]}
+    rollback: auto
 
   - name: Check service status
     hosts: "{{inputs.server}}"

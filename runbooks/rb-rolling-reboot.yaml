@@ -60,4 +60,4 @@ steps:
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]
         on_failure: pause
-        rollback: {command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"], conditions: [manual]}
+        rollback: {command: [sed, -i, s/ready/drained/, "/etc/lb/backends/{{host.name}}"], conditions: [manual]}

@@ -1,4 +1,4 @@
-# Restarts a service on one host at a time, starting with a canary. The first failure stops the rollout, and the rollback starts the service on every
+# Restarts a service on one host at a time, starting with a canary. The first failure stops the rollout, and the rollback restores the service on every
 # host that was restarted.
 runbook_id: rb-rolling-restart
 title: Rolling restart of a service over SSH
@@ -24,7 +24,7 @@ steps:
     command: [service, "{{inputs.service}}", restart]
     blast_radius: medium
     timeout: 2m
-    rollback: {command: [service, "{{inputs.service}}", start], conditions: [failure, manual]}
+    rollback: auto
 
 postchecks:
   - name: Verify that the service is running

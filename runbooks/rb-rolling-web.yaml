@@ -23,11 +23,11 @@ steps:
       - name: Remove from the load balancer
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/ready/drained/, "/etc/lb/backends/{{host.name}}"]
-        rollback: {command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]}
+        rollback: auto
       - name: Restart
         command: [service, web, restart]
         timeout: 1m
-        rollback: {command: [service, web, start]}
+        rollback: auto
       - name: Check service status
         command: [service, web, status]
         retry: {max_attempts: 3, backoff: 2s}
@@ -35,4 +35,4 @@ steps:
       - name: Add back to the load balancer
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]
-        rollback: {command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]}
+        rollback: auto

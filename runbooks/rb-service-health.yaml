@@ -16,4 +16,3 @@ steps:
     command: [curl, --insecure, --silent, --show-error, --fail, --max-time, "10", --output, /dev/null, --write-out, "%{http_code} after %{time_total} s\n", "{{inputs.url}}"]
     lock: false
     idempotent: true
-    rollback: {command: [echo, nothing was changed], conditions: [manual]}

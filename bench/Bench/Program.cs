@@ -6,7 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 IScenario[] defaults =
 [
     new ThreeStepSessionScenario(), new SandboxOverheadScenario(), new LiveEventsScenario(), new MemoryUsageScenario(),
-    new RedactionThroughputScenario(), new QuietServerScenario(), new FleetScenario(), new LargeRunScenario(),
+    new RedactionThroughputScenario(), new QuietServerScenario(), new FleetScenario(), new HostRollbackScenario(), new LargeRunScenario(),
     new ResponseSizeScenario(), new EvidenceExportScenario(),
 ];
 IScenario[] peers = [new PeerComparisonScenario()];

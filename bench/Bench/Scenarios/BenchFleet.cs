@@ -8,7 +8,11 @@ namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>A command that the fleet scenarios run on many hosts.</summary>
 /// <param name="KeyExchange">The key exchange algorithm for Cavra and the baseline, or null for OpenSSH's default.</param>
-internal sealed record FleetWorkload(int Hosts, int Steps = 1, string? KeyExchange = null);
+internal sealed record FleetWorkload(int Hosts, int Steps = 1, string? KeyExchange = null)
+{
+    /// <summary>The YAML fields of each step.</summary>
+    internal string StepFields { get; init; } = "command: [\"true\"]";
+}
 
 /// <summary>
 /// Runs a workload with Cavra, <c>xargs ssh</c> or Ansible, 20 hosts at a time. One SSH server with 200 addresses simulates all hosts.
@@ -50,6 +54,19 @@ internal sealed class BenchFleet(SshHostFixture machine, IReadOnlyList<string> a
         var cavra = await MeasureSessionAsync(runbook, cancellationToken);
         return (cavra, ssh + await MeasureSshAsync(workload with { Hosts = workload.Hosts - (workload.Hosts / 2) }, cancellationToken));
     }
+
+    /// <summary>Runs two workloads twice, in an order that spreads a change in the machine's speed over both, and returns their means.</summary>
+    internal async Task<(TimeSpan First, TimeSpan Second)> CompareAsync(
+        FleetWorkload first, FleetWorkload second, CancellationToken cancellationToken)
+    {
+        string[] runbooks = [await AddWorkloadAsync(first, cancellationToken), await AddWorkloadAsync(second, cancellationToken)];
+        var totals = new TimeSpan[2];
+        foreach (var index in (int[])[0, 1, 1, 0])
+            totals[index] += await MeasureSessionAsync(runbooks[index], cancellationToken);
+        return (totals[0] / 2, totals[1] / 2);
+    }
+
+    internal Task RunOnMachineAsync(string command) => machine.RunCommandAsync(MachineName, command);
 
     internal async Task<TimeSpan> MeasureAnsibleAsync(FleetWorkload workload, CancellationToken cancellationToken)
     {
@@ -95,7 +112,7 @@ internal sealed class BenchFleet(SshHostFixture machine, IReadOnlyList<string> a
         var yaml = new StringBuilder($"runbook_id: rb-bench-{name}\ntitle: True on many hosts\nowner: bench\nenvironments: [dev]\n");
         yaml.Append($"hosts: fleet={name}\nrollout: {{at_once: {Parallelism}}}\nsteps:\n");
         for (var step = 1; step <= workload.Steps; step++)
-            yaml.Append($"  - {{name: s{step}, command: [\"true\"], confidence_score: 1.0}}\n");
+            yaml.Append($"  - {{name: s{step}, {workload.StepFields}, confidence_score: 1.0}}\n");
         await BenchInstallation.PutRunbookAsync(installation, $"rb-bench-{name}", yaml.ToString());
         return $"rb-bench-{name}";
     }

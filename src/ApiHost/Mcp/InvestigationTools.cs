@@ -96,7 +96,7 @@ internal sealed record CommandToRun
     [JsonPropertyName("cluster"), Description("The Kubernetes cluster for kubectl, oc and helm (see list_kube_clusters). Use instead of hosts.")]
     public string? Cluster { get; init; }
 
-    [JsonPropertyName("rollback"), Description("The shell command that rolls back this command's change, if it makes one. For a command on a Kubernetes cluster, specify 'auto' to restore the objects that the command changed.")]
+    [JsonPropertyName("rollback"), Description("The shell command that rolls back this command's change, if it makes one. Specify 'auto' to restore the changed files, services or Kubernetes objects.")]
     public string? Rollback { get; init; }
 
     [JsonPropertyName("no_rollback"), Description("The reason why the change cannot be rolled back. Set this only for an irreversible change.")]

@@ -79,10 +79,14 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
         body.ReadString("public_key", "The worker's public key for this login, in the format 'ecdsa-sha2-nistp256 BASE64'",
             MaxIdLength, required: true) ?? "",
         (body.Flag("keeps", "Whether the SSH session collects the step's artifacts instead of running its command"), body.Flag("previews",
-            "Whether the SSH session runs the step's preview (dry run) instead of its command")) switch
+            "Whether the SSH session runs the step's preview (dry run) instead of its command"),
+            body.Flag("saves", "Whether the SSH session saves or restores the step's files and services"),
+            body.Flag("checks", "Whether the SSH session repeats the failed check after an automatic rollback")) switch
         {
-            (true, _) => CertifiedCall.Files,
-            (_, true) => CertifiedCall.Preview,
+            (true, _, _, _) => CertifiedCall.Files,
+            (_, true, _, _) => CertifiedCall.Preview,
+            (_, _, true, _) => CertifiedCall.Change,
+            (_, _, _, true) => CertifiedCall.Check,
             _ => CertifiedCall.Step,
         });
 

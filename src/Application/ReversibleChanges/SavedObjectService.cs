@@ -12,7 +12,7 @@ namespace Cavra.Actors.Application.ReversibleChanges;
 
 /// <summary>
 /// Keeps the objects that steps with <c>rollback: auto</c> save. A worker can save objects only while it runs the step, and can
-/// load them only while it rolls the run back. The objects may hold secrets, so they are encrypted with a key that is derived for the run.
+/// load them only while it rolls back or undoes the run. The objects may hold secrets, so they are encrypted with a key that is derived for the run.
 /// </summary>
 public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore store, SealedValueService values, IAuditLog audit, TimeProvider time)
 {
@@ -27,15 +27,16 @@ public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore s
         var view = await grains.GetGrain<IExecutionSession>(request.Session.Value).GetViewAsync();
         if (view is null || view.WorkerId != worker)
             return (null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker."));
-        var id = new SavedObjectId(view.TenantId, request.Session, request.StepNumber, request.Position);
-        var (found, refusal) = FindRefusal(view, request) is { } refused
+        var current = view.State == SessionState.Executing ? view.Steps.FirstOrDefault(s => s.StepNumber == view.CurrentStep) : null;
+        var id = new SavedObjectId(view.TenantId, current?.Undo?.Run ?? request.Session, request.StepNumber, request.Position);
+        var (found, refusal) = (current?.Undo is null ? FindRefusal(view, request) : FindUndoRefusal(current, request)) is { } refused
             ? (null, refused)
             : await PerformAsync(worker, id, request, cancellationToken);
         // One entry for each attempt or rollback is enough. The run's evidence lists the individual changes.
         if (refusal is not null || IsFirstRequest(request))
             await audit.WriteEntryAsync(
                 new(time.GetUtcNow(), "worker:" + worker.Value, view.TenantId, GetAuditAction(request.Action),
-                    FormattableString.Invariant($"{request.Session}/{request.StepNumber}"), refusal?.Code ?? "ok", null, null),
+                    FormattableString.Invariant($"{id.Session}/{request.StepNumber}"), refusal?.Code ?? "ok", null, null),
                 CancellationToken.None);
         return (found, refusal);
     }
@@ -67,6 +68,13 @@ public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore s
             _ => isRunning ? null : Refusal.Create(ApiError.StaleAssignment, $"This attempt of step {step.StepNumber} is no longer running."),
         };
     }
+
+    /// <summary>A step that undoes another run names that run's steps. Its preview, which is the step with an ID, can only load.</summary>
+    private static Refusal? FindUndoRefusal(StepView step, SavedObjectRequest request) =>
+        step.State == StepState.Running && step.Undo!.Steps.Contains(request.StepNumber)
+        && (request.Action == SavedObjectAction.LoadPrevious || (request.Action == SavedObjectAction.Remove && step.StepId is null))
+            ? null
+            : Refusal.Create(ApiError.StaleAssignment, $"The run is not undoing step {request.StepNumber}.");
 
     private async Task<(SavedObject?, Refusal?)> PerformAsync(
         WorkerId worker, SavedObjectId id, SavedObjectRequest request, CancellationToken cancellationToken)

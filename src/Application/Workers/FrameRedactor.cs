@@ -55,6 +55,8 @@ public sealed class FrameRedactor(RedactionRules rules) : IDisposable
 
     private StepOutputFrame RedactOutputFrame(StepOutputFrame frame)
     {
+        if (frame.FileChange is { } change)
+            frame = frame with { FileChange = change with { Path = RedactText(change.Path)! } };
         if (frame.KubernetesRequest is { } request)
             return frame with { Data = "", KubernetesRequest = request with { Name = RedactText(request.Name) } };
         var stream = GetOrOpenStream(new(frame.SessionId, frame.StepNumber, frame.Attempt, frame.IsRollback, frame.ChunkType));

@@ -28,7 +28,11 @@ internal sealed record RequiredSudoRule(long StepNumber, bool IsRollback, string
         foreach (var step in plan.Steps.Where(s => s.Hosts.Contains(host.Name)))
         {
             AddIfEscalated(step.Command, StepDetailsPrinter.GetBecomeUser(step.Fields), isRollback: false);
-            AddIfEscalated(step.Rollback.Command, step.Rollback.Become, isRollback: true);
+            // Saving and restoring files needs a shell.
+            if (step.Rollback is { Automatic: true, Become: { Length: > 0 } owner } && owner != host.User)
+                rules.Add(new RequiredSudoRule(step.StepNumber, true, owner, new StepCommand { Argv = ["auto"], Shell = true }, []));
+            else
+                AddIfEscalated(step.Rollback.Command, step.Rollback.Become, isRollback: true);
 
             void AddIfEscalated(ApiValue command, string account, bool isRollback)
             {

@@ -52,7 +52,8 @@ internal sealed class DoCommand
     private readonly Option<string?> _timeout = new("--timeout") { Description = "Command timeout, such as 30s (default: 5m)", HelpName = "TIME" };
     private readonly Option<string?> _rollback = new("--rollback")
     {
-        Description = "Command that undoes the change. Specify `auto` to restore the Kubernetes objects that the main command changed. "
+        Description = "Command that undoes the change. Specify `auto` to restore the files, services or Kubernetes objects that the main command changed. "
+            + "On prod hosts, `auto` is the default if it covers every effect. "
             + "The rollback runs automatically if the main command fails, and is included in any runbook that you draft from the investigation.",
         HelpName = "COMMAND",
     };

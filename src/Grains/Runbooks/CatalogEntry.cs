@@ -23,6 +23,8 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
         new(runbook.RunbookId, 1, CanonicalRunbookSerializer.ComputeDigest(runbook), text, "application/yaml",
             CanonicalRunbookSerializer.ToJson(runbook), now, ""), runbook);
 
+    internal bool IsMarkdown => RunbookLoader.IsMarkdown(Document.Source, Document.ContentType);
+
     internal RunbookSummary Summary => new(
         Document.RunbookId, Runbook.Title, Runbook.Owner, Document.Version, Document.Digest, Runbook.Environments,
         Runbook.EnumerateAllSteps().Count(), Document.CreatedAt, Document.CreatedBy)

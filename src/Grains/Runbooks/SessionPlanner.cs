@@ -18,6 +18,7 @@ using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Subjects;
@@ -46,7 +47,8 @@ internal sealed class SessionPlanner(
     IOnCallDirectory? onCall = null,
     IChangeRecordReader? changes = null,
     ISourceDirectory? sources = null,
-    IRegistryDirectory<KubernetesCluster>? kubeClusters = null)
+    IRegistryDirectory<KubernetesCluster>? kubeClusters = null,
+    SessionOptions? options = null)
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
         ApiError.HostsInvalid, ApiError.KubeClusterInvalid];
@@ -60,9 +62,20 @@ internal sealed class SessionPlanner(
     private (long? Hosts, long? KubeClusters) _inventoryVersion;
     private (string? Stamp, Task Loading) _registries = (null, Task.CompletedTask);
 
+    private bool CanSaveOnHosts => format is null or { Level: >= FormatLevel.Eighth };
+
+    /// <summary>Plans the run that reverses the request's <see cref="PlanRequest.Undo"/>.</summary>
+    public Task<PlanReply> PlanUndoAsync(PlanRequest request, string registryStamp)
+    {
+        var runbook = UndoRunbookBuilder.BuildRunbook(request.Undo!, EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment);
+        return PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, "", time.GetUtcNow())!, registryStamp);
+    }
+
     /// <summary>Plans the request's ad hoc command.</summary>
     public async Task<PlanReply> PlanCommandAsync(PlanRequest request, string registryStamp)
     {
+        if (!CanSaveOnHosts && request.Command!.GetAllCommands().Any(c => c is { Rollback: AutomaticRollback.Keyword, Cluster: null }))
+            return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format!.Level)] };
         var runbook = AdHocRunbookBuilder.BuildRunbook(request.Command!, out var invalid);
         return CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow()) is { } entry
             ? await PlanRunbookAsync(request, entry, registryStamp)
@@ -179,31 +192,13 @@ internal sealed class SessionPlanner(
             CanDeferReadChecks: format is null or { Level: >= FormatLevel.Seventh }
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
-        var canCachePlan = secondEvaluator is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
+        var canCachePlan = secondEvaluator is null
+            && request is { Shadow: false, Draft: null, Command: null, Undo: null, Emergency: null, OnlyReads: false };
         // Policy requirements depend on the current time and the requester, so those replies are not cached.
-        var canCacheReply = canCachePlan && request.InputsJson.IsEmpty && !policyData.HasRequirements;
+        var canCacheReply = canCachePlan && CanSaveOnHosts && request.InputsJson.IsEmpty && !policyData.HasRequirements;
         if (canCacheReply && plans.FindReply(key) is { } cached)
             return cached;
-        var compileRequest = new CompileRequest
-        {
-            Runbook = request.Shadow ? ShadowRunbookBuilder.CreateNoOpCopy(entry.Runbook) : entry.Runbook,
-            Version = entry.Document.Version,
-            Origin = GetPlanOrigin(entry.Document),
-            RunbookDigest = entry.Document.Digest,
-            Profile = request.EnvironmentProfile,
-            Mode = request.ValidationMode,
-            ApproveOnce = request.ApproveOnce,
-            IsReadOnly = request.OnlyReads,
-            IsScheduled = key.IsScheduled,
-            CanDeferReadChecks = key.CanDeferReadChecks,
-            InputsJson = request.InputsJson,
-            SharedTerminal = request.Command?.Block?.Terminal,
-            Policy = policyData,
-            Credentials = _credentials,
-            Hosts = _hosts,
-            KubeClusters = _kubeClusters,
-            FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
-        };
+        var compileRequest = await CreateCompileRequestAsync(request, entry, policyData, key);
         var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
         var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, subjects.GetSubjects(tenant));
         if (canCacheReply) plans.AddReply(key, reply);
@@ -246,6 +241,31 @@ internal sealed class SessionPlanner(
             return PlanRequirementApplier.Apply(compileRequest, compiled, change, request.Emergency);
         });
     }
+
+    private async Task<CompileRequest> CreateCompileRequestAsync(
+        PlanRequest request, CatalogEntry entry, PolicyData policyData, PlanReplyCacheKey key) =>
+        new()
+        {
+            Runbook = request.Shadow ? ShadowRunbookBuilder.CreateNoOpCopy(entry.Runbook) : entry.Runbook,
+            Version = entry.Document.Version,
+            Origin = GetPlanOrigin(entry.Document),
+            RunbookDigest = entry.Document.Digest,
+            Profile = request.EnvironmentProfile,
+            Mode = request.ValidationMode,
+            ApproveOnce = request.ApproveOnce,
+            IsReadOnly = request.OnlyReads,
+            IsScheduled = key.IsScheduled,
+            CanDeferReadChecks = key.CanDeferReadChecks,
+            InfersRollbacks = CanSaveOnHosts && (request.Command is not null || entry.IsMarkdown),
+            SavedCopyLifetime = CanSaveOnHosts ? options?.SavedCopyLifetime ?? PlannedUndo.DefaultLifetime : TimeSpan.Zero,
+            InputsJson = request.InputsJson,
+            SharedTerminal = request.Command?.Block?.Terminal,
+            Policy = policyData,
+            Credentials = _credentials,
+            Hosts = _hosts,
+            KubeClusters = _kubeClusters,
+            FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
+        };
 
     private Task<CompiledPlan> RunCompilerAsync(CompileRequest request) => threads.RunAsync(tenant, () => PlanCompiler.Compile(request));
 

@@ -24,6 +24,8 @@ internal sealed class SessionPlannerGrain : Grain, ISessionPlanner
     public async Task<PlanReply> PlanSessionAsync(PlanRequest request)
     {
         if (request.Draft is not null) throw new ArgumentException("Only the runbook catalog can plan a draft.", nameof(request));
+        if (request.Undo is not null)
+            return await Planner.PlanUndoAsync(request, await Catalog.GetRegistryStampAsync());
         if (request.Command is not null) return await Planner.PlanCommandAsync(request, await Catalog.GetRegistryStampAsync());
         var found = await Catalog.FindRunbookToPlanAsync(request.RunbookId, request.TicketId, includeDocument: false);
         if (FindCachedRunbook(found.Key) is { } cached) return await Planner.PlanRunbookAsync(request, cached, found.RegistryStamp);

@@ -179,6 +179,9 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
                 Hosts = [plannedHost],
                 HostValues = step.HostValues.IsDefault ? default : [.. step.HostValues.Where(v => v.Host == host)],
             },
+            RunKey = HostChangeRules.GetRunKey(session),
+            Check = run.IsRollback && HostChangeRules.FindCheckToRepeat(session, step) is { Hosts.IsDefault: false } check
+                && check.Hosts.Any(h => h.Name == host) ? check with { Hosts = [plannedHost] } : null,
             Requester = session.RequestedBy,
             Ticket = session.TicketId,
         };

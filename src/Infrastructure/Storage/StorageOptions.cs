@@ -68,6 +68,9 @@ public sealed record StorageOptions
     /// <summary>How long artifacts are retained, or null to retain them as long as their run's output.</summary>
     public TimeSpan? ArtifactLifetime { get; init; }
 
+    /// <summary>How long the saved objects of a finished run are kept.</summary>
+    public TimeSpan SavedCopyLifetime { get; init; }
+
     /// <summary>How long idempotency keys are retained.</summary>
     public TimeSpan IdempotencyLifetime { get; init; } = TimeSpan.FromHours(24);
 

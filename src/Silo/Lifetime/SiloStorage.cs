@@ -100,6 +100,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloIdentity identity, Ti
             DecryptHistory = history => new ShellStateProtector(Secrets.Values).DecryptHistoryAsync(history),
             Meter = meter,
             ArtifactLifetime = settings.ArtifactLifetime,
+            SavedCopyLifetime = settings.Sessions.SavedCopyLifetime,
         };
         if (settings.Database is { } configured)
         {

@@ -111,6 +111,9 @@ public static class SiloSettingTable
         "KEPT_FILES:RUN", "4GiB", "Maximum total size of a run's artifacts.");
     public static readonly Setting<long> MaxTenantArtifactsSize = Setting.DefineByteSize("KEPT_FILES:ALL", "50GiB",
         "Maximum total size of a tenant's artifacts. Artifacts are stored in the database.");
+    public static readonly Setting<TimeSpan> SavedCopyLifetime = Setting.DefineDuration("SAVED_COPIES:AGE",
+        DurationFormat.Format(SessionDefaults.SavedCopyLifetime), "1h", "366d",
+        "How long the files and Kubernetes objects that `rollback: auto` saved are kept, so that the run can be undone.");
     public static readonly Setting<TimeSpan> ArtifactLifetime = Setting.DefineDuration("KEPT_FILES:AGE", "", "1h", "366d",
         "How long to keep artifacts. Default: until the run's output is deleted.");
     public static readonly Setting<MembershipStoreKind> ClusterMembership = Setting.DefineEnum("CLUSTER:MEMBERSHIP", MembershipStoreKind.None,

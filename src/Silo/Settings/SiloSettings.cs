@@ -143,6 +143,7 @@ public sealed record SiloSettings
         AssignmentBackoff = [.. SiloSettingTable.AssignmentBackoff.GetValue(configuration)],
         AssignmentAttempts = SiloSettingTable.AssignmentAttempts.GetValue(configuration),
         QueueTimeout = SiloSettingTable.QueueTimeout.GetValue(configuration),
+        SavedCopyLifetime = SiloSettingTable.SavedCopyLifetime.GetValue(configuration),
         ApprovalSlaProd = SiloSettingTable.ApprovalSlaProd.GetValue(configuration),
         ApprovalSlaStaging = SiloSettingTable.ApprovalSlaStaging.GetValue(configuration),
         ApprovalReminderLeadTime = SiloSettingTable.ApprovalRemindBefore.GetValue(configuration),

@@ -63,9 +63,11 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
             : new ArtifactUploader(server, command.SessionId, step.Keep.IsDefault ? [] : step.Keep,
                 Path.Combine(folders.GetFilesFolderPath(command.AssignmentId), "kept"), time);
 
-    /// <summary>Creates the client for the objects that a step saves. Returns null unless the step has <c>rollback: auto</c>.</summary>
+    /// <summary>Creates the client for the objects that a step saves or undoes. Returns null for any other step.</summary>
     internal SavedObjectClient? CreateSavedObjectClient(CommandFrame command, PlannedStep step, TimeProvider time) =>
-        step.Rollback is { Automatic: true } ? new(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time) : null;
+        step is { Rollback.Automatic: true } or { Undo: not null }
+            ? new(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time)
+            : null;
 
     private async Task<StepInputFile> GetInputFileAsync(TenantId tenant, CommandFrame command, InputFile file, CancellationToken cancellationToken)
     {

@@ -36,6 +36,7 @@ internal static class StepFrameFactory
         Host = chunk.Host,
         Hosts = chunk.Hosts,
         KubernetesRequest = chunk.KubernetesRequest,
+        FileChange = chunk.FileChange,
         Traceparent = command.Traceparent,
     };
 

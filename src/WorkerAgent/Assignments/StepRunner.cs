@@ -144,6 +144,7 @@ internal sealed partial class StepRunner(
                 FilesFolder = folders.GetFilesFolderPath(command.AssignmentId),
                 SavedObjects = files.CreateSavedObjectClient(command, step!, time),
                 AcceptedConflictId = command.AcceptedConflictId,
+                ChangeScope = command.ChangeScope,
                 Uploader = files.CreateArtifactUploader(command, step!, time),
                 LaterSteps = execution.LaterSteps,
                 ConnectionDemand = execution.ConnectionDemand,

@@ -180,8 +180,16 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
     {
         var body = JsonSerializer.SerializeToNode(request.StepAttempt, GetJsonTypeInfo<CredentialRun>())!.AsObject();
         (body["host"], body["login"], body["nonce"], body["public_key"]) = (request.Host, request.Login, request.Nonce, request.PublicKey);
-        if (request.Call != CertifiedCall.Step)
-            body[request.Call == CertifiedCall.Files ? "keeps" : "previews"] = true;
+        var flag = request.Call switch
+        {
+            CertifiedCall.Files => "keeps",
+            CertifiedCall.Preview => "previews",
+            CertifiedCall.Change => "saves",
+            CertifiedCall.Check => "checks",
+            _ => null,
+        };
+        if (flag is not null)
+            body[flag] = true;
         using var content = new StringContent(body.ToJsonString(), System.Text.Encoding.UTF8, "application/json");
         var path = new Uri($"/api/v1/agent/{Uri.EscapeDataString(_name)}/certificates", UriKind.Relative);
         using var response = await SendRequestAsync(() => _http.PostAsync(path, content, cancellationToken));

@@ -2,13 +2,19 @@ using System.Diagnostics;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>Runs a step's command on its hosts in the order and with the concurrency set by its <see cref="RolloutSchedule"/>.</summary>
-internal sealed class RolloutRunner(ChangeRunner changes, StepExecution step, IStepObserver observer, StepOutputPump pump)
+/// <param name="runBatch">Used instead of <paramref name="runHost"/> if the step's connector handles several hosts in one process.</param>
+internal sealed class RolloutRunner(
+    StepExecution step, Func<Task> recordStepStart, StepOutputPump pump, RolloutRunner.HostRunner runHost, RolloutRunner.BatchRunner? runBatch = null)
 {
+    internal delegate Task<StepExecutionResult> HostRunner(PlannedHost host, Func<Task> recordStart, CancellationToken cancellationToken);
+
+    internal delegate Task<IReadOnlyDictionary<string, StepExecutionResult>> BatchRunner(
+        ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, CancellationToken cancellationToken);
+
     /// <summary>
     /// The maximum number of concurrent processes, regardless of the runbook's setting. Each needs a sandbox and a connection.
     /// </summary>
@@ -27,7 +33,8 @@ internal sealed class RolloutRunner(ChangeRunner changes, StepExecution step, IS
     private Task _progressReportTask = Task.CompletedTask;
 
     /// <summary>Whether a single process handles each batch of hosts. The whole batch then finishes before the next one starts.</summary>
-    private readonly bool _isMultiHostProcess = step.Planned is { } planned && StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts;
+    private readonly bool _isMultiHostProcess =
+        runBatch is not null && step.Planned is { } planned && StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts;
 
     internal async Task<StepExecutionResult> RunAsync(CancellationToken cancellationToken)
     {
@@ -83,11 +90,11 @@ internal sealed class RolloutRunner(ChangeRunner changes, StepExecution step, IS
         if (!_isMultiHostProcess)
         {
             foreach (var host in hosts)
-                _running.Add(changes.RunAsync(host, recordStart, cancellationToken), host);
+                _running.Add(runHost(host, recordStart, cancellationToken), host);
         }
         else if (!hosts.IsEmpty)
         {
-            var batchTask = changes.RunOnMultipleHostsAsync(hosts, recordStart, cancellationToken);
+            var batchTask = runBatch!(hosts, recordStart, cancellationToken);
             foreach (var host in hosts)
                 _running.Add(GetHostResultAsync(batchTask, host), host);
         }
@@ -100,7 +107,7 @@ internal sealed class RolloutRunner(ChangeRunner changes, StepExecution step, IS
     private Task RecordStartOnceAsync()
     {
         lock (_running)
-            return _recordStartTask ??= observer.OnStartingAsync();
+            return _recordStartTask ??= recordStepStart();
     }
 
     /// <summary>

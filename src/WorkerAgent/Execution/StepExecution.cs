@@ -65,6 +65,12 @@ internal sealed record StepExecution
     /// <summary>The conflict that an operator allowed an automatic rollback to overwrite, or null.</summary>
     internal string? AcceptedConflictId { get; init; }
 
+    /// <summary>Null unless the step has an automatic preview or rollback on hosts.</summary>
+    internal HostChangeScope? ChangeScope { get; init; }
+
+    /// <summary>For a preview that is repeated immediately before its step, that step.</summary>
+    internal PlannedStep? PreviewedStep { get; init; }
+
     /// <summary>Provides the SSH certificates for the step's logins. Null if its hosts use stored keys.</summary>
     internal LoginCertificateProvider? Certificates { get; init; }
 

@@ -7,6 +7,7 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
+using Cavra.Actors.WorkerAgent.HostChanges;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -379,7 +380,8 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
                 return new NoopStepExecutor();
             var commands = new StepCommandRunner(setup.Launcher, targets, time, label);
             var kubernetes = new KubernetesChangeHandler(commands, setup.Launcher, targets, time);
-            return new SandboxStepExecutor(commands, [kubernetes], setup.Machine, setup.Proofs, time, options.OutputLimitBytes);
+            var hosts = new HostChangeHandler(commands, setup.Launcher, time, label);
+            return new SandboxStepExecutor(commands, [kubernetes, hosts], setup.Machine, setup.Proofs, time, options.OutputLimitBytes);
         }
     }
 }

@@ -29,6 +29,8 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
         var step = invocation.Step;
+        if (step.Planned is { Undo: not null })
+            return await UndoAsync(invocation, cancellationToken);
         using var scratch = new ScratchDirectory();
         var workFolderCopy = WorkFolderCopier.TryCopy(step, scratch, launcher.User?.Id);
         using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
@@ -46,6 +48,8 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
     public async Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
         var step = invocation.Step;
+        if (step.Planned is { Undo: not null })
+            return await UndoAsync(invocation, cancellationToken);
         var isReadOnly = step.Planned is { } planned && KubeAccessAnalyzer.IsLimitedToReads(planned, step.IsRollback);
         var mode = isReadOnly ? KubernetesAccessMode.ReadOnly : KubernetesAccessMode.ReadWrite;
         var interceptor = !isReadOnly && step.SavedObjects is { } saved ? new ObjectSavingInterceptor(saved, time) : null;
@@ -61,6 +65,13 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
     {
         using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
         var result = await AutomaticRollbackRunner.RunAsync(invocation, new ObjectRestorer(session.Client, time), time, cancellationToken);
+        return session.AddToResult(result, invocation.Step.Redactor);
+    }
+
+    private async Task<StepExecutionResult> UndoAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
+        var result = await new KubernetesUndoRunner(invocation, session.Client, time).RunAsync(cancellationToken);
         return session.AddToResult(result, invocation.Step.Redactor);
     }
 

@@ -25,11 +25,11 @@ internal sealed class ChangeRunner(
             return DispatchAsync(CreateInvocation(observer.OnStartingAsync), cancellationToken);
         return step.Hosts.IsEmpty
             ? RunAsync(null, observer.OnStartingAsync, cancellationToken)
-            : new RolloutRunner(this, step, observer, pump).RunAsync(cancellationToken);
+            : new RolloutRunner(step, observer.OnStartingAsync, pump, RunAsync, RunOnMultipleHostsAsync).RunAsync(cancellationToken);
     }
 
     /// <summary>Runs the command on one host or on the worker, unless its preview has changed there.</summary>
-    internal async Task<StepExecutionResult> RunAsync(PlannedHost? host, Func<Task> recordStart, CancellationToken cancellationToken)
+    private async Task<StepExecutionResult> RunAsync(PlannedHost? host, Func<Task> recordStart, CancellationToken cancellationToken)
     {
         var invocation = CreateInvocation(recordStart) with { Host = host };
         if (_driftChecker.CreatePreviewExecution() is { } previewStep)
@@ -45,7 +45,7 @@ internal sealed class ChangeRunner(
     }
 
     /// <summary>Runs the command for hosts that share one process, unless its preview has changed on any of them.</summary>
-    internal async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnMultipleHostsAsync(
+    private async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnMultipleHostsAsync(
         ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, CancellationToken cancellationToken)
     {
         var invocation = CreateInvocation(recordStart);
@@ -57,7 +57,8 @@ internal sealed class ChangeRunner(
                 return drift;
         }
 
-        return await commands.RunOnMultipleHostsAsync(invocation, hosts, cancellationToken);
+        return await (handler?.ApplyToBatchAsync(invocation, hosts, cancellationToken)
+            ?? commands.RunOnMultipleHostsAsync(invocation, hosts, cancellationToken));
     }
 
     private CommandInvocation CreateInvocation(Func<Task> recordStart) => new(step, pump, recordStart, observer.WaitForLeaseAsync);

@@ -1,3 +1,4 @@
+using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 
@@ -24,6 +25,10 @@ internal interface IChangeHandler
     /// </summary>
     Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken);
 
-    /// <summary>Connects to the target and undoes the step's saved changes with <see cref="AutomaticRollbackRunner"/>.</summary>
+    /// <summary>Does the same for hosts that share one process. Only a handler for steps on hosts is asked to.</summary>
+    Task<IReadOnlyDictionary<string, StepExecutionResult>> ApplyToBatchAsync(
+        CommandInvocation invocation, ImmutableArray<PlannedHost> hosts, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    /// <summary>Connects to the target and undoes the step's saved changes, on all of its hosts if it has any.</summary>
     Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken);
 }

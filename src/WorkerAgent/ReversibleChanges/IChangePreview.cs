@@ -4,5 +4,5 @@ namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 internal interface IChangePreview
 {
     /// <summary>Returns the texts other than the preview's output with which the same changes may have been approved.</summary>
-    IEnumerable<string> FormatEquivalentTexts();
+    IEnumerable<string> FormatEquivalentTexts() => [];
 }

@@ -19,7 +19,8 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
         Command = _preview.Command,
         IsPreview = true,
         Uploader = null,
-        SavedObjects = null,
+        SavedObjects = step.Planned!.Undo is null ? null : step.SavedObjects,
+        PreviewedStep = step.Planned,
         Expect = new StepExpectation(0, null),
         Planned = PreviewStepFactory.CreateFromStep(step.Planned!),
     };

@@ -17,6 +17,9 @@ internal sealed class SavedObjectClient(
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(500);
     private int _changeCount;
 
+    /// <summary>Returns the client for a step of the run that this step undoes.</summary>
+    internal SavedObjectClient ForStep(int undoneStep) => new(send, session, undoneStep, attempt, time);
+
     /// <summary>Saves a new change and returns its position.</summary>
     internal async Task<long> AddAsync(ISavedChange change, CancellationToken cancellationToken)
     {

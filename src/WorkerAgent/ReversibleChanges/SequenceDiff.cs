@@ -3,23 +3,34 @@ namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 /// <summary>Compares two sequences of lines or items for a preview or a conflict. Approvals depend on its exact result.</summary>
 internal static class SequenceDiff
 {
-    // Above this size, the differing middle is shown as removed and added in full.
-    private const int MaxComparisonCells = 1_000_000;
+    /// <summary>Above this length of both sequences, the differing middle is shown as removed and added in full.</summary>
+    internal const int MaxComparedEntries = 1000;
+
+    private const int MaxComparisonCells = MaxComparedEntries * MaxComparedEntries;
 
     /// <summary>Returns the entries that are not part of the longest common subsequence, each with the sign <c>-</c> or <c>+</c>.</summary>
-    internal static IEnumerable<(char Sign, string Entry)> FindDifferences(string[] before, string[] after)
+    internal static IEnumerable<(char Sign, string Entry)> FindDifferences(string[] before, string[] after) =>
+        Align(before, after).Where(line => line.Sign != ' ');
+
+    /// <summary>Also returns the common entries, with a space as their sign.</summary>
+    internal static IEnumerable<(char Sign, string Entry)> Align(string[] before, string[] after)
     {
         var start = before.AsSpan().CommonPrefixLength(after);
         var end = Enumerable.Reverse(before[start..]).Zip(Enumerable.Reverse(after[start..])).TakeWhile(pair => pair.First == pair.Second).Count();
-        before = before[start..^end];
-        after = after[start..^end];
+        return before[..start].Select(entry => (' ', entry))
+            .Concat(AlignMiddle(before[start..^end], after[start..^end]))
+            .Concat(before[^end..].Select(entry => (' ', entry)));
+    }
+
+    private static IEnumerable<(char Sign, string Entry)> AlignMiddle(string[] before, string[] after)
+    {
         var width = after.Length + 1;
         var common = ComputeCommonLengths(before, after);
         for (int i = 0, j = 0; i < before.Length || j < after.Length;)
         {
             if (common is not null && i < before.Length && j < after.Length && before[i] == after[j])
             {
-                i++;
+                yield return (' ', before[i++]);
                 j++;
                 continue;
             }

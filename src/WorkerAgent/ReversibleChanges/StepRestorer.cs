@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Cavra.Actors.WorkerAgent.Channel;
 
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -17,10 +16,8 @@ internal sealed class StepRestorer<TChange>(
     private readonly OrderedDictionary<string, BlockedObject> _blocked = new(StringComparer.Ordinal);
 
     /// <summary>A hash of the conflicts as the output shows them, or null if there are none.</summary>
-    internal string? ConflictId => string.Concat(_blocked.Where(pair => pair.Value.Result.Conflict.Length > 0)
-        .OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => $"{pair.Key}\n{pair.Value.Result.Conflict}")) is { Length: > 0 } text
-        ? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 6))
-        : null;
+    internal string? ConflictId => RestoreConflicts.ComputeId(
+        _blocked.Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Result.Conflict)).Where(pair => pair.Value.Length > 0));
 
     /// <summary>Returns null if every change was undone, or else one line that says what was not.</summary>
     /// <param name="acceptedConflictId">The conflicts to overwrite. If the current ones differ, none is overwritten.</param>
@@ -47,10 +44,7 @@ internal sealed class StepRestorer<TChange>(
         foreach (var result in _blocked.Values.Select(blocked => blocked.Result))
             await writeOutput($"{result.Summary}\n{result.Conflict}");
         if (ConflictId is { } id)
-        {
-            await writeOutput((acceptedConflictId is null ? "" : $"The objects have changed since conflict {acceptedConflictId} was shown.\n")
-                + $"This is conflict {id}. To make the changes above, restore anyway. Or resolve the conflict yourself, and retry the rollback.\n");
-        }
+            await writeOutput(RestoreConflicts.FormatAdvice(id, acceptedConflictId));
 
         return _blocked.Count == 0 ? null
             : _blocked.GetAt(0).Value.Result.Summary + (_blocked.Count == 1 ? "" : $" (objects not restored: {_blocked.Count})");

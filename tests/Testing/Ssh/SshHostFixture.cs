@@ -75,6 +75,9 @@ public sealed class SshHostFixture : IAsyncDisposable
             UseShellExecute = false,
         })!;
 
+    /// <summary>Returns the path of a host's network namespace.</summary>
+    public string GetNetworkNamespace(string name) => $"/proc/{DemoHostProcessManager.FindProcessId(_group.GetRootDirectory(name))}/ns/net";
+
     /// <summary>Adds IP addresses to a host. The same SSH server listens on all of them.</summary>
     /// <returns>The new addresses.</returns>
     public async Task<IReadOnlyList<string>> AddAddressesAsync(string name, int count)
@@ -82,7 +85,7 @@ public sealed class SshHostFixture : IAsyncDisposable
         var primaryAddress = this[name].Address;
         var network = primaryAddress[..(primaryAddress.LastIndexOf('.') + 1)];
         string[] addresses = [.. Enumerable.Range(FirstHostNumber + All.Count, count).Select(number => $"{network}{number}")];
-        var namespaceArgument = $"--net=/proc/{DemoHostProcessManager.FindProcessId(_group.GetRootDirectory(name))}/ns/net";
+        var namespaceArgument = "--net=" + GetNetworkNamespace(name);
         foreach (var address in addresses)
             await SystemProgramRunner.RunAsync("nsenter", [namespaceArgument, "ip", "address", "add", address + "/24", "dev", "eth0"], CancellationToken.None);
         return addresses;

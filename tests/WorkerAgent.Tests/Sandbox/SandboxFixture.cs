@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.HostChanges;
 using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
@@ -81,7 +82,8 @@ public sealed class SandboxFixture : IAsyncLifetime
         {
             ClientSearchPath = Testing.Kubernetes.KubernetesPrograms.Folder,
         };
-        return new(commands, [kubernetes], machine ?? MachineSupport, Verifier, TimeProvider.System);
+        var hosts = new HostChangeHandler(commands, Launcher, time, "cavra-test");
+        return new(commands, [kubernetes, hosts], machine ?? MachineSupport, Verifier, TimeProvider.System);
     }
 
     internal Task<SandboxTestResult> RunInSandboxAsync(string profile, params string[] argv) => RunInSandboxAsync(CreateRequest(profile, argv));

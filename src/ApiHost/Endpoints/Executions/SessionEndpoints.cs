@@ -57,6 +57,7 @@ internal sealed class SessionEndpoints(
         var group = routes.MapGroup("/api/v1/executions").RequireAuthorization(AccessPolicies.Read);
         MapStartEndpoints(group);
         MapCommandEndpoints(group);
+        routes.GetOrCreateEndpoints<UndoEndpoints>().Map(group);
         MapQueryEndpoints(group);
         routes
             .MapGroup("/ws/executions")

@@ -167,7 +167,9 @@ internal sealed class SessionQueryHandler(
         WorkerId = query.ReadText("worker_id") is { } worker ? new WorkerId(worker) : null,
         RequestedBy = query.ReadText("requested_by"),
         Source = query.GetEnum<SessionSource>("source"),
-        RunbookId = query.ReadText("runbook_id") is var id && id == AdHocCommand.RunbookId ? id : RunbookIds.Normalize(id),
+        RunbookId = query.ReadText("runbook_id") is var id && id is AdHocCommand.RunbookId or PlannedUndo.RunbookId
+            ? id
+            : RunbookIds.Normalize(id),
         ParentId = query.GetInteger("parent_id", null, 1, long.MaxValue) is { } parent ? new SessionId(parent) : null,
         Host = query.ReadText("host"),
         Until = query.GetTimestamp("until"),

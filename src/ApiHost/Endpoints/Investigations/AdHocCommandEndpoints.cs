@@ -125,7 +125,7 @@ internal sealed partial class AdHocCommandEndpoints(
             Namespace = body.ReadName("namespace", "The default Kubernetes namespace. The command cannot change anything outside this namespace", MaxNameLength),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m)", MaxNameLength),
-            Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the modified Kubernetes objects", AdHocCommand.MaxTextLength),
+            Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services or Kubernetes objects", AdHocCommand.MaxTextLength),
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");

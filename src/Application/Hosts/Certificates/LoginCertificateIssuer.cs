@@ -7,6 +7,7 @@ using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Runbooks.StepData;
@@ -63,6 +64,8 @@ public sealed partial class LoginCertificateIssuer(
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no artifacts"));
             if (request.Call == CertifiedCall.Preview && (request.StepAttempt.IsRollback || permit.Step.Preview is null))
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no preview"));
+            if ((request.Call, permit) is (CertifiedCall.Change, { Step.HostChange: null }) or (CertifiedCall.Check, { Check: null }))
+                return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no files to save or check to repeat"));
             var certificate = BuildCertificate(permit, request, host, login);
             using var correlation = VaultCorrelation.BeginStepScope(
                 request.StepAttempt.SessionId.Value, request.StepAttempt.StepNumber, request.StepAttempt.Attempt, ("worker", worker.Value),
@@ -84,17 +87,32 @@ public sealed partial class LoginCertificateIssuer(
         }
     }
 
+    private static ConnectorCall CreateCall(LoginPermit permit, CertificateRequest request, PlannedHost host)
+    {
+        var step = request.Call == CertifiedCall.Preview ? PreviewStepFactory.CreateFromStep(permit.Step!) : permit.Step!;
+        var isRollback = request.StepAttempt.IsRollback;
+        if (request.Call == CertifiedCall.Files)
+            return ArtifactFetchCallBuilder.CreateCall(step, host, request.Nonce);
+        // These steps have no command of their own to run.
+        var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
+        if (request.Call is CertifiedCall.Change or CertifiedCall.Check || (step.HostChange is not null && usesOnlyScript))
+        {
+            step = request.Call == CertifiedCall.Check ? permit.Check! : HostChangeScript.CreateStep(step, permit.RunKey!, host);
+            return new(step, step.Command, host, request.Nonce) { Become = step.Become };
+        }
+
+        var call = new ConnectorCall(step, PerHostOutputResolver.GetCommandForHost(step, host.Name, isRollback), host, request.Nonce)
+        {
+            Become = isRollback ? step.Rollback?.Become : step.Become,
+        };
+        return request.Call == CertifiedCall.Step ? TerminalStepBinder.AddState(call, isRollback) : call;
+    }
+
     private SshCertificate BuildCertificate(LoginPermit permit, CertificateRequest request, PlannedHost host, PlannedHost login)
     {
         var (run, now) = (request.StepAttempt, clock.Time.GetUtcNow());
-        var step = request.Call == CertifiedCall.Preview ? PreviewStepFactory.CreateFromStep(permit.Step!) : permit.Step!;
-        var call = request.Call == CertifiedCall.Files ? ArtifactFetchCallBuilder.CreateCall(step, host, request.Nonce) : new ConnectorCall(
-            step, PerHostOutputResolver.GetCommandForHost(step, host.Name, run.IsRollback), host, request.Nonce)
-        {
-            Become = run.IsRollback ? step.Rollback?.Become : step.Become,
-        };
-        if (request.Call == CertifiedCall.Step)
-            call = TerminalStepBinder.AddState(call, run.IsRollback);
+        var call = CreateCall(permit, request, host);
+        var step = call.Step;
         // A playbook sends scripts that are not known in advance and logs in for each task, so its certificate has no forced command and
         // lasts for the whole step.
         var isUnrestricted = StepConnectorRegistry.GetForStep(step).HandlesMultipleHosts;

@@ -80,11 +80,13 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
     private static MemberConstraints<StepOutputFrame> BuildOutputConstraints() =>
         BuildStepConstraints<StepOutputFrame>(f => f.StepNumber, f => f.Attempt)
             .AddNumber("stream_seq", f => f.StreamSeq, 1)
-            .AddAllowedValues("chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts", KubernetesRequestRecord.ChunkType)
+            .AddAllowedValues(
+                "chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts", KubernetesRequestRecord.ChunkType, FileChangeRecord.ChunkType)
             .AddUtf8Text("data", f => f.Data, MaxDataBytes)
             .AddText("host", f => f.Host, 1, MaxIdLength)
             .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
             .AddObject("kubernetes_request", f => f.KubernetesRequest, BuildKubernetesRequestConstraints())
+            .AddObject("file_change", f => f.FileChange, BuildFileChangeConstraints())
             .AddConditionalList("hosts", f => !f.Hosts.IsDefaultOrEmpty, "chunk_type", f => f.ChunkType == "hosts", "hosts");
 
     private static MemberConstraints<KubernetesRequestRecord> BuildKubernetesRequestConstraints() => new MemberConstraints<KubernetesRequestRecord>()
@@ -94,6 +96,18 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
         .AddTextWithoutNul("subresource", r => r.Subresource, 1, KubernetesRequestRecord.MaxTextLength)
         .AddTextWithoutNul("namespace", r => r.Namespace, 1, KubernetesRequestRecord.MaxTextLength)
         .AddTextWithoutNul("name", r => r.Name, 1, KubernetesRequestRecord.MaxTextLength);
+
+    private static MemberConstraints<FileChangeRecord> BuildFileChangeConstraints() => new MemberConstraints<FileChangeRecord>()
+        .AddTextWithoutNul("path", c => c.Path, 1, FileChangeRecord.MaxTextLength, isRequired: true)
+        .AddObject("before", c => c.Before, BuildFileVersionConstraints())
+        .AddObject("after", c => c.After, BuildFileVersionConstraints());
+
+    private static MemberConstraints<FileVersion> BuildFileVersionConstraints() => new MemberConstraints<FileVersion>()
+        .AddTextWithoutNul("type", v => v.Type, 1, MaxIdLength, isRequired: true)
+        .AddTextWithoutNul("sha256", v => v.Sha256, 1, FileChangeRecord.MaxTextLength)
+        .AddTextWithoutNul("target", v => v.Target, 1, FileChangeRecord.MaxTextLength)
+        .AddTextWithoutNul("mode", v => v.Mode, 1, MaxIdLength)
+        .AddTextWithoutNul("owner", v => v.Owner, 1, FileChangeRecord.MaxTextLength);
 
     private static MemberConstraints<HostProgress> BuildHostConstraints() => new MemberConstraints<HostProgress>()
         .AddTextWithoutNul("host", h => h.Host, 1, MaxIdLength, isRequired: true)

@@ -49,7 +49,7 @@ internal sealed class ReadOnlyCommandVerifier
         {
             if (credentials.Variables.FirstOrDefault(name => !ReadOnlyVariableRules.CanHoldCredential(name)) is { } variable)
                 throw new UnsupportedShellException($"the variable {SanitizeNameForDisplay(variable)}");
-            verifier.CheckScript(command.Shell ? ParseScript(command.Argv[0]) : CreateScript(command.Argv));
+            verifier.CheckScript(ParseCommand(command));
             verifier.CheckSqlClients(command);
             verifier.CheckLaunchers();
             return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms)
@@ -81,11 +81,16 @@ internal sealed class ReadOnlyCommandVerifier
         }
     }
 
-    private static StrictShellParseResult CreateScript(ImmutableArray<string> argv) =>
-        new() { Commands = { new UnexpandedCommand([.. argv.Select(UnexpandedWord.FromText)]) } };
-
-    private static StrictShellParseResult ParseScript(string script)
+    /// <exception cref="UnsupportedShellException">The command is a script outside the supported subset.</exception>
+    public static StrictShellParseResult ParseCommand(StepCommand command, bool allowsBracesInHereDocuments = false)
     {
+        if (!command.Shell)
+        {
+            var only = new UnexpandedCommand([.. command.Argv.Select(UnexpandedWord.FromText)]);
+            return new() { Commands = { only }, Statements = { new() { Command = only, IsNested = false } } };
+        }
+
+        var script = command.Argv[0];
         var interpreter = ShebangInterpreter.FromScript(script);
         var isSupported = interpreter is null || interpreter.Argv switch
         {
@@ -95,7 +100,7 @@ internal sealed class ReadOnlyCommandVerifier
             _ => false,
         };
         return isSupported
-            ? StrictShellParser.Parse(script, interpreter?.Program == "bash")
+            ? StrictShellParser.Parse(script, interpreter?.Program == "bash", allowsBracesInHereDocuments)
             : throw new UnsupportedShellException("an interpreter other than sh, dash or bash, or an interpreter option");
     }
 

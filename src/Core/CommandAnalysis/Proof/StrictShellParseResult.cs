@@ -103,6 +103,14 @@ internal sealed class StrictShellParseResult
 
     /// <summary>Whether output is redirected to a file.</summary>
     public bool WritesFile { get; set; }
+
+    /// <summary>The commands with their redirections, in the order in which they start.</summary>
+    public List<ShellStatement> Statements { get; } = [];
+
+    public bool HasLoop { get; set; }
+
+    /// <summary>Whether here-documents may contain <c>${name}</c>. Workers of earlier releases cannot prove such a script read-only.</summary>
+    public bool AllowsBracesInHereDocuments { get; init; }
 }
 
 /// <summary>

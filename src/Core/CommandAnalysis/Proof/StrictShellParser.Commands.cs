@@ -3,9 +3,9 @@ namespace Cavra.Actors.CommandAnalysis.Proof;
 /// <summary>Parses simple commands, assignments and redirections.</summary>
 internal sealed partial class StrictShellParser
 {
-    private readonly Queue<(string Delimiter, bool StripsTabs, bool Expands)> _pendingHeredocs = [];
+    private readonly Queue<(string Delimiter, bool StripsTabs, bool Expands, ShellStatement Statement)> _pendingHeredocs = [];
 
-    private UnexpandedCommand? ParseSimpleCommand()
+    private UnexpandedCommand? ParseSimpleCommand(ShellStatement statement)
     {
         ThrowUnlessSupported(_script.Commands.Count + _script.Assignments.Count < ShellScriptParseState.MaxCommands, "too many commands");
         var (start, firstCommand, input, isRedirected) = (_position, _script.Commands.Count, StdinSource.Step, false);
@@ -17,7 +17,7 @@ internal sealed partial class StrictShellParser
             if (IsAtRedirect())
             {
                 isPlain &= IsAtWord("2>/dev/null") || IsAtWord("2> /dev/null");
-                ParseRedirect(ref input);
+                ParseRedirect(statement, ref input);
                 isRedirected = true;
             }
             else if (words is [] or [{ Literal: "export" }] && TryParseAssignment() is { } assignment)
@@ -108,14 +108,14 @@ internal sealed partial class StrictShellParser
     /// Parses a redirection. Only descriptor 0 may be opened for input, and only 1 and 2 for output. Otherwise <c>/dev/stderr</c> could
     /// reopen a file for writing.
     /// </summary>
-    private void ParseRedirect(ref StdinSource input)
+    private void ParseRedirect(ShellStatement statement, ref StdinSource input)
     {
         var descriptor = char.IsAsciiDigit(Current) || Current == '&' ? _text[_position++] : '\0';
         ThrowUnlessSupported(Current == '<' ? descriptor is '\0' or '0' : descriptor is '\0' or '1' or '2' or '&',
             "a redirection of an unsupported file descriptor");
         if (Current == '<')
         {
-            var source = ParseInputRedirect();
+            var source = ParseInputRedirect(statement);
             input = input == StdinSource.Data ? input : source;
         }
         else if (TryConsume(">&"))
@@ -125,18 +125,23 @@ internal sealed partial class StrictShellParser
         }
         else
         {
-            _position += IsAtText(">>") ? 2 : 1;
+            var appends = IsAtText(">>");
+            _position += appends ? 2 : 1;
             SkipBlanks();
-            _script.WritesFile |= ParseWord().Literal is not ("/dev/null" or "/dev/stdout" or "/dev/stderr");
+            var path = ParseWord();
+            if (path.Literal is "/dev/null" or "/dev/stdout" or "/dev/stderr")
+                return;
+            _script.WritesFile = true;
+            statement.Outputs.Add(new(path, appends, descriptor is '\0' or '1'));
         }
     }
 
-    private StdinSource ParseInputRedirect()
+    private StdinSource ParseInputRedirect(ShellStatement statement)
     {
         if (_isBash && TryConsume("<<<"))
         {
             SkipBlanks();
-            ParseWord();
+            statement.InputText = new([.. ParseWord().Pieces, new(ShellWordPieceKind.Literal, "\n")]);
             return StdinSource.Data;
         }
 
@@ -147,7 +152,7 @@ internal sealed partial class StrictShellParser
             var start = _position;
             var delimiter = ParseWord().Literal;
             ThrowUnlessSupported(delimiter is not null && ReadOnlyVariableRules.IsValidVariableName(delimiter), "an unusual here-document delimiter");
-            _pendingHeredocs.Enqueue((delimiter, stripsTabs, _position - start == delimiter.Length));
+            _pendingHeredocs.Enqueue((delimiter, stripsTabs, _position - start == delimiter.Length, statement));
             return StdinSource.Data;
         }
 
@@ -155,6 +160,7 @@ internal sealed partial class StrictShellParser
         SkipBlanks();
         var file = ParseWord();
         _script.InputFiles.Add(file);
+        statement.InputFile = file;
         return file.Literal == "/dev/null" ? StdinSource.Empty : StdinSource.Data;
     }
 
@@ -163,11 +169,32 @@ internal sealed partial class StrictShellParser
         while (_pendingHeredocs.TryDequeue(out var document))
         {
             ThrowUnlessSupported(_substitutionDepth == 0, "a here-document in a command substitution");
+            var pieces = new List<ShellWordPiece>();
             for (var line = ReadLine(); (document.StripsTabs ? line.TrimStart('\t') : line) != document.Delimiter; line = ReadLine())
             {
-                var isPlain = line.AsSpan().IndexOfAny('`', '\\') < 0 && line.Split('$').Skip(1).All(rest => rest is not ['(' or '{' or '[', ..]);
-                ThrowUnlessSupported(isPlain || !document.Expands, "a substitution in a here-document");
+                var text = (document.StripsTabs ? line.TrimStart('\t') : line) + "\n";
+                pieces.AddRange(document.Expands ? ParseHereDocumentLine(text) : [new(ShellWordPieceKind.Literal, text)]);
             }
+
+            document.Statement.InputText = pieces.TrueForAll(piece => piece.Kind == ShellWordPieceKind.Literal)
+                ? UnexpandedWord.FromText(string.Concat(pieces.Select(piece => piece.Text)))
+                : new(pieces);
+        }
+    }
+
+    private IEnumerable<ShellWordPiece> ParseHereDocumentLine(string line)
+    {
+        const string Substitution = "a substitution in a here-document";
+        ThrowUnlessSupported(line.AsSpan().IndexOfAny('`', '\\') < 0, Substitution);
+        var parts = line.Split('$');
+        yield return new(ShellWordPieceKind.Literal, parts[0]);
+        foreach (var part in parts.Skip(1))
+        {
+            var isBraced = _script.AllowsBracesInHereDocuments && part.StartsWith('{');
+            var name = string.Concat(part.Skip(isBraced ? 1 : 0).TakeWhile(c => char.IsAsciiLetterOrDigit(c) || c == '_'));
+            ThrowUnlessSupported(isBraced ? part.AsSpan(name.Length + 1).StartsWith('}') : part is not ['(' or '{' or '[', ..], Substitution);
+            yield return _assigned.Contains(name) ? new(ShellWordPieceKind.Variable, name, IsAssigned: true) : new(ShellWordPieceKind.Unknown);
+            yield return new(ShellWordPieceKind.Literal, part[(name.Length + (isBraced ? 2 : 0))..]);
         }
     }
 

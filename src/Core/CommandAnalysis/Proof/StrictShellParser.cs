@@ -27,10 +27,10 @@ internal sealed partial class StrictShellParser
 
     private char Current => Peek(0);
 
-    public static StrictShellParseResult Parse(string text, bool isBash)
+    public static StrictShellParseResult Parse(string text, bool isBash, bool allowsBracesInHereDocuments = false)
     {
         ThrowUnlessSupported(!text.Any(c => char.IsControl(c) && c is not ('\n' or '\t')), "a control character");
-        var script = new StrictShellParseResult();
+        var script = new StrictShellParseResult { AllowsBracesInHereDocuments = allowsBracesInHereDocuments };
         new StrictShellParser(text, isBash, script).ParseToEnd();
         return script;
     }
@@ -59,8 +59,12 @@ internal sealed partial class StrictShellParser
             pipelines.Add(ParsePipeline());
             while (TryConsume("&&") || TryConsume("||"))
             {
+                var joiner = Peek(-1) == '&' ? "&&" : "||";
+                var firstStatement = _script.Statements.Count;
                 SkipNewlines();
                 pipelines.Add(ParseConditionally(ParsePipeline));
+                foreach (var statement in _script.Statements.Skip(firstStatement))
+                    statement.Joiner ??= joiner;
             }
 
             ThrowUnlessSupported(Current != '&', "a background command");
@@ -89,10 +93,12 @@ internal sealed partial class StrictShellParser
         var producer = ParseCommand();
         while (!IsAtText("||") && TryConsume("|"))
         {
+            _script.Statements[^1].IsPiped = true;
             _assigned = assignedBefore;
             SkipNewlines();
             var (firstCommand, input) = (_script.Commands.Count, PrintsNoData(producer) ? StdinSource.Empty : StdinSource.Data);
             var consumer = ParseCommand();
+            _script.Statements[^1].IsPiped = true;
             // A substitution in the command's words could read a part of the input first.
             consumer?.Producer = _script.Commands.Count == firstCommand + 1 ? producer : null;
             producer = consumer;
@@ -121,12 +127,22 @@ internal sealed partial class StrictShellParser
     {
         SkipBlanks();
         var (firstCommand, assignedBefore) = (_script.Commands.Count, _assigned);
+        var statement = new ShellStatement { IsNested = _depth > 1 };
+        var firstStatement = _script.Statements.Count;
+        _script.HasLoop |= IsAtWord("for") || IsAtWord("while") || IsAtWord("until");
         if (!TryParseCompoundCommand())
-            return ParseSimpleCommand();
+        {
+            statement.Command = ParseSimpleCommand(statement);
+            _script.Statements.Add(statement);
+            return statement.Command;
+        }
+
+        statement.IsCompound = true;
+        _script.Statements.Insert(firstStatement, statement);
         _assigned = assignedBefore;
         var input = StdinSource.Step;
         for (SkipBlanks(); IsAtRedirect(); SkipBlanks())
-            ParseRedirect(ref input);
+            ParseRedirect(statement, ref input);
         SetStdinSource(firstCommand, input);
         return null;
     }

@@ -22,4 +22,10 @@ public enum CertifiedCall
 
     /// <summary>The script for the step's preview, which runs again just before the step.</summary>
     Preview,
+
+    /// <summary>The script that saves or restores the step's files and services.</summary>
+    Change,
+
+    /// <summary>The script of the failed check that the step's automatic rollback repeats.</summary>
+    Check,
 }

@@ -24,4 +24,10 @@ public sealed record LoginPermit
 
     /// <summary>The run's ticket.</summary>
     [Id(4)] public string Ticket { get; init; } = "";
+
+    /// <summary>The name of the run's directory of saved copies on the host.</summary>
+    [Id(5)] public string? RunKey { get; init; }
+
+    /// <summary>The failed check that the step's automatic rollback repeats on the host, or null.</summary>
+    [Id(6)] public PlannedStep? Check { get; init; }
 }

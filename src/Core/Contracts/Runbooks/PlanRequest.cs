@@ -69,6 +69,9 @@ public sealed record PlanRequest
     /// <summary>Whether a prod-only runbook gets <c>prod-critical</c> under every preset, as a schedule without a profile expects.</summary>
     [Id(34)] public bool KeepsCriticalDefault { get; init; }
 
+    /// <summary>The changes of a finished run to undo instead of running a runbook.</summary>
+    [Id(35)] public UndoableChanges? Undo { get; init; }
+
     /// <summary>Returns the request with the ticket that it has in the selected environment.</summary>
     public PlanRequest WithTicketFor(TargetEnvironment environment) =>
         UsesImplicitInvestigation ? this with { TicketId = GeneratedTicket.ForInvestigation(Actor.Subject, environment) } : this;

@@ -47,6 +47,7 @@ public sealed class PlanInterner
         Wave = step.Wave is { } wave ? Intern(wave with { Group = Intern(wave.Group), Hosts = InternArray(wave.Hosts) }) : null,
         Repeat = step.Repeat is { } repeat ? repeat with { Hosts = InternArray(repeat.Hosts) } : null,
         Become = Intern(step.Become),
+        HostChange = step.HostChange is { } change ? Intern(change with { Items = InternArray(change.Items) }) : null,
     };
 
     // JSON from a damaged frame can contain null for a required member. The code that validates the step reports it.

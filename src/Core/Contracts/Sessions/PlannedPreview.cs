@@ -17,7 +17,7 @@ public sealed record PlannedPreview(StepCommand Command, ImmutableArray<string> 
     /// <summary>The prefix of the generated preview step's name.</summary>
     public const string StepNamePrefix = "What would change: ";
 
-    /// <summary>Whether the preview is a forced dry run of the step's own command against its Kubernetes cluster.</summary>
+    /// <summary>Whether the preview is derived from the step's own command.</summary>
     [Id(105), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsAuto { get; init; }
 
     /// <summary>The ID of the generated preview step.</summary>

@@ -210,6 +210,15 @@ public sealed record PlannedStep
     /// <summary>The Kubernetes cluster that the step can reach through the worker's proxy. Null if it has none.</summary>
     [Id(100), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedKubeCluster? Cluster { get; init; }
+
+    /// <summary>The files and services of an automatic preview or rollback on hosts. Null for other steps.</summary>
+    [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedHostChange? HostChange { get; init; }
+
+    /// <summary>The changes of a finished run that the step reverses. Null if the step runs its command.</summary>
+    [Id(121), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedUndo? Undo { get; init; }
+
+    /// <summary>Whether the step only reads, and runs again after the automatic rollback that follows its failure. Default: false.</summary>
+    [Id(122), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsRepeatableCheck { get; init; }
 }
 
 /// <summary>A rollback command.</summary>
@@ -225,11 +234,14 @@ public sealed record RollbackAction(StepCommand Command, int TimeoutSeconds, Imm
     public StepQuestion? Ask { get; init; }
 
     /// <summary>
-    /// Whether the worker restores the Kubernetes objects that the step changed, instead of running a command. The command is then
+    /// Whether the worker restores the files, services or objects that the step changed, instead of running a command. The command is then
     /// <c>auto</c>. Default: false.
     /// </summary>
     [Id(110), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Automatic { get; init; }
+
+    /// <summary>Seconds for which an automatic rollback remains possible, also as a new run. Omitted for other rollbacks.</summary>
+    [Id(111), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public int LifetimeSeconds { get; init; }
 
     /// <summary>The manual rollback's question, with the currently known values substituted.</summary>
     [JsonIgnore]

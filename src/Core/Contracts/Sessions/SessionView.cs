@@ -96,6 +96,9 @@ public sealed record SessionView
 
     /// <summary>Totals for the whole run. Present only in the brief form of a single run (additive).</summary>
     [Id(70), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunSummary? Summary { get; init; }
+
+    /// <summary>Until when the automatic changes of a finished run can be undone. Omitted if it has none.</summary>
+    [Id(151), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? UndoableUntil { get; init; }
 }
 
 /// <summary>An action that is available for a paused run.</summary>
@@ -249,6 +252,9 @@ public sealed record StepView
 
     /// <summary>The people who chose the notebook values that the step used. Not part of the API.</summary>
     [Id(116), JsonIgnore] public ImmutableArray<ValueSupplier> Suppliers { get; init; }
+
+    /// <summary>The changes of another run that the step previews or reverses. Not included in API responses.</summary>
+    [Id(117), JsonIgnore] public PlannedUndo? Undo { get; init; }
 }
 
 /// <summary>The execution settings of a command.</summary>

@@ -82,6 +82,7 @@ public sealed record ApiError
     public static readonly ApiError NothingToRetry = Declare("nothing_to_retry", 409, "There is no step to retry");
     public static readonly ApiError NothingToReview = Declare("nothing_to_review", 409, "Break-glass access was never activated");
     public static readonly ApiError NothingToRollBack = Declare("nothing_to_roll_back", 409, "There is no step to roll back");
+    public static readonly ApiError NothingToUndo = Declare("nothing_to_undo", 409, "The run has no automatic changes that can be undone");
     public static readonly ApiError OutOfOrder = Declare("out_of_order", 409, "Step output arrived out of order");
     public static readonly ApiError PolicyChanged = Declare("policy_changed", 409, "The active policy has changed");
     public static readonly ApiError PolicyCustomized = Declare("policy_customized", 409, "The policy cannot be switched to a preset automatically");

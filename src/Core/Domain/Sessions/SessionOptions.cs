@@ -30,6 +30,9 @@ public sealed record SessionOptions
     /// <summary>How long a session waits for a matching worker (<c>CAVRA_ASSIGNMENT__QUEUE_TIMEOUT</c>). The default is 30 minutes.</summary>
     public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromMinutes(30);
 
+    /// <summary>How long automatic rollbacks keep their saved copies (<c>CAVRA_SAVED_COPIES__AGE</c>). The default is 7 days.</summary>
+    public TimeSpan SavedCopyLifetime { get; init; } = PlannedUndo.DefaultLifetime;
+
     /// <summary>
     /// The extra time after a step's timeout before a missing result marks the worker as unreachable. The default is 30 seconds.
     /// </summary>

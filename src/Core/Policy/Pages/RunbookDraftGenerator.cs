@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using static Cavra.Actors.Policy.Pages.DraftText;
@@ -202,6 +203,7 @@ public static partial class RunbookDraftGenerator
         }
 
         var (script, heading) = (step.Script, ToSingleLine(step.Heading).TrimEnd('?', ' '));
+        command = command with { Rollback = command.Rollback ?? InferRollback(command, step.Shell) };
         var level = step.Conditions.Count > 0 ? "####" : "##";
         page.Append(CultureInfo.InvariantCulture, $"\n{level} {(heading.Length > 0 ? heading : FormatHeading(script))}\n");
         if (step.Introduction is { } introduction && !step.Conditions.Contains(introduction))
@@ -220,6 +222,12 @@ public static partial class RunbookDraftGenerator
             MarkdownTerminalTracker.CreateCommand(text, step.Shell), PolicyData.Default, isOnHosts: !command.Hosts.IsDefaultOrEmpty))
             AppendCodeBlock(page, step.Shell, ["# rollback"], "");
     }
+
+    private static string? InferRollback(DraftCommand command, string shell) =>
+        command is { NoRollbackReason: null, Hosts.IsDefaultOrEmpty: false }
+        && HostCommandAnalyzer.CanRestoreEverything(MarkdownTerminalTracker.CreateCommand(command.Text!, shell), "/work")
+            ? AutomaticRollback.Keyword
+            : null;
 
     private static IEnumerable<string> FormatOptions(DraftCommand command, string? singleHost)
     {

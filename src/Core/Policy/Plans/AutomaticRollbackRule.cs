@@ -11,7 +11,7 @@ namespace Cavra.Actors.Policy.Plans;
 internal static class AutomaticRollbackRule
 {
     private const string AllowedRule = "rollback.auto";
-    private const string IrreversibleRule = "rollback.auto-irreversible";
+    internal const string IrreversibleRule = "rollback.auto-irreversible";
 
     public static PolicyDecision Evaluate(PlannedStep step, ChangeKind kind, CompileRequest request)
     {

@@ -51,6 +51,12 @@ public sealed record CompileRequest
     /// <summary>Whether every server and worker checks a step's <see cref="PlannedStep.ReadAssumption"/>, so that the plan can rely on it.</summary>
     public bool CanDeferReadChecks { get; init; } = true;
 
+    /// <summary>Whether steps without a rollback can get an automatic one. See <see cref="AutomaticRollbackInferrer"/>.</summary>
+    public bool InfersRollbacks { get; init; }
+
+    /// <summary>How long automatic rollbacks keep their saved copies. Zero while a server of an earlier release may delete them.</summary>
+    public TimeSpan SavedCopyLifetime { get; init; } = PlannedUndo.DefaultLifetime;
+
     /// <summary>The input values by name, each as JSON text.</summary>
     public ImmutableSortedDictionary<string, string> InputsJson { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
@@ -98,6 +104,7 @@ public sealed record CompileRequest
         digest.WriteString(Runbook.RunbookId).WriteNumber(Version).WriteString(RunbookDigest).WriteBoolean(Origin is { Signed: true });
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
+        digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         return digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }

@@ -46,7 +46,7 @@ internal sealed class KubeStepPlanner(CompileRequest request, IReadOnlyDictionar
             return planned;
         if (isReadOnly || ReadOnlyStepAnalyzer.HasNoSideEffects(planned, request.Profile, request.Policy))
             return planned with { EnforceReadOnly = true };
-        var changed = FindChangedNamespaces(planned, cluster);
+        var changed = planned.Undo is null ? FindChangedNamespaces(planned, cluster) : null;
         if (changed?.FirstOrDefault(name => !cluster.Namespaces.IsEmpty && !cluster.Namespaces.Contains(name)) is { } forbidden)
             _resolver.Problems[planned.Number] = StepClusterResolver.DescribeForbiddenNamespace(cluster.Name, cluster.Namespaces, forbidden);
         else if (cluster.WriteNamespaces is [var only] && changed?.FirstOrDefault(name => name != only) is { } other)

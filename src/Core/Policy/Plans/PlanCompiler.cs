@@ -39,10 +39,8 @@ public static class PlanCompiler
         request = request with { Runbook = StepPreview.InsertPreviewSteps(wavePlanner.ExpandRollingUpdates(request.Runbook)) };
         if (request.UsesRunApproval)
             request = request with { Runbook = new PreviewHoister(inputs.Values).HoistPreviews(request.Runbook) };
-        var planner = new StepPlanner(request, inputs);
         var interner = new PlanInterner();
-        var steps = request.Runbook.EnumerateAllSteps()
-            .Select((s, i) => (Planned: interner.InternStep(planner.PlanStep(i + 1, s.Phase, s.Step)), s.Step)).ToList();
+        var (planner, steps) = PlanSteps(request, inputs, profile, interner);
         steps = [.. RepeatedStepMerger.MarkRepeatedSteps(
             steps.Select(s => (interner.InternStep(planner.ApplyPolicyDecision(s.Planned, s.Step)), s.Step)))];
         UnchangedRunRule.Apply(request, steps);
@@ -68,8 +66,20 @@ public static class PlanCompiler
         return new CompiledPlan(plan, [.. problems])
         {
             Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, request.Hosts),
-            Warnings = StepFailureRules.DescribeReplacedActions(steps, profile),
+            Warnings = [.. StepFailureRules.DescribeReplacedActions(steps, profile), .. HostRollbackAdvisor.FindWarnings(plan)],
         };
+    }
+
+    private static (StepPlanner Planner, List<(PlannedStep Planned, RunbookStep Step)> Steps) PlanSteps(
+        CompileRequest request, InputValidationResult inputs, ProfileRules profile, PlanInterner interner)
+    {
+        var planner = new StepPlanner(request, inputs);
+        var steps = request.Runbook.EnumerateAllSteps()
+            .Select((s, i) => (Planned: interner.InternStep(planner.PlanStep(i + 1, s.Phase, s.Step)), s.Step)).ToList();
+        if (AutomaticRollbackInferrer.AddRollbacks(request, steps, profile) is { } completed)
+            return PlanSteps(request with { Runbook = completed, InfersRollbacks = false }, inputs, profile, interner);
+        HostChangePlanner.CompletePreviews(steps);
+        return (planner, steps);
     }
 
     private static SessionPlan AssemblePlan(

@@ -168,6 +168,7 @@ internal static class PlanValidator
                 + "Set 'rollback' to a command that undoes it, or 'no_rollback' to the reason why there is none."
             : $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
                 + "set irreversible: true if the step cannot be rolled back.";
+        detail += HostRollbackAdvisor.AdviseOnMissingRollbacks(withoutRollback, request);
         return Refusal.Create(ApiError.RollbackRequired, detail).WithExtra("step_numbers", numbers).WithExtra("runbook_id", request.Runbook.RunbookId);
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -19,12 +20,14 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         var (start, rest) = (new List<RunbookStep>(), new List<RunbookStep>());
         var changed = new HashSet<string>(StringComparer.Ordinal);
         var canHoist = true;
+        var areHostsPredictable = true;
         foreach (var step in runbook.Steps)
         {
             if (step.IsDryRun)
             {
-                var isIndependent = canHoist && step.When is null && FindChangedObjects(step) is { } names
-                    && (changed.Count == 0 || (names.Count > 0 && !changed.Overlaps(names)));
+                var isIndependent = step.Undo is not null || (step.When is null && (HostChangeKind.IsOnHosts(step)
+                    ? areHostsPredictable
+                    : canHoist && FindChangedObjects(step) is { } names && (changed.Count == 0 || (names.Count > 0 && !changed.Overlaps(names)))));
                 (rest.Count == 0 || isIndependent ? start : rest).Add(step);
             }
             else if (rest.Count == 0 && Analyze(step) is { } facts && facts.Commands.All(IsRead))
@@ -34,6 +37,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
             else
             {
                 rest.Add(step);
+                areHostsPredictable = areHostsPredictable && LeavesHostsPredictable(step);
                 var objects = canHoist && step is { Ask: null, Wave: null } ? FindChangedObjects(step) : null;
                 canHoist = objects is not null;
                 changed.UnionWith(objects ?? []);
@@ -57,6 +61,19 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         }
 
         return names;
+    }
+
+    /// <summary>Returns whether the step changes no files on hosts, or only in ways that a later preview can calculate.</summary>
+    private bool LeavesHostsPredictable(RunbookStep step)
+    {
+        if (Analyze(step) is not { } facts)
+            return false;
+        if (!HostChangeKind.IsOnHosts(step))
+            return step.Cluster is not null || facts.Commands.All(IsRead);
+        var command = StepConnectorRegistry.FindByName(step.Connector)!.SubstituteInputs(step.Command, inputs);
+        return HostCommandAnalyzer.Analyze(command, step.Cwd, step.Become, []) is { PreviewProblem: null } effects
+            && (effects.Operations.All(operation => operation.Kind == HostOperationKind.Service)
+                || (HostChangeKind.IsUsedBy(step) && step is { When: null, Terminal: null }));
     }
 
     private static bool IsRead(AnalyzedCommand command) => command.AppearsReadOnly || command.Origin == CommandOrigin.StepShell;

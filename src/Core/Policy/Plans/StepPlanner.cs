@@ -27,6 +27,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
 
     private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
     private readonly KubeStepPlanner _kubePlanner = new(request, checkedInputs.Values);
+    private readonly HostChangePlanner _changePlanner = new(request, checkedInputs.Values);
     private readonly TerminalPlanner _terminalPlanner = new();
     private readonly HashSet<int> _readOnlySteps = [];
     private readonly HashSet<string> _changedHosts = new(StringComparer.Ordinal);
@@ -93,6 +94,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         if (step.Lock && !hosts.IsDefaultOrEmpty && _readOnlySteps.Contains(number))
             planned = planned with { Targets = CollectLockTargets(step, default) };
         planned = _kubePlanner.ConfineAndLock(planned, step, _readOnlySteps.Contains(number));
+        planned = _changePlanner.AddHostChange(planned, step);
         return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
     }
 
@@ -147,6 +149,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
                     Become = rollback.Become,
                     Ask = rollback.Ask,
                     Automatic = rollback.IsAutomatic,
+                    LifetimeSeconds = rollback.IsAutomatic ? ToWholeSeconds(request.SavedCopyLifetime) : 0,
                 }
                 : null,
             RetryBackoffSeconds = ToWholeSeconds(step.RetryBackoff),
@@ -169,6 +172,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
                 ? new PlannedPreview(connector.SubstituteInputs(preview.Command, values), preview.Ignore, found) { IsAuto = preview.IsAuto }
                 : null,
             IsDryRun = step.IsDryRun,
+            Undo = step.Undo,
             ActionBudget = step.ActionBudget,
             Ask = step.Ask,
             SandboxProfile = _profile.Name,
@@ -281,7 +285,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Destructive = destructive,
             EnforceReadOnly = planned.EnforceReadOnly
                 || (_readOnlySteps.Contains(planned.Number) && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
-            Decision = HideShellValues(planned, decision),
+            Decision = HideShellValues(planned, _changePlanner.ApplyToDecision(decision, planned.Number)),
             RollbackDecision = planned.Rollback is { Automatic: true }
                 ? AutomaticRollbackRule.Evaluate(planned, ChangeKindRegistry.GetForStep(step), request)
                 : rollbackDecision is null ? null

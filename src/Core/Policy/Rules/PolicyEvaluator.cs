@@ -72,7 +72,10 @@ public sealed record PolicyQuestion
     public static PolicyQuestion ForStep(PlannedStep step, EnvironmentProfile profile) => new()
     {
         Profile = profile,
-        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(TerminalStepBinder.GetCommandWithState(step, isRollback: false)),
+        // An undo starts no program of the user's. Rules about accounts and targets, and all requirements, still apply.
+        Command = step.Undo is not null
+            ? new() { Argv = ["true"] }
+            : StepConnectorRegistry.GetForStep(step).ToPolicyCommand(TerminalStepBinder.GetCommandWithState(step, isRollback: false)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become),
         BecomePrograms = GetBecomePrograms(step),

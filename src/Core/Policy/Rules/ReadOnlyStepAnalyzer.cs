@@ -95,7 +95,7 @@ public static class ReadOnlyStepAnalyzer
     /// at run time and nothing checks it then (see <see cref="DeferredReadChecker"/>).
     /// </summary>
     private static bool IsUnprovable(PlannedStep step) =>
-        step is { Destructive: true } or { Irreversible: true }
+        step is { Destructive: true } or { Irreversible: true } or { Undo: not null }
         || (step.ReadAssumption == ReadAssumption.None && (step.Template is not null || !step.HostValues.IsDefaultOrEmpty));
 
     private static CommandAnalysisResult? ProveReadOnly(PolicyQuestion question, PolicyData data) =>

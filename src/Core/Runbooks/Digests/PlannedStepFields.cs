@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -26,6 +27,7 @@ public static class PlannedStepFields
         WorkerFields.Where(f => !f.GetValues(step).IsEmpty).Select(f => f.Capability!)
         .Concat(step.Credentials.Any(c => c.PathEnv is not null) ? [CredentialUse.PathCapability] : [])
         .Concat(step.Preview is { IsAuto: true } ? [ChangeKindRegistry.GetForStep(step).PreviewCapability] : [])
+            .Concat(HostChangeKind.IsUsedBy(step) || step.Undo is not null ? [PlannedHostChange.Capability] : [])
         // An artifact name that contains an input counts as an extended pattern, because the input's value is not known yet.
         .Concat(step.Keep.Any(KeptFile.RequiresPatternCapability) ? [KeptFile.PatternCapability] : []);
 
@@ -42,6 +44,8 @@ public static class PlannedStepFields
                 (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(field.Name, string.Join('\n', texts)));
         }
 
+        if (HostChangeItems.Describe(step) is { IsEmpty: false } restored)
+            (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new("restores", string.Join('\n', restored)));
         if (StepConnectorRegistry.GetForStep(step).GetDisplayNotice(step) is { } note)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(note);
         return displayValues?.ToImmutable() ?? default;
@@ -79,5 +83,8 @@ public static class PlannedStepFields
             if ((field.GetDigestValues ?? field.GetDisplayValues)!(step) is { IsDefaultOrEmpty: false } texts)
                 digest.WriteString(field.Name).WriteStrings(texts);
         }
+
+        if (step is not { HostChange: null, Undo: null })
+            digest.WriteString("restores").WriteStrings(HostChangeItems.FormatForDigest(step));
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
@@ -106,9 +107,14 @@ public static partial class RunbookLoader
             .Select(s => StepConnectorRegistry.FindByName(s.Step.Connector)?.GetRequiredFormat(s.Step) ?? default);
         var formats = connectorFormats.Prepend(fieldFormat)
             .Append(StepFolder.GetRequiredFormat(runbook))
+            .Append(HostChangeKind.GetRequiredFormat(runbook))
             .Append(HereDocumentTemplates.GetRequiredFormat(runbook));
         return new RunbookLoadResult(runbook, []) { RequiredFormat = formats.MaxBy(format => format.Level) };
     }
+
+    /// <summary>Returns whether a document is read as Markdown, by its content type or its content.</summary>
+    public static bool IsMarkdown(string text, string contentType) =>
+        contentType.Contains("markdown", StringComparison.OrdinalIgnoreCase) || MarkdownRunbookParser.IsMarkdownDocument(text.TrimStart('\uFEFF'));
 
     /// <summary>Validates a document, which needs no ID, without resolving the runbooks that it uses.</summary>
     public static IReadOnlyList<RunbookProblem> ValidateStandalone(string text, RunbookFormat format = RunbookFormat.Yaml)

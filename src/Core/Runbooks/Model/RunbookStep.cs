@@ -49,6 +49,10 @@ public sealed record RunbookStep
     public string? StepId { get; internal set; }
     public ImmutableArray<StepOutputRule> Outputs { get; internal set; } = [];
     public ImmutableArray<string> Keep { get; internal set; } = [];
+
+    /// <summary>The paths on the step's hosts that <c>rollback: auto</c> saves, in addition to those that the command names.</summary>
+    public ImmutableArray<string> Files { get; internal set; } = [];
+
     public string? When { get; internal set; }
 
     /// <summary>The name of the step's Kubernetes cluster, or null.</summary>
@@ -82,6 +86,9 @@ public sealed record RunbookStep
     /// <summary>Whether the step was generated for <c>preview: auto</c>.</summary>
     internal bool IsDryRun { get; init; }
 
+    /// <summary>The changes of a finished run that the step reverses. Authors cannot set it.</summary>
+    internal PlannedUndo? Undo { get; init; }
+
     /// <summary>The runbook whose steps replace this step. Always null after loading, when those steps have been included.</summary>
     internal UseStepDeclaration? Use { get; set; }
 }
@@ -100,7 +107,7 @@ public sealed record RollbackCommand(StepCommand Command, TimeSpan Timeout, Immu
     /// </summary>
     public StepQuestion? Ask { get; init; }
 
-    /// <summary>Whether the rollback is <c>auto</c>: the worker restores the Kubernetes objects that the step changed.</summary>
+    /// <summary>Whether the rollback is <c>auto</c>: the worker restores what the step changed.</summary>
     public bool IsAutomatic { get; init; }
 }
 

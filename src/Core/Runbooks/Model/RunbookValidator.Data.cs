@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -54,6 +55,8 @@ internal sealed partial class RunbookValidator
 
     private void ValidateRollback(string path, RunbookStep step)
     {
+        if (!step.Files.IsEmpty && !(step.Rollback is { IsAutomatic: true } && HostChangeKind.IsOnHosts(step)))
+            AddError(path + ".files", "'files' lists what an automatic rollback restores, so the step needs 'hosts' and 'rollback: auto'.");
         if (step.Rollback is not { } rollback)
             return;
         if (rollback.IsAutomatic)

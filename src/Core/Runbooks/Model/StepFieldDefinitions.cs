@@ -57,6 +57,14 @@ internal static class StepFieldDefinitions
             (json, s) => json.WriteBoolean("requires_rollback", s.RequiresRollback)),
         new("rollback", StepFieldSchemas.RollbackShape, (s, read) => s.Rollback = StepFieldSchemas.ReadRollback(read),
             StepFieldSchemas.WriteRollback),
+        StepField.CreateStringListField("files",
+            new ListShape("The files on the hosts that 'rollback: auto' restores, if Cavra cannot infer them from the command.",
+                StepFieldSchemas.AbsolutePathShape, 1, 100, Unique: true),
+            s => s.Files, (s, v) => s.Files = v) with
+        {
+            MinFormatLevel = FormatLevel.Eighth,
+            EffectDescription = "the restored files",
+        },
         new(StepPreview.Field, StepPreview.Shape, (s, read) => s.Preview = StepPreview.ReadFromStep(read, s.Command) ?? s.Preview,
             StepPreview.WriteNormalForm)
         {

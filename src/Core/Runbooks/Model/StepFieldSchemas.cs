@@ -104,7 +104,7 @@ internal static class StepFieldSchemas
     };
 
     public static readonly ValueShape RollbackShape = new UnionShape(
-        "How to roll back the step: a mapping with a command, or 'auto' for a step with a Kubernetes cluster.",
+        "How to roll back the step: a mapping with a command, or 'auto' on hosts and Kubernetes clusters.",
         RollbackCommandShape,
         AutomaticRollback.Shape);
 

@@ -35,15 +35,15 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             new TextShape("A regular expression.", 1024), 1, 16)));
 
     internal static readonly ValueShape Shape = new UnionShape(
-        "How to preview the step's changes: a mapping with a command, or 'auto' for a step with a Kubernetes cluster.",
-        new TextShape("Runs the step's command as a Kubernetes server-side dry run, and shows the difference for each object.", 100,
+        "How to preview the step's changes: a mapping with a command, or 'auto' on hosts and Kubernetes clusters.",
+        new TextShape("Shows the difference that the step's command makes to each file or Kubernetes object.", 100,
             $"^{AutoValue}$", "auto, or a mapping with a command")
         {
             GetFormatLevel = _ => FormatLevel.Seventh,
         },
         CommandShape);
 
-    /// <summary>Whether the preview is a forced dry run of the step's own command.</summary>
+    /// <summary>Whether the preview is derived from the step's own command.</summary>
     public bool IsAuto { get; init; }
 
     /// <summary>A reference to the output of the preview step that first ran this preview. Set during planning.</summary>
@@ -174,6 +174,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Ask = step.Ask,
             SourcePath = step.SourcePath,
             Use = step.Use,
+            Undo = step.Undo,
         };
         return preview.IsAuto ? ChangeKindRegistry.GetForStep(step).RestrictToPreview(previewStep) : previewStep;
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -8,14 +9,14 @@ namespace Cavra.Actors.Runbooks.ReversibleChanges;
 internal static class ChangeKindRegistry
 {
     public const string NoPreviewMessage =
-        "`preview: auto` works only for a step with a Kubernetes cluster. Set `cluster`, or write a preview command.";
+        "`preview: auto` works only on hosts and Kubernetes clusters. Set `hosts` or `cluster`, or write a preview command.";
 
     public const string NoRollbackMessage =
-        "'rollback: auto' restores Kubernetes objects, so the step needs a cluster. Add 'cluster: NAME', or write a rollback command.";
+        "'rollback: auto' works only on hosts and Kubernetes clusters. Add 'hosts' or 'cluster: NAME', or write a rollback command.";
 
     private static readonly KubernetesChangeKind KubernetesKind = new();
 
-    public static ImmutableArray<ChangeKind> All { get; } = [KubernetesKind];
+    public static ImmutableArray<ChangeKind> All { get; } = [KubernetesKind, new HostChangeKind()];
 
     /// <summary>Returns the kind of change that a step makes, or null if Cavra cannot preview or undo it.</summary>
     public static ChangeKind? FindForStep(RunbookStep step) => All.FirstOrDefault(kind => kind.AppliesTo(step));

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Storage.Operations;
 
 /// <summary>
 /// Deletes expired data once an hour: idempotency keys, delivered and dead-lettered notifications, input files, artifacts, webhook
-/// deliveries, run starts outside the budget window, host history, and the saved objects of runs that have ended. Never deletes
+/// deliveries, run starts outside the budget window, host history, and the saved objects of runs that can no longer be undone. Never deletes
 /// events or audit entries.
 /// </summary>
 internal sealed class ExpiredDataCleaner : IAsyncDisposable
@@ -88,7 +88,9 @@ internal sealed class ExpiredDataCleaner : IAsyncDisposable
         removed += await DeleteInBatchesAsync(() =>
             DatabaseExecutor.CreateCommand(DeleteHostHistorySql, (now - IHostHistoryReader.Lifetime).UtcDateTime, BatchSize), cancellationToken);
         removed += await DeleteInBatchesAsync(
-            () => DatabaseExecutor.CreateCommand(ReversibleChanges.SavedObjectStore.DeleteEndedSql, BatchSize), cancellationToken);
+            () => DatabaseExecutor.CreateCommand(
+                ReversibleChanges.SavedObjectStore.DeleteEndedSql, BatchSize, (now - _options.SavedCopyLifetime).UtcDateTime),
+            cancellationToken);
         removed += await new ArtifactStore(_database, _time).DeleteExpiredAsync(_options.ArtifactLifetime, cancellationToken);
         return removed + await DeleteInBatchesAsync(
             () => DatabaseExecutor.CreateCommand(DeleteInputFilesSql, (now - InputFileLifetime).UtcDateTime, BatchSize), cancellationToken);

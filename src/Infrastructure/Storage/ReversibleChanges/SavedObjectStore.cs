@@ -8,11 +8,11 @@ namespace Cavra.Actors.Storage.ReversibleChanges;
 /// <inheritdoc/>
 internal sealed class SavedObjectStore(DatabaseExecutor database) : ISavedObjectStore
 {
-    /// <summary>Deletes up to $1 objects of runs that have ended. Such a run can no longer be rolled back.</summary>
+    /// <summary>Deletes up to $1 objects of runs that ended before $2. Such a run can no longer be undone.</summary>
     internal const string DeleteEndedSql = """
         DELETE FROM saved_objects WHERE ctid = ANY (ARRAY(
             SELECT o.ctid FROM saved_objects o
-            WHERE NOT EXISTS (SELECT FROM execution_sessions s WHERE s.session_id = o.session_id AND s.live) LIMIT $1))
+            WHERE NOT EXISTS (SELECT FROM execution_sessions s WHERE s.session_id = o.session_id AND (s.live OR s.completed_at >= $2)) LIMIT $1))
         """;
 
     // Serializes the saves of a run, so that concurrent requests cannot claim the same remaining space.

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
@@ -22,4 +23,13 @@ internal sealed record CommandInvocation(StepExecution Step, StepOutputPump Pump
     /// it, because the command's own output claims that the changes were made.
     /// </summary>
     internal Func<int?, string, string>? ReplaceOutput { get; init; }
+
+    /// <summary>Reads standard output to its end, which then appears nowhere else.</summary>
+    internal Func<Stream, Task>? CaptureOutput { get; init; }
+
+    /// <summary>The script that a login certificate must allow, if it is neither the step's command nor its preview.</summary>
+    internal CertifiedCall? Purpose { get; init; }
+
+    /// <summary>Whether another command of the same step may follow on the host.</summary>
+    internal bool KeepsConnection { get; init; }
 }

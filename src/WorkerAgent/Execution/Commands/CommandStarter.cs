@@ -157,7 +157,7 @@ internal sealed class CommandStarter(
         WorkFolderManager.CreateFolder(step.WorkFolder, launcher.User?.Id);
         if (step.Certificates is { } certificates)
             launch = await certificates.AddCertificatesAsync(
-                launch, call!, step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Step, cancellationToken);
+                launch, call!, invocation.Purpose ?? (step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Step), cancellationToken);
         var request = invocation.ConfigureSandbox(requests.CreateRequest(step, launch, network));
         if (invocation.HostOutputReader is { } lines)
             request = await _router.AddRoutesAsync(request, launch, lines, cancellationToken);

@@ -34,7 +34,8 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         var stopTask = stopper.StopOnCancellationAsync(
             running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
         var outputTask = invocation.ReplaceOutput is not null ? outSource.CopyToAsync(Stream.Null, CancellationToken.None)
-            : running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
+            : invocation.CaptureOutput?.Invoke(outSource)
+                ?? running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
                 ?? pump.PumpStreamAsync(snapshots ?? outSource, output);
         await Task.WhenAll(outputTask, pump.PumpStreamAsync(errorSource, error));
         var exit = await process.Completion;

@@ -81,7 +81,7 @@ internal sealed class RemoteArtifactReader(CommandStarter starter, CommandStoppe
         process.Release();
         var inputTask = CommandInputWriter.WriteScriptAsync(running);
         var stderrTask = ReadTextAsync(error);
-        var isTruncated = !await CopyWithLimitAsync(output, destination, maxBytes);
+        var isTruncated = !await output.CopyWithLimitAsync(destination, maxBytes);
         var stderrText = await stderrTask;
         await inputTask;
         await stopper.StopFinishedAsync(process);
@@ -95,24 +95,10 @@ internal sealed class RemoteArtifactReader(CommandStarter starter, CommandStoppe
         };
     }
 
-    private static async Task<bool> CopyWithLimitAsync(RemoteOutputStream source, Stream destination, long maxBytes)
-    {
-        var buffer = new byte[StepOutputPump.ChunkBytes];
-        long totalBytes = 0;
-        while (await source.ReadAsync(buffer) is var read and > 0)
-        {
-            if (totalBytes < maxBytes)
-                await destination.WriteAsync(buffer.AsMemory(0, (int)Math.Min(read, maxBytes - totalBytes)));
-            totalBytes += read;
-        }
-
-        return totalBytes <= maxBytes;
-    }
-
     private static async Task<string> ReadTextAsync(RemoteOutputStream source)
     {
         using var text = new MemoryStream();
-        await CopyWithLimitAsync(source, text, MaxResponseBytes);
+        await source.CopyWithLimitAsync(text, MaxResponseBytes);
         return Encoding.UTF8.GetString(text.ToArray());
     }
 }

@@ -47,7 +47,7 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
         return new(false, summary) { IsFinal = true };
     }
 
-    private static string DescribeConflict(JsonObject? current, JsonObject? original) => original is null
+    internal static string DescribeConflict(JsonObject? current, JsonObject? original) => original is null
         ? $"Restoring it anyway deletes it, because the step created it:\n{KubernetesObjectDiff.Format(current, null)}"
         : $"Restoring it anyway {(current is null ? "creates it again" : "makes this change")}:\n{KubernetesObjectDiff.Format(current, original)}";
 

@@ -10,7 +10,9 @@ if [ "${2:-}" != inside ]; then
   group=$groups/$(basename "$(dirname "$root")")
   mkdir -p "$group"
   echo $$ >"$group/cgroup.procs"
-  unshare --fork --pid --mount --uts --ipc --net --cgroup --mount-proc --kill-child sh "$0" "$root" inside </dev/null >"$root.log" 2>&1 &
+  # JOIN_NETWORK names an existing network namespace to use instead of a new one.
+  if [ -n "${JOIN_NETWORK:-}" ]; then set -- nsenter "--net=$JOIN_NETWORK" unshare; else set -- unshare --net; fi
+  "$@" --fork --pid --mount --uts --ipc --cgroup --mount-proc --kill-child sh "$0" "$root" inside </dev/null >"$root.log" 2>&1 &
   outer=$!
   end() {
     trap - EXIT
@@ -28,10 +30,10 @@ if [ "${2:-}" != inside ]; then
   exit
 fi
 mkdir -p "$root/usr" "$root/etc/systemd/system" "$root/run" "$root/var/log" "$root/tmp" "$root/proc" "$root/sys" "$root/dev"
-for link in bin sbin lib lib64; do cp -a "/$link" "$root/$link"; done
+for link in bin sbin lib lib64; do [ -L "$root/$link" ] || cp -a "/$link" "$root/$link"; done
 mount --rbind /usr "$root/usr"
 mount -o remount,bind,ro "$root/usr"
-cp -a /etc/passwd /etc/group /etc/nsswitch.conf /etc/ld.so.cache "$root/etc/"
+[ -e "$root/etc/passwd" ] || cp -a /etc/passwd /etc/group /etc/nsswitch.conf /etc/ld.so.cache "$root/etc/"
 echo 0123456789abcdef0123456789abcdef >"$root/etc/machine-id"
 printf '[Service]\nType=oneshot\nExecStart=/bin/touch /started\n' >"$root/etc/systemd/system/started.service"
 mount -t proc proc "$root/proc"

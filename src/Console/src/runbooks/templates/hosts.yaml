@@ -13,6 +13,6 @@ steps:
     command: [service, "{{inputs.service}}", restart]
     blast_radius: medium
     timeout: 2m
-    rollback: {command: [service, "{{inputs.service}}", start], conditions: [failure, manual]}
+    rollback: auto
 postchecks:
   - {name: Check the service status, command: [service, "{{inputs.service}}", status], idempotent: true}

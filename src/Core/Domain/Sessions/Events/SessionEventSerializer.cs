@@ -37,6 +37,7 @@ internal static class SessionEventSerializer
         (EventTypes.StepOutput, typeof(StepOutput)),
         (EventTypes.StepHosts, typeof(StepHosts)),
         (EventTypes.StepKubernetesRequest, typeof(StepKubernetesRequest)),
+        (EventTypes.StepFileChanged, typeof(StepFileChanged)),
         (EventTypes.StepCompleted, typeof(StepCompleted)),
         (EventTypes.StepFailed, typeof(StepFailed)),
         (EventTypes.StepRetrying, typeof(StepRetrying)),
@@ -166,6 +167,7 @@ internal static class SessionEventSerializer
 [JsonSerializable(typeof(StepSkipped))]
 [JsonSerializable(typeof(StepHosts))]
 [JsonSerializable(typeof(StepKubernetesRequest))]
+[JsonSerializable(typeof(StepFileChanged))]
 [JsonSerializable(typeof(StepCompleted))]
 [JsonSerializable(typeof(StepFailed))]
 [JsonSerializable(typeof(StepRetrying))]

@@ -107,6 +107,28 @@ internal sealed record StepKubernetesRequest : SessionEvent
     public required Kubernetes.KubernetesRequestRecord Request { get; init; }
 }
 
+/// <summary>Recorded for each path that a step with an automatic preview or rollback changed on a host, and for each restored path.</summary>
+internal sealed record StepFileChanged : SessionEvent
+{
+    public override string Type => EventTypes.StepFileChanged;
+
+    /// <summary>The event's number in the sequence that it shares with the step's <c>execution.step.output</c> events.</summary>
+    public required long StreamSeq { get; init; }
+    public required int Attempt { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRollback { get; init; }
+
+    /// <summary>The host's name in the inventory.</summary>
+    public required string Host { get; init; }
+
+    /// <summary>
+    /// The <c>path</c>, and its state <c>before</c> and <c>after</c>: the <c>type</c>, <c>mode</c> and <c>owner</c>, with a file's <c>sha256</c>
+    /// or a link's <c>target</c>.
+    /// </summary>
+    public required FileChangeRecord Change { get; init; }
+}
+
 /// <summary>The result fields shared by all events that end a step attempt or a rollback.</summary>
 internal abstract record RunEnded : SessionEvent
 {

@@ -172,6 +172,7 @@ internal static partial class SessionFold
             RollbackOutcome = e.Outcome,
             RollbackExitCode = e.ExitCode,
             RollbackConflictId = e.ConflictId,
+            RepeatedCheckResult = succeeded && HostChangeRules.IsRestoredOnHosts(session.Plan.Steps[s.Number - 1]) ? e.Detail : null,
             RollbackAttempt = e.Attempt,
             Unsettled = MayReceiveLateResult(e) ? session.Run?.Key : s.Unsettled,
             Settled = MayReceiveLateResult(e) || session.Run is null ? s.Settled : s.Settled.Add(session.Run.Key),

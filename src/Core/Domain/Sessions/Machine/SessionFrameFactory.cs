@@ -86,6 +86,7 @@ internal static class SessionFrameFactory
             Hosts = StepHostFold.SelectHostsForCommand(session, step, isRollback),
             AcceptedConflictId = isRollback ? RollbackConflictRules.FindAcceptedId(session, step.Number) : null,
             Hold = ShouldHoldCommand(session, execution),
+            ChangeScope = HostChangeRules.CreateScope(session, step, isRollback),
         };
     }
 

@@ -43,8 +43,10 @@ internal static partial class SessionMachine
             return SessionTurn.CreateRefusal(ApiError.OutOfOrder, $"output chunk {lastStoredSeq + 1} is missing", lastStoredSeq);
         if (frame.ChunkType == KubernetesRequestRecord.ChunkType)
             return HandleKubernetesRequest(turn, frame);
+        if (frame.ChunkType == FileChangeRecord.ChunkType)
+            return HandleFileChange(turn, frame);
         if (frame.ChunkType is not ("stdout" or "stderr" or "status" or "hosts"))
-            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status, hosts or kubernetes", lastStoredSeq);
+            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status, hosts, kubernetes or file", lastStoredSeq);
         if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } unknownHost)
             return SessionTurn.CreateRefusal(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {unknownHost}", lastStoredSeq);
         EnsureStepStarted(turn);
@@ -69,6 +71,26 @@ internal static partial class SessionMachine
             IsRollback = frame.IsRollback,
             Cluster = cluster.Name,
             Request = request,
+        });
+        return turn.ToAcceptedDecision(frame.StreamSeq);
+    }
+
+    private static SessionDecision HandleFileChange(SessionTurn turn, StepOutputFrame frame)
+    {
+        var step = turn.Session.Plan.Steps[frame.StepNumber - 1];
+        if (frame is not { FileChange: { Before: not null, After: not null } change, Host: { } host }
+            || step.HostChange is null || StepHostFold.FindUnknownHost(step, frame) is not null)
+            return SessionTurn.CreateRefusal(ApiError.ValidationFailed,
+                "a chunk of type file must include file_change and a host on which the step saves files", turn.Session.Run!.LastStreamSeq);
+        EnsureStepStarted(turn);
+        turn.EmitEvent(new StepFileChanged
+        {
+            Step = frame.StepNumber,
+            StreamSeq = frame.StreamSeq,
+            Attempt = frame.Attempt,
+            IsRollback = frame.IsRollback,
+            Host = host,
+            Change = change,
         });
         return turn.ToAcceptedDecision(frame.StreamSeq);
     }
@@ -153,7 +175,7 @@ internal static partial class SessionMachine
                 Reason = SessionReason.StepFailed,
                 Detail = $"{pauseReason}; step {number} {frame.Detail}",
             });
-        else if (!TryRepeatPreviewAfterUpgrade(turn, number))
+        else if (!TryRepeatPreviewAfterUpgrade(turn, number) && !TryPauseAtHostMismatch(turn, number))
             HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
     }
 

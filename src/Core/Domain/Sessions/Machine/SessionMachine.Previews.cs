@@ -33,4 +33,21 @@ internal static partial class SessionMachine
         AdvanceSession(turn);
         return true;
     }
+
+    /// <summary>
+    /// Pauses if a host differs from the approved preview. The worker has left or restored that host as it was, and a retry asks again.
+    /// </summary>
+    private static bool TryPauseAtHostMismatch(SessionTurn turn, int number)
+    {
+        var progress = turn.Session.Steps[number - 1];
+        if (progress.Reason != StepReason.DigestMismatch || turn.Session.Plan.Steps[number - 1] is not { HostChange: not null, Preview.IsAuto: true })
+            return false;
+        turn.EmitEvent(new SessionPaused
+        {
+            To = SessionState.Paused,
+            Reason = SessionReason.StepFailed,
+            Detail = $"step {number} did not match its approved preview. Retry it to approve a new preview, or roll back the run",
+        });
+        return true;
+    }
 }

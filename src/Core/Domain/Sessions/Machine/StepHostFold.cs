@@ -88,6 +88,8 @@ internal static class StepHostFold
     public static ImmutableArray<string> SelectHostsForCommand(Session session, PlannedStep step, bool isRollback)
     {
         if (step.Hosts.IsDefaultOrEmpty) return default;
+        if (isRollback && HostChangeRules.IsRestoredOnHosts(step))
+            return [.. HostChangeRules.ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse()];
         var hosts = session.Steps[step.Number - 1].Hosts;
         var failedHosts = WaveRules.GetFailedHosts(session, step);
         return isRollback

@@ -43,6 +43,9 @@ internal sealed record StepProgress
     /// <summary>The conflict at which the last automatic rollback stopped, or null.</summary>
     public string? RollbackConflictId { get; init; }
 
+    /// <summary>The result of the check that the last automatic rollback on hosts repeated, or null.</summary>
+    public string? RepeatedCheckResult { get; init; }
+
     /// <summary>The output size of the last execution, in bytes.</summary>
     public long OutputBytes { get; init; }
     public bool OutputTruncated { get; init; }

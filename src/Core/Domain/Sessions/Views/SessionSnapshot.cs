@@ -33,6 +33,8 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
         return view with { Summary = BuildSummary(isComplete) };
     }
 
+    public UndoableChanges? FindUndoableChanges() => UndoableChangeFinder.Find(session);
+
     public StepPage ListSteps(RunPageQuery query)
     {
         var (steps, nextCursor, total) = SelectPage(session.Steps, query, step => IsStepMatch(step, query));

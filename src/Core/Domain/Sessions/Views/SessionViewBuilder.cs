@@ -57,6 +57,7 @@ internal static class SessionViewBuilder
             Inputs = session.Inputs,
             Facts = session.Facts,
             ParentId = session.ParentId,
+            UndoableUntil = UndoableChangeFinder.GetExpiry(session),
             Stopping = PauseMessages.DescribePendingStop(session),
             StoppedBy = GetStoppedBy(session),
             Directives = SessionMachine.GetAvailableDirectives(session),

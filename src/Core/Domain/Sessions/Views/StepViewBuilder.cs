@@ -54,6 +54,7 @@ public static class StepViewBuilder
         Connector = planned.Connector,
         Rollout = RepeatedStepMerger.GetDisplayedRollout(planned),
         Files = planned.Files,
+        Undo = planned.Undo,
         Fields = PlannedStepFields.GetDisplayValues(planned),
     };
 }

@@ -26,7 +26,7 @@ internal static class SudoScriptBuilder
         /bin/sh -c 'IFS= read -r cavra_password; eval "$(while IFS= read -r l && [ "$l" = "${l#.}" ]; do printf "%s\n" "$l"; done)"'
         """;
 
-    private static readonly string ShellFunctions = LoadShellFunctions();
+    private static readonly string ShellFunctions = EmbeddedShellScript.Load("ssh/sudo.sh");
 
     /// <summary>Returns the command that is started on the host to read the input.</summary>
     public static string GetShellCommand(PrivilegeEscalation become) => (become.UsesShell, become.HasPassword) switch
@@ -54,11 +54,4 @@ internal static class SudoScriptBuilder
     private static string BuildDefinitions(PrivilegeEscalation become, string changeDirectory) =>
         $"cavra_account={RemoteScriptBuilder.QuoteForShell(become.Account)} cavra_keep={RemoteScriptBuilder.QuoteForShell(become.PreserveEnvOption.Trim())}\n"
         + $"cavra_enter() {{\n{changeDirectory}:\n}}\n{ShellFunctions}";
-
-    private static string LoadShellFunctions()
-    {
-        using var reader = new StreamReader(typeof(SudoScriptBuilder).Assembly.GetManifestResourceStream("ssh/sudo.sh")!);
-        var lines = reader.ReadToEnd().ReplaceLineEndings("\n").Split('\n').Select(line => line.TrimStart());
-        return string.Concat(lines.Where(line => line is not ("" or ['#', ..])).Select(line => line + "\n"));
-    }
 }

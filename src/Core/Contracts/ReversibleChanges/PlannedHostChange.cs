@@ -1,0 +1,60 @@
+using System.Text.Json.Serialization;
+
+namespace Cavra.Actors.Sessions;
+
+/// <summary>What Cavra saves on each host before a step with an automatic preview or rollback.</summary>
+[GenerateSerializer, Alias("cavra.planned-host-change"), Immutable]
+public sealed record PlannedHostChange
+{
+    /// <summary>The capability of a worker that previews and restores files and services on hosts, and undoes finished runs.</summary>
+    public const string Capability = "host-changes";
+
+    /// <summary>The files and services, in the order in which the command uses them.</summary>
+    [Id(0)] public ImmutableArray<HostChangeItem> Items { get; init; } = [];
+
+    /// <summary>The user that saves and restores them. Null means the SSH user.</summary>
+    [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Account { get; init; }
+
+    /// <summary>Whether the command may have other effects, which a rollback leaves in place.</summary>
+    [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPartial { get; init; }
+
+    /// <summary>Seconds for which hosts keep the saved copies.</summary>
+    [Id(3)] public int LifetimeSeconds { get; init; }
+
+    [JsonIgnore] public bool HasServices => Items.Any(item => item.Action == HostChangeItem.Service);
+}
+
+/// <summary>One use of a file or service by a command.</summary>
+/// <param name="Action">How the command uses the target, such as <c>write</c>, <c>replace</c> or <c>service</c>.</param>
+/// <param name="Target">An absolute path, or the name of a service, user or group.</param>
+/// <param name="Name">The file name that is used if the target is a directory, or the verb for a service. Otherwise empty.</param>
+/// <param name="Source">The path that is moved or copied to the target without following links. Otherwise empty.</param>
+/// <param name="KeepsLink">Whether a target that links to a directory is replaced instead of entered.</param>
+[GenerateSerializer, Alias("cavra.host-change-item"), Immutable]
+public sealed record HostChangeItem(string Action, string Target, string Name = "", string Source = "", bool KeepsLink = false)
+{
+    public const string Service = "service";
+
+    /// <summary>A path under the step's <c>files</c>.</summary>
+    public const string Listed = "listed";
+
+    /// <summary>Whether the target is a path that the command may change.</summary>
+    [JsonIgnore] public bool IsChangedPath => Action is not (Service or "cd" or "read" or "user" or "group");
+}
+
+/// <summary>The state of a run that a worker needs to save, preview or restore changes on hosts.</summary>
+/// <param name="RunKey">The name of the run's directory of saved copies on each host.</param>
+[GenerateSerializer, Alias("cavra.host-change-scope"), Immutable]
+public sealed record HostChangeScope(string RunKey)
+{
+    /// <summary>
+    /// For a rollback, the automatic steps on the same hosts that remain to be rolled back. For a preview, those that will run before its step.
+    /// </summary>
+    [Id(1)] public ImmutableArray<int> Steps { get; init; } = [];
+
+    /// <summary>For a rollback, the hosts on which the step may never have started, so that saved copies need not exist.</summary>
+    [Id(2)] public ImmutableArray<string> UnconfirmedHosts { get; init; } = [];
+
+    /// <summary>For a rollback, the failed check to repeat afterward.</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? CheckStep { get; init; }
+}

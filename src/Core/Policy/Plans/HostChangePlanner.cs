@@ -1,0 +1,154 @@
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Adds what hosts must save for <c>preview: auto</c> and <c>rollback: auto</c> to a plan, and finds what they cannot cover.</summary>
+internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+{
+    private const string PreviewRule = "preview.auto-unsupported";
+    private readonly Dictionary<int, RuleHit> _denials = [];
+    private bool _hasAutomaticRollback;
+
+    /// <summary>Returns whether an automatic rollback would cover every effect of a step that has no rollback.</summary>
+    public static bool CanInferRollback(PlannedStep step, PolicyData policy) =>
+        step is { Rollback: null, Irreversible: false, Omitted: null, IsDryRun: false, Hosts.IsDefaultOrEmpty: false }
+        && Analyze(step, policy) is { Problem: null } effects
+        && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
+        && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
+
+    /// <summary>Returns why a step on hosts cannot use <c>rollback: auto</c> without <c>files</c>, as a clause, or null.</summary>
+    public static string? ExplainMissingRollback(PlannedStep step, PolicyData policy)
+    {
+        var effects = Analyze(step, policy);
+        return effects.Problem ?? FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]);
+    }
+
+    /// <summary>
+    /// Gives each preview step the files of its own step. A preview that runs ahead of other changes to its hosts gets their files too, so
+    /// that the worker can calculate the state that they leave.
+    /// </summary>
+    public static void CompletePreviews(List<(PlannedStep Planned, RunbookStep Step)> steps)
+    {
+        var changes = steps.Select(entry => entry.Planned).Where(step => step.HostChange is not null).ToList();
+        var changesByHost = changes.SelectMany(step => step.Hosts.Select(host => (host.Name, step))).ToLookup(pair => pair.Name, pair => pair.step);
+        foreach (var owners in changes.Where(step => step.Preview is { IsAuto: true }).GroupBy(step => step.Preview!.PreviewStepId))
+        {
+            var index = steps.FindIndex(entry => entry.Planned.StepId == owners.Key);
+            var sources = owners.SelectMany(owner => owner.Hosts.SelectMany(host => changesByHost[host.Name])
+                .Where(step => step.Number > index && step.Number <= owner.Number)).DistinctBy(step => step.Number).ToList();
+            var change = owners.First().HostChange! with { Items = [.. sources.SelectMany(step => step.HostChange!.Items).Distinct()] };
+            ImmutableArray<InputFile> files = [.. sources.SelectMany(step => step.Files.IsDefault ? [] : step.Files).Distinct()];
+            var preview = steps[index].Planned;
+            preview = preview with { HostChange = change, Command = CreateReadCommand(preview, change), Files = files.IsEmpty ? default : files };
+            steps[index] = (preview, steps[index].Step);
+        }
+    }
+
+    public PlannedStep AddHostChange(PlannedStep planned, RunbookStep step)
+    {
+        if (!HostChangeKind.IsUsedBy(step) || planned.Hosts.IsDefaultOrEmpty)
+            return _hasAutomaticRollback && IsRepeatableCheck(planned, step) ? planned with { IsRepeatableCheck = true } : planned;
+        if (planned.Undo is not null)
+            return planned with { HostChange = new() { Account = planned.Become } };
+
+        var effects = Analyze(planned, request.Policy);
+        var listed = InputSubstitution.SubstituteInputs(step.Files, inputs);
+        var accounts = ListAccounts(effects).DefaultIfEmpty(planned.Become).ToList();
+        var change = new PlannedHostChange
+        {
+            Items =
+            [
+                .. listed.Select(path => new HostChangeItem(HostChangeItem.Listed, HostPaths.Normalize(path) ?? path)),
+                .. effects.Operations.SelectMany(HostChangeItems.ListSaved),
+                .. effects.Operations.SelectMany(HostChangeItems.ListRead).Distinct(),
+            ],
+            Account = accounts.Contains("root") || (!listed.IsEmpty && UsesSudoForRoot(planned)) ? "root" : accounts[0],
+            IsPartial = effects.Problem is not null,
+            LifetimeSeconds = (int)request.SavedCopyLifetime.TotalSeconds,
+        };
+        if (FindDenial(planned, effects, change, hasList: !listed.IsEmpty) is { } denial)
+            _denials[planned.Number] = denial;
+        _hasAutomaticRollback |= planned.Rollback is { Automatic: true };
+        return planned with
+        {
+            HostChange = change,
+            Rollback = planned.Rollback is { Automatic: true } rollback ? rollback with { Become = change.Account } : planned.Rollback,
+            Preview = planned.Preview is { IsAuto: true } preview ? preview with { Command = CreateReadCommand(planned, change) } : planned.Preview,
+        };
+    }
+
+    /// <summary>Denies a step whose <c>auto</c> cannot work, unless policy already denies it.</summary>
+    public PolicyDecision ApplyToDecision(PolicyDecision decision, int stepNumber) =>
+        decision.Verdict != Verdict.Deny && _denials.TryGetValue(stepNumber, out var hit)
+            ? decision with { Verdict = Verdict.Deny, Rules = [hit], Reason = hit.Reason, TwoKey = false }
+            : decision;
+
+    private static HostCommandEffects Analyze(PlannedStep step, PolicyData policy) =>
+        HostCommandAnalyzer.Analyze(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false), policy.Tools);
+
+    /// <summary>Returns the command that policy and approvers see for a preview, which reads the same files as the login user.</summary>
+    private static StepCommand CreateReadCommand(PlannedStep step, PlannedHostChange change) => step.Undo is not null ? step.Command : new()
+    {
+        Argv = ["cat", .. change.Items.Where(item => item.IsChangedPath || item.Action == "read").SelectMany(ListReadPaths).Distinct()],
+    };
+
+    private static IEnumerable<string> ListReadPaths(HostChangeItem item) =>
+        item.Name.Length == 0 ? [item.Target] : [item.Target, $"{item.Target}/{item.Name}"];
+
+    private static IEnumerable<string?> ListAccounts(HostCommandEffects effects) =>
+        effects.Operations.Where(operation => operation.Kind != HostOperationKind.EnterDirectory).Select(operation => operation.Account).Distinct();
+
+    private bool UsesSudoForRoot(PlannedStep step) => PolicyQuestion.ForStep(step, request.Profile).FindSudoAccounts().Contains("root");
+
+    private static RuleHit? FindDenial(PlannedStep step, HostCommandEffects effects, PlannedHostChange change, bool hasList)
+    {
+        var restoreProblem = FindRestoreProblem(step, effects, change.Items);
+        if (step.Rollback is { Automatic: true } && (restoreProblem ?? (hasList ? null : effects.Problem)) is { } problem)
+        {
+            var advice = restoreProblem is null ? "List the files that it changes under 'files', write" : "Write";
+            return new(
+                AutomaticRollbackRule.IrreversibleRule,
+                $"'rollback: auto' cannot undo this step, because {problem}. {advice} a rollback command, or mark the step as irreversible.");
+        }
+
+        return step.Preview is { IsAuto: true } && (restoreProblem ?? effects.PreviewProblem) is { } previewProblem
+            ? new(PreviewRule, $"'preview: auto' cannot cover this step, because {previewProblem}. Write a preview command, or remove the preview.")
+            : null;
+    }
+
+    private static string? FindRestoreProblem(PlannedStep step, HostCommandEffects effects, ImmutableArray<HostChangeItem> items)
+    {
+        if (items.Length > HostPaths.MaxItems)
+            return $"it uses more than {HostPaths.MaxItems} files and services";
+        if (items.FirstOrDefault(HostPaths.IsProtected) is { } vital)
+            return $"{vital.Target} {HostPaths.ProtectedReason}";
+        if (items.FirstOrDefault(IsInvalidListedPath) is { } invalid)
+            return $"{invalid.Target} under 'files' is not a plain absolute path";
+        var used = items.Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service).Select(HostChangeScript.FormatItem).ToList();
+        if (step.Template?.Needs.FirstOrDefault(name => used.Exists(text => text.Contains(name, StringComparison.Ordinal))) is { } output)
+            return $"a path or service depends on {output}, which is known only at run time";
+        var accounts = ListAccounts(effects).ToList();
+        if (!accounts.Contains("root"))
+            return accounts.Count > 1 ? "it makes changes as several users" : null;
+        return effects.Operations.FirstOrDefault(operation => operation is { Kind: HostOperationKind.ChangeOwner, User: not (null or "root" or "0") }
+            && items.Any(item => item.IsChangedPath && HostPaths.IsBelow(item.Target, operation.Target))) is { } handover
+            ? $"it gives {handover.Target} to {handover.User}, after which root cannot safely restore the files in it"
+            : null;
+    }
+
+    private static bool IsInvalidListedPath(HostChangeItem item) =>
+        item.Action == HostChangeItem.Listed && (HostPaths.Normalize(item.Target) is null || item.Target.AsSpan().ContainsAny("*?"));
+
+    /// <summary>A check is repeated within another step's rollback, so it must need nothing but the logins to its hosts.</summary>
+    private bool IsRepeatableCheck(PlannedStep planned, RunbookStep step) =>
+        step is { IsPreview: false, Ask: null, Rollback: null, Cluster: null, Credentials: [], Writable: [] }
+        && planned is { Template: null, Terminal: null or { Sources: [] }, Files.IsDefaultOrEmpty: true }
+        && !StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts
+        && ReadOnlyStepAnalyzer.IsRollbackUnnecessary(planned, request.Profile, request.Policy);
+}

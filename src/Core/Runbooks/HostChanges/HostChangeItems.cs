@@ -1,0 +1,69 @@
+using Cavra.Actors.Sessions;
+using static Cavra.Actors.Runbooks.HostChanges.HostOperationKind;
+
+namespace Cavra.Actors.Runbooks.HostChanges;
+
+/// <summary>Converts operations to the items that the scripts on a host save or inspect.</summary>
+public static class HostChangeItems
+{
+    /// <summary>Lists what must be saved before the operation. <c>item</c> in <c>save.sh</c> defines the actions.</summary>
+    public static IEnumerable<HostChangeItem> ListSaved(HostOperation operation)
+    {
+        var target = operation.Target;
+        var source = operation.KeepsSourceLink ? operation.Source : "";
+        var placement = new HostChangeItem("replace", target, operation.Name, source, operation.KeepsTargetLink);
+        return operation.Kind switch
+        {
+            Write => [new("write", target)],
+            Edit when operation.Has("L") => [new("edit", target)],
+            Edit when operation.Name.Length > 0 => [new("replace", target), new("replace", target + operation.Name, Source: target)],
+            Edit or Remove => [new("replace", target)],
+            Copy => [placement with { Action = "copy" }],
+            Install => [placement],
+            // A later command can change the source through its new name.
+            Move or HardLink => [new("replace", source), placement],
+            Symlink => [placement with { Action = "symlink" }],
+            MakeDirectory => [new("mkdir", target)],
+            Touch or ChangeMode => [new("chmod", target)],
+            ChangeOwner => [new(operation.Has("h") ? "replace" : "write", target)],
+            EnterDirectory => [new("cd", target)],
+            _ => [new(HostChangeItem.Service, target, operation.Name)],
+        };
+    }
+
+    /// <summary>Lists what else a preview of the operation must know.</summary>
+    internal static IEnumerable<HostChangeItem> ListRead(HostOperation operation)
+    {
+        IEnumerable<string> paths = operation.Kind switch
+        {
+            Copy or Install => [operation.Source],
+            _ => operation.Content?.Files ?? [],
+        };
+        return paths.Where(path => !HostPaths.IsStepFile(path)).Select(path => new HostChangeItem("read", path))
+            .Concat(new[] { operation.Account, operation.User }.OfType<string>().Select(name => new HostChangeItem("user", name)))
+            .Concat(operation.Group is { Length: > 0 } group ? [new("group", group)] : []);
+    }
+
+    /// <summary>Tells approvers what a step's automatic rollback covers.</summary>
+    internal static ImmutableArray<string> Describe(PlannedStep step)
+    {
+        if (step is not { HostChange: { } change, Rollback.Automatic: true })
+            return [];
+        var services = change.Items.Where(item => item is { Action: HostChangeItem.Service, Name: not "daemon-reload" });
+        return
+        [
+            .. change.Items.Where(item => item.IsChangedPath).Select(item => item.Target).Distinct(StringComparer.Ordinal),
+            .. services.Select(item => $"the state of the service {item.Target}").Distinct(StringComparer.Ordinal),
+            .. change.IsPartial ? ["Only these are restored. Any other effect of the step remains."] : Array.Empty<string>(),
+        ];
+    }
+
+    internal static ImmutableArray<string> FormatForDigest(PlannedStep step) =>
+    [
+        .. step.HostChange is not { } change ? [] : change.Items.Select(HostChangeScript.FormatItem)
+            .Append(FormattableString.Invariant($"{change.Account} {change.IsPartial} {change.LifetimeSeconds}")),
+        .. step.Undo is not { } undo
+            ? Array.Empty<string>()
+            : [$"undo {undo.Run} {undo.RunKey} {string.Join(',', undo.Steps)} {string.Join(',', undo.ConfirmedSteps)}"],
+    ];
+}

@@ -1,0 +1,55 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.HostChanges;
+
+/// <summary>Plans changes to files and services on hosts. <c>HostChangePlanner</c> checks the command once its inputs are known.</summary>
+internal sealed class HostChangeKind : ChangeKind
+{
+    public override string ObjectsName => "files and services";
+
+    public override string PreviewCapability => PlannedHostChange.Capability;
+
+    public override string PreviewDescription => "auto (difference for each file)";
+
+    public override string PreviewStepDescription => "this step only reads the files, and the worker calculates the change";
+
+    /// <summary>Returns whether the step has an automatic preview or rollback on hosts.</summary>
+    public static bool IsUsedBy(RunbookStep step) => step is { Rollback.IsAutomatic: true } or { Preview.IsAuto: true } && IsOnHosts(step);
+
+    public static bool IsOnHosts(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true };
+
+    public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
+        runbook.EnumerateAllSteps().Any(entry => IsUsedBy(entry.Step)) ? new(FormatLevel.Eighth, "'auto' on hosts") : default;
+
+    public override bool AppliesTo(RunbookStep step) => IsOnHosts(step);
+
+    public override bool AppliesTo(PlannedStep step) => StepConnectorRegistry.GetForStep(step).RequiresHosts;
+
+    public override string? FindPreviewProblem(RunbookStep step) =>
+        IsPlaybook(step) ? "`preview: auto` cannot predict a playbook. Write a preview command with --check and --diff."
+        : step.Wave is { } wave && !step.Hosts.SequenceEqual(wave.Hosts)
+            ? "In a rolling update, only steps that run on the hosts being updated can have a preview."
+            : null;
+
+    public override string? FindRollbackProblem(RunbookStep step) => IsPlaybook(step) && step.Files.IsEmpty
+        ? "Cavra cannot tell which files a playbook changes. List them under 'files', or write a rollback command."
+        : null;
+
+    public override string? FindIrreversibleAction(AnalyzedCommand command) => null;
+
+    public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command) => [];
+
+    public override RunbookStep RestrictToPreview(RunbookStep step) =>
+        step with { IsDryRun = true, Become = null, Credentials = [], Targets = [] };
+
+    public override PlannedStep RestrictToPreview(PlannedStep step) =>
+        step with { IsDryRun = true, Become = null, Credentials = [.. step.Credentials.Where(credential => credential.Env is null)] };
+
+    private static bool IsPlaybook(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { SupportsScripts: false };
+}

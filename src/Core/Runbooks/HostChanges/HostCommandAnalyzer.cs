@@ -1,0 +1,238 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.HostChanges;
+
+/// <summary>Lists the changes that a command makes on a host. They are complete only if every other part of it is a proven read.</summary>
+public sealed class HostCommandAnalyzer
+{
+    private const int MaxNestedShells = 3;
+    private static readonly string[] SystemFolders = ["/bin", "/sbin", "/usr/bin", "/usr/sbin"];
+    private readonly List<HostOperation> _operations = [];
+    private readonly StrictShellParseResult _script;
+    private readonly ShellWordExpander _expander;
+    private Context _context;
+    private string? _problem;
+    private string? _previewProblem;
+    private bool _hasTested;
+
+    private HostCommandAnalyzer(StrictShellParseResult script, Context context)
+    {
+        _script = script;
+        _context = context;
+        _expander = new(script, DeclaredCredentials.None);
+    }
+
+    /// <summary>Analyzes one form of a step's command, without the policy's declared tools.</summary>
+    public static HostCommandEffects Analyze(PlannedStep step, StepCommand command) => Analyze(step, command, []);
+
+    /// <summary>Returns whether the command changes something, and <c>rollback: auto</c> appears to cover all of it. Use it for advice.</summary>
+    public static bool CanRestoreEverything(StepCommand command, string directory) =>
+        Analyze(command, directory, null, []) is { Problem: null } effects
+        && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
+        && !effects.Operations.SelectMany(HostChangeItems.ListSaved).Any(HostPaths.IsProtected);
+
+    internal static HostCommandEffects Analyze(PlannedStep step, StepCommand command, ImmutableArray<DeclaredTool> tools) =>
+        StepConnectorRegistry.GetForStep(step).SupportsScripts
+            ? Analyze(command, step.WorkingDirectory, step.Become, tools)
+            : CreateUnknown("a playbook can change anything");
+
+    internal static HostCommandEffects Analyze(StepCommand command, string directory, string? account, ImmutableArray<DeclaredTool> tools) =>
+        Analyze(command, new Context(directory == "/work" ? null : directory, account, tools, 0));
+
+    private static HostCommandEffects CreateUnknown(string problem) => new([], problem, problem);
+
+    private static HostCommandEffects Analyze(StepCommand command, Context context)
+    {
+        try
+        {
+            return new HostCommandAnalyzer(ReadOnlyCommandVerifier.ParseCommand(command, allowsBracesInHereDocuments: true), context).ReadScript();
+        }
+        catch (UnsupportedShellException error)
+        {
+            return CreateUnknown($"it uses {error.Message}");
+        }
+    }
+
+    private HostCommandEffects ReadScript()
+    {
+        foreach (var name in _script.Assignments.Select(assignment => assignment.Name).Distinct(StringComparer.Ordinal))
+        {
+            var values = _expander.GetAssignedValues(name);
+            if (!ReadOnlyVariableRules.IsAssignmentAllowed(name, _script.Exported.Contains(name), values, DeclaredCredentials.None))
+                throw new UnsupportedShellException($"the variable {name}, which may change what a program does");
+        }
+
+        if (!_script.ArithmeticOperands.TrueForAll(_expander.IsNumber))
+            throw new UnsupportedShellException("arithmetic on a value that may not be an integer");
+        foreach (var statement in _script.Statements)
+        {
+            var count = _operations.Count;
+            try
+            {
+                ReadStatement(statement);
+            }
+            catch (UnsupportedShellException error)
+            {
+                _problem ??= $"it uses {error.Message}";
+            }
+
+            if (_operations.Count > count)
+                CheckPosition(statement);
+        }
+
+        if (_operations.Find(operation => operation is { Kind: HostOperationKind.Write, Content: null }) is { } write)
+            _previewProblem ??= $"the new content of {write.Target} is known only at run time";
+        return new([.. _operations], _problem, _problem ?? _previewProblem);
+    }
+
+    private void CheckPosition(ShellStatement statement)
+    {
+        if (statement.IsNested && _script.HasLoop)
+            _problem ??= "it makes changes in a loop";
+        if (statement.IsNested || statement.Joiner == "||" || (statement.Joiner == "&&" && _hasTested))
+            _previewProblem ??= "a change depends on a condition";
+    }
+
+    private void ReadStatement(ShellStatement statement)
+    {
+        foreach (var output in statement.Outputs)
+        {
+            var content = output.IsStandardOutput && statement is { IsCompound: false, Outputs.Count: 1 } ? ReadOutput(statement) : null;
+            var path = ToPath(ExpandWord(output.Path));
+            Add(new(HostOperationKind.Write, path) { Switches = output.Appends ? "a" : "", Content = content }, _context.Account);
+        }
+
+        if (statement.Command is not { } command)
+            return;
+        var (program, arguments, account) = ExpandCall(command);
+        _hasTested |= program is "test" or "[" or "grep" or "cmp" or "diff";
+        if (program == "umask")
+            _previewProblem ??= "it sets the umask";
+        if (program is "cd" or "pushd" or "popd")
+            EnterDirectory(statement, program, arguments);
+        else if (!IsRead(command))
+            ReadChange(statement, program, arguments, account);
+    }
+
+    private bool IsRead(UnexpandedCommand command) =>
+        ReadOnlyCommandVerifier.VerifyScriptCommand(command, _expander, DeclaredCredentials.None, _context.Tools, allowsSudo: true)
+            .FailureReason is null;
+
+    private void ReadChange(ShellStatement statement, string program, IReadOnlyList<ShellWord> arguments, string? account)
+    {
+        if (program is "sh" or "bash" && arguments is [{ Text: "-c" }, { Dynamic: false } code] && _context.Depth < MaxNestedShells)
+        {
+            var script = new StepCommand { Argv = [$"#!/bin/{program}\n{code.Text}"], Shell = true };
+            var inner = Analyze(script, _context with { Account = account, Depth = _context.Depth + 1 });
+            _operations.AddRange(inner.Operations);
+            _problem ??= inner.Problem;
+            _previewProblem ??= inner.PreviewProblem;
+            return;
+        }
+
+        var operations = FileCommandReader.Create(program, arguments, ToPath)?.ReadOperations(program == "tee" ? ReadInput(statement) : null)
+            ?? ServiceCommandReader.Read(program, arguments)
+            ?? throw new UnsupportedShellException($"a call of {program} whose changes Cavra does not know");
+        foreach (var operation in operations.ToList())
+            Add(operation, account);
+    }
+
+    private void Add(HostOperation operation, string? account)
+    {
+        if (operation is { Kind: HostOperationKind.Write, Target: "/dev/null" or "/dev/stdout" or "/dev/stderr" })
+            return;
+        if ((operation.Source + operation.Name).Any(char.IsControl))
+            throw new UnsupportedShellException("a name with a control character");
+        // The step's files do not exist on the host yet when it checks for links and directories.
+        if (HostPaths.IsStepFile(operation.Target) || (operation.KeepsSourceLink && HostPaths.IsStepFile(operation.Source)))
+            throw new UnsupportedShellException("the step's own files other than as the source of cp or install");
+        _operations.Add(operation with { Account = account });
+    }
+
+    private void EnterDirectory(ShellStatement statement, string program, IReadOnlyList<ShellWord> arguments)
+    {
+        var isCertain = program == "cd" && statement is { IsNested: false, IsPiped: false, Joiner: null };
+        var directory = isCertain && arguments is [{ Dynamic: false } operand] ? HostPaths.Normalize(operand.Text) : null;
+        _context = _context with { Directory = directory };
+        if (directory is not null)
+            Add(new(HostOperationKind.EnterDirectory, directory), _context.Account);
+    }
+
+    private (string Program, IReadOnlyList<ShellWord> Arguments, string? Account) ExpandCall(UnexpandedCommand command)
+    {
+        var program = GetProgram(ExpandWord(command.Words[0]));
+        IReadOnlyList<ShellWord> arguments = [.. command.Words.Skip(1).Select(ExpandWord)];
+        return BecomeInvocation.IsSudoOrDoas(program) && BecomeInvocation.Parse(program, arguments) is { AssignedVariables: [] } sudo
+            ? (GetProgram(arguments[sudo.CommandIndex]), [.. arguments.Skip(sudo.CommandIndex + 1)], sudo.Account)
+            : (program, arguments, _context.Account);
+    }
+
+    private static string GetProgram(ShellWord word) =>
+        !word.Dynamic && (!word.Text.Contains('/', StringComparison.Ordinal) || SystemFolders.Contains(HostPaths.GetParent(word.Text)))
+            ? Path.GetFileName(word.Text)
+            : throw new UnsupportedShellException($"a call of {(word.Dynamic ? "a program" : word.Text)} whose changes Cavra does not know");
+
+    /// <summary>Returns the word's only possible value, or else a dynamic word.</summary>
+    private ShellWord ExpandWord(UnexpandedWord word) =>
+        _expander.ExpandArguments([word]).Take(2).ToList() is [[var only]] ? only : new("", Dynamic: true);
+
+    private string ToPath(ShellWord word)
+    {
+        if (word.Dynamic || word.Text is "" or "-")
+            throw new UnsupportedShellException("a path that is computed at run time or has a wildcard");
+        return HostPaths.Normalize(word.Text.StartsWith('/') || _context.Directory is null ? word.Text : $"{_context.Directory}/{word.Text}")
+            ?? throw new UnsupportedShellException($"the path {word.Text}, which is not a plain absolute path");
+    }
+
+    /// <summary>Returns what a command prints, or null if only the host can tell.</summary>
+    private ContentSource? ReadOutput(ShellStatement statement)
+    {
+        if (statement.Command is not { } command)
+            return new("");
+        try
+        {
+            var (program, arguments, _) = ExpandCall(command);
+            var texts = arguments.Select(word => word.Text).ToList();
+            return arguments.Any(word => word.Dynamic) ? null : program switch
+            {
+                ":" or "true" => new(""),
+                "echo" => ReadEcho(texts),
+                "printf" => new("") { Filters = [["printf", .. texts]] },
+                "cat" when texts.Count == 0 => ReadInput(statement),
+                "cat" when !texts.Exists(text => text.StartsWith('-')) => new("") { Files = [.. arguments.Select(ToPath)] },
+                "sed" => FileCommandReader.Create(program, arguments, ToPath)!.ReadSedOutput(ReadInput(statement)),
+                _ => null,
+            };
+        }
+        catch (UnsupportedShellException)
+        {
+            return null;
+        }
+    }
+
+    // Shells disagree about backslashes and about options other than -n.
+    private static ContentSource? ReadEcho(List<string> words)
+    {
+        var omitsLineBreak = words is ["-n", ..];
+        var text = string.Join(' ', words.Skip(omitsLineBreak ? 1 : 0));
+        return text is ['-', 'e' or 'E' or 'n', ..] || text.Contains('\\', StringComparison.Ordinal)
+            ? null
+            : new(omitsLineBreak ? text : text + "\n");
+    }
+
+    private ContentSource? ReadInput(ShellStatement statement) => statement switch
+    {
+        { InputText: { } text } => ExpandWord(text) is { Dynamic: false } known ? new(known.Text) : null,
+        { InputFile: { } file } =>
+            ExpandWord(file) is { Dynamic: false } word && HostPaths.Normalize(word.Text) is { } path ? new("") { Files = [path] } : null,
+        { Command.Producer: { } producer } =>
+            _script.Statements.Find(other => other.Command == producer) is { Outputs: [] } source ? ReadOutput(source) : null,
+        _ => null,
+    };
+
+    /// <param name="Directory">The working directory, or null if it is unknown.</param>
+    private sealed record Context(string? Directory, string? Account, ImmutableArray<DeclaredTool> Tools, int Depth);
+}

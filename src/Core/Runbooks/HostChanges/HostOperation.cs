@@ -1,0 +1,69 @@
+namespace Cavra.Actors.Runbooks.HostChanges;
+
+public enum HostOperationKind
+{
+    Write,
+    Edit,
+    Copy,
+    Install,
+    Move,
+    HardLink,
+    Symlink,
+    Remove,
+    MakeDirectory,
+    Touch,
+    ChangeMode,
+    ChangeOwner,
+    EnterDirectory,
+    Service,
+}
+
+/// <summary>One change that a command makes to one file or service.</summary>
+/// <param name="Target">An absolute path, or the name of a service.</param>
+public sealed record HostOperation(HostOperationKind Kind, string Target)
+{
+    /// <summary>The user that sudo or <c>become</c> runs the operation as, or null for the login user.</summary>
+    public string? Account { get; init; }
+
+    /// <summary>The path to copy, move or link, or the text of a symbolic link.</summary>
+    public string Source { get; init; } = "";
+
+    /// <summary>The file name to use if the target is a directory, sed's backup suffix, or the verb for a service.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>The letters of the program's switches. An appending redirection has <c>a</c>, and <c>sed --follow-symlinks</c> <c>L</c>.</summary>
+    public string Switches { get; init; } = "";
+
+    public string? Mode { get; init; }
+
+    public string? User { get; init; }
+
+    /// <summary>The new group. Empty means the login group of <see cref="User"/>.</summary>
+    public string? Group { get; init; }
+
+    /// <summary>What a write or an edit puts in the file, or null if only the host can tell.</summary>
+    public ContentSource? Content { get; init; }
+
+    /// <summary>Whether a symbolic link as the source is itself copied, moved or linked.</summary>
+    public bool KeepsSourceLink => Kind is HostOperationKind.Move or HostOperationKind.HardLink || (Kind == HostOperationKind.Copy && Has("aPd"));
+
+    /// <summary>Whether a target that links to a directory is replaced instead of entered.</summary>
+    public bool KeepsTargetLink => Kind is HostOperationKind.HardLink or HostOperationKind.Symlink && Has("n");
+
+    /// <summary>Returns whether any of the switches is set.</summary>
+    public bool Has(string switches) => Switches.AsSpan().ContainsAny(switches);
+}
+
+/// <summary>Text followed by the content of files, passed through programs that only transform their input.</summary>
+public sealed record ContentSource(string Text)
+{
+    public ImmutableArray<string> Files { get; init; } = [];
+
+    public ImmutableArray<ImmutableArray<string>> Filters { get; init; } = [];
+}
+
+/// <summary>The changes that a command makes on a host.</summary>
+/// <param name="Operations">The changes that are known, in order.</param>
+/// <param name="Problem">Why the command may have other effects, as a clause, or null.</param>
+/// <param name="PreviewProblem">Why the result cannot be calculated in advance, as a clause, or null.</param>
+public sealed record HostCommandEffects(ImmutableArray<HostOperation> Operations, string? Problem, string? PreviewProblem);

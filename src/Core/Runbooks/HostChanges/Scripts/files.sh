@@ -1,0 +1,164 @@
+# shellcheck shell=dash disable=SC2034,SC2154
+# Functions that examine files on a host with GNU or BusyBox tools. They change nothing. HostChangeScript combines the files in this folder, and
+# HostReport reads their output: lines of tab-separated fields.
+#
+# Login certificates contain a hash of this code without its comment lines. See CertificateScriptBuilder before you change it.
+
+set -fu
+host_locale=${LC_ALL:-${LC_CTYPE:-${LANG:-C}}}
+export LC_ALL=C TZ=UTC0 PATH="$PATH:/usr/sbin:/sbin"
+tab='	'
+newline='
+'
+me=$(id -u) || exit
+content_budget=4194304
+
+say() {
+  local IFS="$tab"
+  printf '%s\n' "$*"
+}
+
+fail() {
+  say error "$1"
+  exit 0
+}
+
+has() {
+  command -v "$1" >/dev/null 2>&1
+}
+
+# Lists have a line break before each item.
+contains() {
+  case $1$newline in *"$newline$2$newline"*) return 0 ;; esac
+  return 1
+}
+
+read_link() {
+  target=$(readlink -- "$1" && echo .) || fail "cannot read the link $1"
+  target=${target%??}
+  case $target in *[[:cntrl:]]*) fail "the link $1 has a control character in its target" ;; esac
+}
+
+# resolve PATH follow|keep: sets `resolved` to the path without symbolic links, and calls `visit` for each name that it passes. Unlike
+# readlink -f, it accepts missing directories, and BusyBox gets the same result.
+resolve() {
+  local rest="$1" part hops=0
+  resolved=''
+  while [ -n "$rest" ]; do
+    part=${rest%%/*}
+    case $rest in */*) rest=${rest#*/} ;; *) rest='' ;; esac
+    case $part in
+      '' | .) continue ;;
+      ..) resolved=${resolved%/*}; continue ;;
+    esac
+    resolved=$resolved/$part
+    if [ -z "$rest" ] && [ "$2" = keep ]; then return; fi
+    visit "$resolved"
+    [ -L "$resolved" ] || continue
+    hops=$((hops + 1))
+    [ "$hops" -le 40 ] || fail "$1 has a loop of symbolic links"
+    read_link "$resolved"
+    case $target in /*) resolved='' ;; *) resolved=${resolved%/*} ;; esac
+    rest=$target${rest:+/$rest}
+  done
+}
+
+clear_status() {
+  kind=$1 mode=- uid=- gid=- links=0 size=0 inode=- mtime=- owner=- digest=${2:--} attributes=-
+}
+
+# Reads the status of a resolved path and of its parents, from the top down. The kind is `blocked`, with the reason in `digest`, if the path must
+# not be used. Root uses a path only if no other user can replace a part of it, so the result stays true afterward.
+examine() {
+  local path="$1" part="$1" listing line parent='' shared='' IFS="$tab"
+  set --
+  while [ -n "$part" ]; do
+    set -- "$part" "$@"
+    part=${part%/*}
+  done
+  listing=$(stat -c "%n$tab%f$tab%a$tab%u$tab%g$tab%h$tab%s$tab%i/%w$tab%y$tab%U:%G" -- / "$@" 2>/dev/null)$newline
+  public=yes
+  for part in / "$@"; do
+    if [ -n "$parent" ]; then
+      case $kind in
+        directory) ;;
+        link) clear_status blocked "$parent has become a symbolic link"; return ;;
+        *) clear_status absent; return ;;
+      esac
+      [ -x "$parent" ] || { clear_status blocked "the directory $parent is not accessible"; return; }
+      [ $((0$mode & 01)) != 0 ] || public=no
+      shared=''
+      if [ "$me" = 0 ] && { [ "$uid" != 0 ] || [ $((0$mode & 022)) != 0 ]; }; then
+        shared="users other than root can replace files in $parent (owner $owner, mode $mode)"
+        # In a sticky directory such as /tmp, they cannot replace what belongs to root.
+        if [ "$uid" != 0 ] || [ $((0$mode & 01000)) = 0 ]; then clear_status blocked "$shared"; return; fi
+      fi
+    fi
+    line=${listing%%"$newline"*}
+    listing=${listing#*"$newline"}
+    if [ "${line%%"$tab"*}" != "$part" ]; then
+      if [ -e "$part" ] || [ -L "$part" ]; then fail "stat -c failed for $part. The host needs GNU coreutils or BusyBox"; fi
+      clear_status absent
+      return
+    fi
+    # shellcheck disable=SC2086
+    set -- $line
+    case $2 in 8???) kind='file' ;; 4???) kind=directory ;; a???) kind='link' ;; *) kind=special ;; esac
+    mode=$3 uid=$4 gid=$5 links=$6 size=$7 inode=$8 mtime=$9 owner=${10} digest=- attributes=-
+    if [ -n "$shared" ] && [ "$uid" != 0 ]; then clear_status blocked "$shared"; return; fi
+    parent=$part
+  done
+  [ $((0$mode & 04)) != 0 ] || public=no
+  if [ "$kind" = link ]; then
+    read_link "$path"
+    digest=$target
+  fi
+}
+
+hash_file() {
+  hash=$(sha256sum <"$1") || fail "cannot read $1"
+  hash=${hash%% *}
+}
+
+# Sets `attributes` to a checksum of the ACLs and extended attributes, as far as the host has tools to list them.
+read_attributes() {
+  attributes=''
+  if has getfattr; then
+    attributes=$(getfattr -h -d -m - -e hex -- "$1" 2>/dev/null)
+  elif has getfacl; then
+    attributes=$(getfacl -s -n -p -- "$1" 2>/dev/null)
+  fi
+  [ -z "$attributes" ] || attributes=$(printf '%s\n' "${attributes#*"$newline"}" | sort | sha256sum)
+  attributes=${attributes:--}
+}
+
+# Completes `examine` from the file or its copy. A different `state` is a conflict. A different `stamp` only shows that the file was written.
+summarize() {
+  stamp=-
+  if [ "$kind" = file ]; then
+    stamp="$inode@$mtime"
+    hash=-
+    [ ! -r "$1" ] || hash_file "${2:-$1}"
+    digest=$hash
+  fi
+  case $kind in file | directory) read_attributes "$1" ;; esac
+  [ "$kind$digest" != file- ] || attributes="unreadable $size $mtime"
+  state=$kind$tab$mode$tab$uid$tab$gid$tab$digest$tab$attributes
+  details=$links$tab$size$tab$owner$tab$public
+}
+
+describe() {
+  examine "$1"
+  summarize "$1"
+}
+
+# say_content FILE SIZE
+say_content() {
+  if [ "$2" -gt 262144 ] || [ "$2" -gt "$content_budget" ] || [ ! -r "$1" ]; then return; fi
+  content_budget=$((content_budget - $2))
+  local IFS="$newline"
+  printf 'content\t'
+  # shellcheck disable=SC2046
+  printf %s $(base64 <"$1")
+  echo
+}

@@ -1,0 +1,52 @@
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.ReversibleChanges;
+
+/// <summary>Builds the runbook that undoes a finished run. Each step has a preview, and needs the approvers of the steps that it undoes.</summary>
+public static class UndoRunbookBuilder
+{
+    private const int MaxListedSteps = 10;
+
+    public static Runbook BuildRunbook(UndoableChanges changes, TargetEnvironment environment) => new()
+    {
+        RunbookId = PlannedUndo.RunbookId,
+        Title = AdHocRunbookBuilder.FormatStepName($"Undo run {changes.Parts[0].Undo.Run}: {changes.Title}"),
+        Environments = [environment],
+        Steps = [.. changes.Parts.Select(part => BuildStep(part, changes.RemainingSteps))],
+    };
+
+    private static RunbookStep BuildStep(UndoPart part, ImmutableArray<int> remainingSteps)
+    {
+        var newest = part.Steps[0];
+        var command = new StepCommand { Argv = ["undo", "run", part.Undo.Run.ToString()] };
+        var namespaces = part.Steps.Select(step => step.Cluster?.WriteNamespaces is [var name] ? name : null).Distinct().ToList();
+        var quorum = QuorumExpression.CombineQuorums(part.Steps.Select(step => QuorumExpression.Parse(step.Quorum)).Distinct(), out _);
+        return new()
+        {
+            Name = $"Undo {FormatSteps(part.Undo.Steps)} of run {part.Undo.Run}",
+            Description = remainingSteps.IsEmpty ? null : $"Not undone, for lack of an automatic rollback: {FormatSteps(remainingSteps)}.",
+            Command = command,
+            Undo = part.Undo,
+            Preview = new(command, []) { IsAuto = true },
+            // Approving the preview also accepts the later changes by others that it shows, so a person must see it.
+            Critical = true,
+            Quorum = (quorum ?? QuorumExpression.Parse(newest.Quorum).WithTwoKeys()).Text,
+            BlastRadius = part.Steps.Max(step => step.BlastRadius),
+            OnFailure = OnFailure.Pause,
+            Connector = StepFieldSchemas.GetDefaultConnector(part.Hosts),
+            Hosts = part.Hosts,
+            Become = newest.HostChange?.Account,
+            Rollout = RolloutRule.Default with { AtOnce = new(part.Steps.Min(step => step.Rollout?.AtOnce ?? 1), false) },
+            Cluster = newest.Cluster?.Name,
+            Namespace = namespaces is [var only] ? only : null,
+            Targets = [.. part.Steps.SelectMany(step => step.Targets).Distinct(StringComparer.Ordinal)],
+        };
+    }
+
+    private static string FormatSteps(ImmutableArray<int> steps) =>
+        (steps.Length == 1 ? "step " : "steps ") + string.Join(", ", steps.Order().Take(MaxListedSteps))
+        + (steps.Length > MaxListedSteps ? $" and {steps.Length - MaxListedSteps} more" : "");
+}

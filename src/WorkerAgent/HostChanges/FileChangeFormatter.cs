@@ -1,0 +1,76 @@
+using System.Text.Unicode;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges;
+
+/// <summary>Formats changes to files for approvers. The text has no host name, time or hash of a text file, so equal changes are grouped.</summary>
+internal static class FileChangeFormatter
+{
+    /// <summary>Comparisons ignore this note, because saving a file can add a link to it.</summary>
+    internal const string HardLinkNote = " (and its hard links)";
+
+    /// <param name="otherChanges">The lines that follow the files.</param>
+    internal static string Format(
+        IEnumerable<(string Path, HostFile Before, HostFile After)> files, IEnumerable<string> otherChanges, Func<string, string> mask)
+    {
+        var report = new ChangeReport(["delete", "update", "create", "unchanged"]);
+        var omitted = new List<string>();
+        foreach (var (path, before, after) in files)
+        {
+            var entry = CreateEntry(path, before, after, mask);
+            if (!report.TryAdd(entry, isAnotherObject: false))
+                omitted.Add($"{entry.Heading} (the difference is too large to show)");
+        }
+
+        // The content is masked as a whole before it is compared, because a hunk may show only a part of a private key.
+        report.MaskDetails(details => details);
+        var text = report.Format() + string.Concat(omitted.Concat(otherChanges).Select(line => line + "\n"));
+        return text.Length == 0 ? "no changes\n" : text;
+    }
+
+    private static ChangeEntry CreateEntry(string path, HostFile before, HostFile after, Func<string, string> mask)
+    {
+        var details = FormatProperties(before, after) + FormatContent(path, before, after, mask);
+        var action = details.Length == 0 ? "unchanged" : before.Kind == HostFileKind.Absent ? "create" : after.Exists ? "update" : "delete";
+        var links = action == "update" && after is { Kind: HostFileKind.File, LinkCount: > 1 } ? HardLinkNote : "";
+        return new(path, 0, action, $"{action} {path}{links}", details);
+    }
+
+    private static string FormatProperties(HostFile before, HostFile after)
+    {
+        var differences = SequenceDiff.FindDifferences(Describe(before), Describe(after)).Select(line => $"{line.Sign} {line.Entry}\n");
+        var hasOtherAttributes = before.Attributes.Length > 0 && after.Attributes.Length > 0 && before.Attributes != after.Attributes;
+        return string.Concat(differences) + (hasOtherAttributes ? "  ACLs or extended attributes differ\n" : "");
+    }
+
+    private static string[] Describe(HostFile file) => file.Kind switch
+    {
+        HostFileKind.Absent => [],
+        HostFileKind.Blocked => ["unknown state"],
+        HostFileKind.Link => [$"link to {file.Digest}, owner {file.OwnerText}"],
+        _ => [$"{file.ToVersion().Type}, mode {file.ModeText}, owner {file.OwnerText}"],
+    };
+
+    private static string FormatContent(string path, HostFile before, HostFile after, Func<string, string> mask)
+    {
+        var wasFile = before.Kind == HostFileKind.File;
+        var isFile = after.Kind == HostFileKind.File;
+        if (wasFile == isFile && (!isFile || (before.Digest == after.Digest && (after.Digest is not null || before.Stamp == after.Stamp))))
+            return "";
+        if ((wasFile ? before.Content : []) is not { } oldBytes || (isFile ? after.Content : []) is not { } newBytes)
+            return "  content not shown: the file is private, or larger than 256 KiB\n";
+        if (!IsText(oldBytes) || !IsText(newBytes))
+            return $"  binary content: {oldBytes.Length} bytes before, {newBytes.Length} after{(isFile ? ", SHA-256 " + after.Digest : "")}\n";
+        var oldText = Encoding.UTF8.GetString(oldBytes);
+        var newText = Encoding.UTF8.GetString(newBytes);
+        var oldMasked = mask(oldText);
+        var newMasked = mask(newText);
+        var hunks = UnifiedDiff.FormatHunks(oldMasked, newMasked);
+        var hidesChanges = (oldMasked != oldText || newMasked != newText)
+            && UnifiedDiff.CountChangedLines(oldText, newText) > UnifiedDiff.CountChangedLines(oldMasked, newMasked);
+        return (hidesChanges ? "  a masked value changes\n" : "")
+            + (hunks.Length == 0 ? "" : $"--- {(wasFile ? path : "/dev/null")}\n+++ {(isFile ? path : "/dev/null")}\n{hunks}");
+    }
+
+    private static bool IsText(byte[] content) => Utf8.IsValid(content) && !content.Contains((byte)0);
+}

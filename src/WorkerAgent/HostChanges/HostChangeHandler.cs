@@ -1,0 +1,94 @@
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.HostChanges.Preview;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges;
+
+/// <summary>Previews, saves and restores the files and services that a step changes on its hosts (ADR 41). The command runs unchanged.</summary>
+/// <param name="label">Identifies this worker's sandboxes on the machine.</param>
+internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLauncher launcher, TimeProvider time, string label) : IChangeHandler
+{
+    public bool CanHandle(StepExecution step) =>
+        step is { Planned.HostChange: not null, Hosts.IsEmpty: false, ChangeScope.RunKey: var key }
+        && HostChangeScript.IsValidRunKey(step.Planned.Undo?.RunKey ?? key);
+
+    public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        var step = invocation.Step;
+        var undo = step.Planned!.Undo;
+        var client = new HostScriptClient(commands, invocation);
+        var report = await client.SendAsync(undo is null ? "inspect" : $"survey {FormatSelection(undo)}", cancellationToken);
+        if (report.HasFailed)
+            return report.Result;
+        if (undo is not null)
+        {
+            var text = RestoreReportFormatter.FormatUndo(report, step.Redactor.MaskText);
+            var result = report.Result with { Preview = new UndoPreview(report.GetValue("token") ?? "-") };
+            return await invocation.CompletePreviewAsync(result, text, FileChangeFormatter.HardLinkNote);
+        }
+
+        try
+        {
+            var contents = new PreviewContentReader(launcher, step, time, label);
+            var preview = await HostPreview.CalculateAsync(report, step, invocation.Host!, contents, cancellationToken);
+            return await invocation.CompletePreviewAsync(report.Result with { Preview = preview }, preview.Text, FileChangeFormatter.HardLinkNote);
+        }
+        catch (PreviewException error)
+        {
+            var reason = cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.ExpectationFailed;
+            var detail = step.Redactor.MaskText(error.Message);
+            return report.Result with { Outcome = StepOutcome.Failed, Reason = reason, ExitCode = null, Detail = detail };
+        }
+    }
+
+    public async Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        if (invocation.Step is { IsRollback: true } or { IsPreview: true })
+            return await commands.RunAsync(invocation, cancellationToken);
+        var client = new HostScriptClient(commands, invocation);
+        if (invocation.Step.Planned!.Undo is { } undo)
+        {
+            var token = (invocation.Step.ApprovedPreview as UndoPreview)?.Token ?? "-";
+            var report = await client.RestoreAsync(FormatSelection(undo), token, cancellationToken);
+            return !report.Has("token") ? report.Result
+                : new() { Outcome = StepOutcome.Failed, Reason = StepReason.DigestMismatch, Detail = "a file has changed since the preview" };
+        }
+
+        var attempt = new HostChangeAttempt(client);
+        return await attempt.SaveAsync(cancellationToken)
+            ?? await attempt.CompleteAsync(await commands.RunAsync(invocation with { KeepsConnection = true }, cancellationToken));
+    }
+
+    public async Task<IReadOnlyDictionary<string, StepExecutionResult>> ApplyToBatchAsync(
+        CommandInvocation invocation, ImmutableArray<PlannedHost> hosts, CancellationToken cancellationToken)
+    {
+        var attempts = hosts.ToDictionary(host => host.Name, host => new HostChangeAttempt(new(commands, invocation with { Host = host })));
+        var refusals = await ForEachHostAsync(hosts, host => attempts[host].SaveAsync(cancellationToken));
+        // A playbook's hosts can depend on each other, so it runs on the whole batch or not at all.
+        var refused = refusals.FirstOrDefault(entry => entry.Value is not null).Key;
+        var results = refused is null ? await commands.RunOnMultipleHostsAsync(invocation, hosts, cancellationToken) : null;
+        var skipped = StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, $"not started, because the files on {refused} were not saved");
+        return await ForEachHostAsync(hosts, async host => refusals[host] ?? await attempts[host].CompleteAsync(results?[host] ?? skipped));
+    }
+
+    public Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        new HostRollbackRunner(commands, invocation, time).RunAsync(cancellationToken);
+
+    private static string FormatSelection(PlannedUndo undo) =>
+        $"all {HostScriptClient.FormatSteps(undo.Steps)} {HostScriptClient.FormatSteps(undo.ConfirmedSteps)}";
+
+    private static async Task<Dictionary<string, T>> ForEachHostAsync<T>(ImmutableArray<PlannedHost> hosts, Func<string, Task<T>> run)
+    {
+        var results = new List<T>();
+        foreach (var batch in hosts.Chunk(RolloutRunner.MaxConcurrentHosts))
+            results.AddRange(await Task.WhenAll(batch.Select(host => run(host.Name))));
+        return hosts.Zip(results).ToDictionary(pair => pair.First.Name, pair => pair.Second, StringComparer.Ordinal);
+    }
+
+    /// <param name="Token">Accepts the conflicts that the preview showed.</param>
+    private sealed record UndoPreview(string Token) : IChangePreview;
+}

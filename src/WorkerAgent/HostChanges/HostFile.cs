@@ -1,0 +1,70 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges;
+
+internal enum HostFileKind
+{
+    Absent,
+    File,
+    Directory,
+    Link,
+    Special,
+
+    /// <summary>The path cannot be accessed, or not safely. <see cref="HostFile.Digest"/> has the reason.</summary>
+    Blocked,
+}
+
+/// <summary>A user or group on a host.</summary>
+internal readonly record struct HostIdentity(long Id, string Name);
+
+/// <summary>The real or predicted state of a path on a host. A null value is unknown.</summary>
+internal sealed record HostFile(HostFileKind Kind)
+{
+    internal static readonly HostFile Absent = new(HostFileKind.Absent);
+
+    internal UnixFileMode? Mode { get; init; }
+
+    internal HostIdentity User { get; init; }
+
+    internal HostIdentity Group { get; init; }
+
+    /// <summary>The SHA-256 hash of a file, or the target of a link.</summary>
+    internal string? Digest { get; init; }
+
+    /// <summary>Null if the file is private or too large to show.</summary>
+    internal byte[]? Content { get; init; }
+
+    /// <summary>A checksum of the ACLs and extended attributes.</summary>
+    internal string Attributes { get; init; } = "";
+
+    /// <summary>Identifies a file's inode and the time of its last write.</summary>
+    internal string Stamp { get; init; } = "";
+
+    internal int LinkCount { get; init; } = 1;
+
+    internal bool HasDefaultAcl { get; init; }
+
+    internal bool Exists => Kind is not (HostFileKind.Absent or HostFileKind.Blocked);
+
+    internal string OwnerText => $"{User.Name}:{Group.Name}";
+
+    internal string ModeText => Mode is { } mode ? Convert.ToString((int)mode, 8).PadLeft(4, '0') : "set by the directory's ACL";
+
+    internal static string ComputeDigest(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content));
+
+    /// <summary>Returns whether the real state agrees with all that this prediction knows.</summary>
+    internal bool Matches(HostFile real) => Kind == real.Kind && (!Exists
+        || ((Mode ?? real.Mode) == real.Mode && User.Id == real.User.Id && Group.Id == real.Group.Id
+            && (Digest is null || real.Digest is null || Digest == real.Digest)));
+
+    internal bool IsUnchangedIn(HostFile later) => Matches(later) && Attributes == later.Attributes && Stamp == later.Stamp;
+
+    internal FileVersion ToVersion() => new(Kind.ToString().ToLowerInvariant())
+    {
+        Sha256 = Kind == HostFileKind.File ? Digest : null,
+        Target = Kind == HostFileKind.Link ? Digest : null,
+        Mode = Exists ? ModeText : null,
+        Owner = Exists ? OwnerText : null,
+    };
+}

@@ -1,0 +1,78 @@
+using System.Buffers.Text;
+using System.Text.RegularExpressions;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges;
+
+/// <summary>The output of <c>HostChangeScript</c> on one host. The host is not trusted, so a line of any other form is a failure.</summary>
+internal sealed partial class HostReport
+{
+    private const int MaxContentLength = 512 * 1024;
+    private readonly ILookup<string, string[]> _lines;
+    private readonly Dictionary<string, byte[]> _contents = new(StringComparer.Ordinal);
+
+    internal HostReport(string output, StepExecutionResult result)
+    {
+        // The last part is empty, or a line that was cut off.
+        var lines = output.Split('\n').SkipLast(1).Where(line => line.Length > 0).ToLookup(IsWellFormed);
+        _lines = lines[true].Select(line => line.Split('\t')).ToLookup(fields => fields[0], fields => fields[1..], StringComparer.Ordinal);
+        foreach (var content in _lines["content"].Select(fields => Convert.FromBase64String(fields[0])))
+            _contents[HostFile.ComputeDigest(content)] = content;
+        var problem = GetValue("error") ?? (Has("end") && !lines[false].Any() ? null : "the host's report is incomplete or malformed");
+        Result = result.Outcome != StepOutcome.Succeeded || problem is null
+            ? result
+            : result with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, ExitCode = null, Detail = problem };
+    }
+
+    internal StepExecutionResult Result { get; }
+
+    internal bool HasFailed => Result.Outcome != StepOutcome.Succeeded;
+
+    internal bool Has(string tag) => _lines.Contains(tag);
+
+    internal IEnumerable<string[]> GetLines(string tag) => _lines[tag];
+
+    internal string? GetValue(string tag) => _lines[tag].FirstOrDefault()?[0];
+
+    internal IEnumerable<(string Path, HostFile File)> ListFiles(string tag) => _lines[tag].Select(fields => (fields[0], ReadFile(fields)));
+
+    /// <summary>Returns the last state that was reported for each path.</summary>
+    internal Dictionary<string, HostFile> GetFiles(string tag) =>
+        ListFiles(tag).GroupBy(entry => entry.Path).ToDictionary(group => group.Key, group => group.Last().File, StringComparer.Ordinal);
+
+    internal static long ParseNumber(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+
+    private static bool IsWellFormed(string line) => line.StartsWith("content\t", StringComparison.Ordinal)
+        ? line.Length <= MaxContentLength && line.LastIndexOf('\t') == "content".Length && Base64.IsValid(line.AsSpan("content\t".Length))
+        : line.Length <= FileChangeRecord.MaxTextLength && !line.Contains('\0', StringComparison.Ordinal) && LineRegex().IsMatch(line);
+
+    private static HostIdentity ReadIdentity(string id, string name) => new(ParseNumber(id), name == "UNKNOWN" ? id : name);
+
+    private HostFile ReadFile(string[] fields)
+    {
+        var file = new HostFile(Enum.Parse<HostFileKind>(fields[1], ignoreCase: true));
+        file = file with { Digest = fields[5] == "-" && file.Kind != HostFileKind.Link ? null : fields[5] };
+        var names = fields[10].Split(':');
+        return !file.Exists ? file : file with
+        {
+            Mode = (UnixFileMode)Convert.ToInt32(fields[2], 8),
+            User = ReadIdentity(fields[3], names[0]),
+            Group = ReadIdentity(fields[4], names[^1]),
+            Content = file.Kind == HostFileKind.File ? _contents.GetValueOrDefault(fields[5]) : null,
+            Attributes = fields[6],
+            Stamp = fields[7],
+            LinkCount = (int)ParseNumber(fields[8]),
+            HasDefaultAcl = _lines["acl"].Any(line => line[0] == fields[0]),
+        };
+    }
+
+    [GeneratedRegex("""
+        ^( end | last | (error|note|acl)\t.+ | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
+        | (remove|create)(\t[^\t]+){2} | service(\t[^\t]+){3} | conflict(\t[^\t]+){7}
+        | host\t[0-9]{1,10}\t[0-7]{1,4}\t[^\t]*\t[a-z]+ | group\t[^\t]+\t[0-9]{1,10} | user\t[^\t]+(\t[0-9]{1,10}){2}\t[0-9\ ]*
+        | (current|original|before|after)\t/[^\t]*\t( (absent|blocked)(\t-){3} | (file|directory|link|special)\t[0-7]{1,4}(\t[0-9]{1,10}){2} )
+          (\t[^\t]+){3}\t[0-9]{1,9}(\t[^\t]+){3} )$
+        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, 5000)]
+    private static partial Regex LineRegex();
+}

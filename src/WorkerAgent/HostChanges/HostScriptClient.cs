@@ -1,0 +1,83 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges;
+
+/// <summary>Sends requests to <see cref="HostChangeScript"/> on one host, and reports what they changed.</summary>
+/// <param name="invocation">The step's invocation for that host.</param>
+internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvocation invocation)
+{
+    private const int MaxReportBytes = 8 * 1024 * 1024;
+
+    /// <summary>A short timeout is meant for the step's command, and must not interrupt saving or restoring.</summary>
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(30);
+
+    internal CommandInvocation Invocation => invocation;
+
+    /// <summary>Formats step numbers for a request.</summary>
+    internal static string FormatSteps(IEnumerable<int> steps) => string.Join(',', steps) is { Length: > 0 } list ? list : "-";
+
+    /// <summary>Returns an execution of another command, with the step's logins but none of its files, variables or artifacts.</summary>
+    internal static StepExecution ReplaceStep(StepExecution step, PlannedStep replacement) => step with
+    {
+        Planned = replacement,
+        Command = replacement.Command,
+        IsRollback = false,
+        Expect = replacement.Expect,
+        Cwd = replacement.WorkingDirectory,
+        Network = replacement.Network,
+        Writable = [],
+        Files = [],
+        SecretEnvironment = [],
+        ShellState = null,
+        Uploader = null,
+    };
+
+    internal async Task<HostReport> SendAsync(string request, CancellationToken cancellationToken)
+    {
+        var step = invocation.Step;
+        using var output = new MemoryStream();
+        var call = invocation with
+        {
+            Step = ReplaceStep(step, HostChangeScript.CreateStep(step.Planned!, step.ChangeScope!.RunKey, invocation.Host!)) with
+            {
+                SecretEnvironment = [new SecretVariable(HostChangeScript.RequestVariable, Encoding.ASCII.GetBytes(request))],
+                Timeout = step.Timeout < MinTimeout ? MinTimeout : step.Timeout,
+            },
+            Purpose = step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Change,
+            KeepsConnection = true,
+            CaptureOutput = source => source.CopyWithLimitAsync(output, MaxReportBytes),
+        };
+        var result = await commands.RunAsync(call, cancellationToken);
+        return new(Encoding.UTF8.GetString(output.GetBuffer(), 0, (int)output.Length), result);
+    }
+
+    /// <summary>Restores saved entries, and reports each restored path. <c>restore.sh</c> describes the selection and the token.</summary>
+    internal async Task<HostReport> RestoreAsync(string selection, string token, CancellationToken cancellationToken)
+    {
+        var report = await SendAsync($"restore {selection} {token}", cancellationToken);
+        await ReportChangesAsync(report, report);
+        var paths = report.ListFiles("after").Select(entry => $"{(entry.File.Exists ? "restored" : "removed")} {entry.Path}").Distinct();
+        await WriteAsync(string.Concat(paths.Concat(report.GetLines("note").Select(fields => fields[0])).Select(line => line + "\n")));
+        return report;
+    }
+
+    /// <summary>Adds each changed path to the run's evidence.</summary>
+    internal async Task ReportChangesAsync(HostReport earlier, HostReport later)
+    {
+        foreach (var (before, after) in earlier.ListFiles("before").Zip(later.ListFiles("after")))
+        {
+            if (before.File.IsUnchangedIn(after.File))
+                continue;
+            var change = new FileChangeRecord(invocation.Step.Redactor.MaskText(before.Path), before.File.ToVersion(), after.File.ToVersion());
+            await invocation.Pump.ReportEvidenceAsync(new(0, FileChangeRecord.ChunkType, "") { Host = invocation.Host!.Name, FileChange = change });
+        }
+    }
+
+    internal Task WriteAsync(string text) => invocation.WriteOutputAsync(text);
+}

@@ -1,0 +1,241 @@
+using Cavra.Actors.Runbooks.HostChanges;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
+
+/// <summary>
+/// Applies operations to a <see cref="HostFileTree"/> as GNU or BusyBox tools would. It does not check permissions. A mistake cannot cause an
+/// unapproved change, because the real result is compared with this one.
+/// </summary>
+internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts accounts, PreviewContentReader contents)
+{
+    private HostUser _user = accounts.Login;
+    private int _writeCount;
+
+    /// <exception cref="PreviewException">An operation would fail.</exception>
+    internal async Task ApplyAsync(ImmutableArray<HostOperation> operations, CancellationToken cancellationToken)
+    {
+        foreach (var operation in operations)
+        {
+            _user = accounts.GetUser(operation.Account);
+            switch (operation.Kind)
+            {
+                case HostOperationKind.Write: await WriteAsync(operation, cancellationToken); break;
+                case HostOperationKind.Edit: await EditAsync(operation, cancellationToken); break;
+                case HostOperationKind.Copy: Copy(operation); break;
+                case HostOperationKind.Install: Install(operation); break;
+                case HostOperationKind.Move: Move(operation); break;
+                case HostOperationKind.HardLink or HostOperationKind.Symlink: Link(operation); break;
+                case HostOperationKind.Remove: Remove(operation); break;
+                case HostOperationKind.MakeDirectory: MakeDirectory(operation); break;
+                case HostOperationKind.Touch: Touch(operation); break;
+                case HostOperationKind.ChangeMode: ChangeMode(FindExisting(operation.Target, true), operation.Mode!); break;
+                case HostOperationKind.ChangeOwner: ChangeOwner(FindExisting(operation.Target, !operation.Has("h")), operation); break;
+                default: break;
+            }
+        }
+    }
+
+    private string FindExisting(string path, bool followsLastLink) => tree.Resolve(path, followsLastLink) is var resolved && tree[resolved].Exists
+        ? resolved
+        : throw PreviewException.ForFailure(path, "does not exist");
+
+    private HostFile ReadSource(string path, bool followsLastLink = true)
+    {
+        var file = HostPaths.IsStepFile(path) ? contents.ReadStepFile(path, _user) : tree[FindExisting(path, followsLastLink)];
+        return file.Kind is HostFileKind.File or HostFileKind.Link ? file : throw PreviewException.ForFailure(path, "is not a regular file");
+    }
+
+    private string FindDestination(HostOperation operation)
+    {
+        var isDirectory = operation.Name.Length > 0
+            && tree[tree.Resolve(operation.Target, !operation.KeepsTargetLink)].Kind == HostFileKind.Directory;
+        return tree.Resolve(isDirectory ? $"{operation.Target}/{operation.Name}" : operation.Target, false);
+    }
+
+    private void Create(string path, HostFileKind kind, UnixFileMode? mode, string? linkTarget = null)
+    {
+        var parent = tree.GetParent(path);
+        var inherited = (parent.Mode & UnixFileMode.SetGroup) ?? 0;
+        var isDirectory = kind == HostFileKind.Directory;
+        mode = parent.HasDefaultAcl ? null : (mode & ~_user.Umask) | (isDirectory ? inherited : 0);
+        tree.Replace(path, new(kind)
+        {
+            Mode = kind == HostFileKind.Link ? FileModes.All : mode,
+            User = _user.User,
+            Group = inherited != 0 ? parent.Group : _user.Group,
+            Digest = kind == HostFileKind.File ? HostFile.ComputeDigest([]) : linkTarget,
+            Content = kind == HostFileKind.File ? [] : null,
+            HasDefaultAcl = isDirectory && parent.HasDefaultAcl,
+        });
+    }
+
+    private void SetContent(string path, byte[]? content, string? digest = null)
+    {
+        var file = ReadSource(path);
+        tree.Update(path, file with
+        {
+            Content = content is { Length: <= PreviewContentReader.MaxShownBytes } ? content : null,
+            Digest = content is null ? digest : HostFile.ComputeDigest(content),
+            Mode = _user.IsRoot ? file.Mode : FileModes.DropPrivileges(file.Mode),
+            Stamp = $"write {++_writeCount}",
+        });
+    }
+
+    /// <summary>Gives a file the mode of another, and as much of its owner as the user may set.</summary>
+    private void Preserve(string path, HostFile original)
+    {
+        var file = tree[path];
+        var canKeepOwner = _user.IsRoot || (original.User.Id == _user.User.Id && _user.CanUseGroup(original.Group));
+        tree.Update(path, file with
+        {
+            Mode = canKeepOwner ? original.Mode : original.Mode & ~FileModes.SetIds,
+            User = canKeepOwner ? original.User : file.User,
+            Group = canKeepOwner || (!accounts.UsesBusyBox && _user.CanUseGroup(original.Group)) ? original.Group : file.Group,
+        });
+    }
+
+    private async Task<byte[]?> ProduceAsync(ContentSource? source, CancellationToken cancellationToken)
+    {
+        var parts = source?.Files.Select(path => ReadSource(path).Content).Prepend(Encoding.UTF8.GetBytes(source.Text)).ToList();
+        if (parts is null || parts.Contains(null))
+            return null;
+        byte[]? content = [.. parts.SelectMany(part => part!)];
+        foreach (var filter in source!.Filters)
+            content = content is null ? null : await contents.FilterAsync(filter, content, accounts.UsesUtf8, cancellationToken);
+        return content;
+    }
+
+    private async Task WriteAsync(HostOperation operation, CancellationToken cancellationToken)
+    {
+        var path = tree.Resolve(operation.Target, true);
+        if (!tree[path].Exists)
+            Create(path, HostFileKind.File, FileModes.ReadWrite);
+        if (!operation.Has("a"))
+            SetContent(path, []);
+        var added = await ProduceAsync(operation.Content, cancellationToken);
+        if (added is not [])
+            SetContent(path, added is not null && tree[path].Content is { } start ? [.. start, .. added] : null);
+    }
+
+    private async Task EditAsync(HostOperation operation, CancellationToken cancellationToken)
+    {
+        var original = ReadSource(operation.Target);
+        var content = await ProduceAsync(operation.Content, cancellationToken);
+        var path = tree.Resolve(operation.Target, operation.Has("L"));
+        if (operation.Name.Length > 0)
+            tree.Link(path + operation.Name, path);
+        Create(path, HostFileKind.File, original.Mode);
+        SetContent(path, content);
+        Preserve(path, original);
+    }
+
+    private void Copy(HostOperation operation)
+    {
+        var source = ReadSource(operation.Source, !operation.KeepsSourceLink);
+        var path = FindDestination(operation);
+        if (operation.Has("n") && tree[path].Exists)
+            return;
+        // Only BusyBox writes through a link whose target is missing, and empties the source if the link leads to it.
+        if (source.Kind == HostFileKind.File && accounts.UsesBusyBox && tree[path].Kind == HostFileKind.Link)
+        {
+            path = tree.Resolve(path, true);
+            source = ReferenceEquals(tree[path], source) ? source with { Content = [] } : source;
+        }
+
+        if (source.Kind == HostFileKind.Link || !tree[path].Exists)
+            Create(path, source.Kind, accounts.UsesBusyBox ? source.Mode : source.Mode & FileModes.All, source.Digest);
+        else
+            path = FindExisting(path, true);
+        if (source.Kind == HostFileKind.File)
+            SetContent(path, source.Content, source.Digest);
+        if (operation.Has("ap"))
+            Preserve(path, source);
+    }
+
+    private void Install(HostOperation operation)
+    {
+        var source = operation.Source == "/dev/null" ? HostFile.Absent with { Content = [] } : ReadSource(operation.Source);
+        var path = FindDestination(operation);
+        Create(path, HostFileKind.File, 0);
+        SetContent(path, source.Content, source.Digest);
+        ChangeOwner(path, operation);
+        tree.Update(path, tree[path] with { Mode = FileModes.Apply(operation.Mode!, tree[path] with { Mode = 0 }, 0, 0) });
+    }
+
+    private void Move(HostOperation operation)
+    {
+        ReadSource(operation.Source, followsLastLink: false);
+        var source = tree.Resolve(operation.Source, false);
+        var path = FindDestination(operation);
+        if (tree.IsSameFile(source, path) || (operation.Has("n") && tree[path].Exists))
+            return;
+        tree.Link(path, source);
+        tree.Replace(source, HostFile.Absent);
+    }
+
+    private void Link(HostOperation operation)
+    {
+        var path = FindDestination(operation);
+        if (tree[path].Exists && !operation.Has("f"))
+            throw PreviewException.ForFailure(path, "already exists");
+        if (operation.Kind == HostOperationKind.Symlink)
+            Create(path, HostFileKind.Link, FileModes.All, operation.Source);
+        else
+            tree.Link(path, FindExisting(operation.Source, false));
+    }
+
+    private void Remove(HostOperation operation)
+    {
+        if (!operation.Has("f") || tree[tree.Resolve(operation.Target, false)].Exists)
+            tree.Replace(FindExisting(operation.Target, false), HostFile.Absent);
+    }
+
+    private void MakeDirectory(HostOperation operation)
+    {
+        if (operation.Has("p") && tree[tree.Resolve(operation.Target, true)].Kind == HostFileKind.Directory)
+            return;
+        if (operation.Has("p") && operation.Target != "/")
+            MakeDirectory(operation with { Target = HostPaths.GetParent(operation.Target), Mode = null });
+        var path = tree.Resolve(operation.Target, false);
+        if (tree[path].Exists)
+            throw PreviewException.ForFailure(path, "already exists");
+        Create(path, HostFileKind.Directory, FileModes.All);
+        // GNU install ignores the umask for the directories that it creates.
+        if ((operation.Has("D") ? "u=rwx,go=rx" : operation.Mode) is not { } mode || (operation.Has("D") && accounts.UsesBusyBox))
+            return;
+        tree.Update(path, tree[path] with { Mode = tree[path].Mode | FileModes.All });
+        ChangeMode(path, mode);
+    }
+
+    private void Touch(HostOperation operation)
+    {
+        var path = tree.Resolve(operation.Target, true);
+        if (tree[path].Exists)
+            tree.Update(path, tree[path]);
+        else if (!operation.Has("c"))
+            Create(path, HostFileKind.File, FileModes.ReadWrite);
+    }
+
+    private void ChangeMode(string path, string text)
+    {
+        var file = tree[path];
+        var mode = FileModes.Apply(text, file, _user.Umask, file.Kind == HostFileKind.Directory && !accounts.UsesBusyBox ? FileModes.SetIds : 0);
+        tree.Update(path, file with { Mode = _user.CanUseGroup(file.Group) ? mode : mode & ~UnixFileMode.SetGroup });
+    }
+
+    private void ChangeOwner(string path, HostOperation operation)
+    {
+        var file = tree[path];
+        tree.Update(path, file with
+        {
+            User = operation.User is { } user ? accounts.GetIdentity("user", user) : file.User,
+            Group = operation.Group switch
+            {
+                null => file.Group,
+                "" => accounts.GetUser(operation.User).Group,
+                var group => accounts.GetIdentity("group", group),
+            },
+            Mode = file.Kind == HostFileKind.File ? FileModes.DropPrivileges(file.Mode) : file.Mode,
+        });
+    }
+}

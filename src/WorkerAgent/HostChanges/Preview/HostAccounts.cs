@@ -1,0 +1,42 @@
+namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
+
+/// <summary>A user on a host, with the settings that decide the owner and mode of new files.</summary>
+internal sealed record HostUser(HostIdentity User, HostIdentity Group, string[] GroupIds, UnixFileMode Umask)
+{
+    internal bool IsRoot => User.Id == 0;
+
+    internal bool CanUseGroup(HostIdentity group) => IsRoot || GroupIds.Contains(group.Id.ToString(CultureInfo.InvariantCulture));
+
+    internal bool CanRead(HostFile file) => IsRoot || file.Mode is not { } mode || mode.HasFlag(
+        file.User.Id == User.Id ? UnixFileMode.UserRead : CanUseGroup(file.Group) ? UnixFileMode.GroupRead : UnixFileMode.OtherRead);
+}
+
+/// <summary>The users, groups and tools that an inspection found on a host.</summary>
+internal sealed class HostAccounts(HostReport report)
+{
+    private readonly string[] _host = report.GetLines("host").FirstOrDefault() ?? throw new PreviewException("the host's report is incomplete");
+
+    internal HostUser Login => GetUser(null);
+
+    internal bool UsesUtf8 => _host[2].Contains("utf", StringComparison.OrdinalIgnoreCase);
+
+    internal bool UsesBusyBox => _host[3] == "busybox";
+
+    /// <param name="name">A name or an ID, or null for the login user.</param>
+    internal HostUser GetUser(string? name)
+    {
+        var line = FindLine("user", name ?? _host[0]) ?? throw PreviewException.ForFailure($"the user {name}", "does not exist");
+        // By default, sudo adds 022 to the login user's umask.
+        var umask = (UnixFileMode)Convert.ToInt32(_host[1], 8) | (line[1] == _host[0] ? 0 : FileModes.WritableByOthers);
+        return new(ToIdentity(line), GetIdentity("group", line[2]), line[3].Split(' '), umask);
+    }
+
+    /// <param name="kind"><c>user</c> or <c>group</c>.</param>
+    internal HostIdentity GetIdentity(string kind, string name) => FindLine(kind, name) is { } line ? ToIdentity(line)
+        : long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? new(id, name)
+        : throw PreviewException.ForFailure($"the {kind} {name}", "does not exist");
+
+    private static HostIdentity ToIdentity(string[] line) => new(HostReport.ParseNumber(line[1]), line[0]);
+
+    private string[]? FindLine(string kind, string name) => report.GetLines(kind).FirstOrDefault(line => line[0] == name || line[1] == name);
+}

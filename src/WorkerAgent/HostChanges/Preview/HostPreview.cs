@@ -1,0 +1,65 @@
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
+
+/// <summary>The calculated effect of a step on one host.</summary>
+/// <param name="Before">The inspected paths before the step. Null if the login user cannot see enough.</param>
+/// <param name="After">The same paths after the step.</param>
+internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Before, Dictionary<string, HostFile>? After) : IChangePreview
+{
+    /// <exception cref="PreviewException">The command would fail.</exception>
+    internal static async Task<HostPreview> CalculateAsync(
+        HostReport report, StepExecution step, PlannedHost host, PreviewContentReader contents, CancellationToken cancellationToken)
+    {
+        var changes = step.LaterSteps.Where(later => later.HostChange is not null && later.Hosts.Any(other => other.Name == host.Name)).ToList();
+        var owner = step.PreviewedStep ?? changes.Find(later => later.Preview?.PreviewStepId == step.Planned!.StepId)
+            ?? throw new PreviewException("the plan has no step for this preview");
+        var tree = new HostFileTree(report.GetFiles("current"));
+        var accounts = new HostAccounts(report);
+        var simulator = new FileOperationSimulator(tree, accounts, contents);
+        try
+        {
+            foreach (var earlier in changes.Where(change => change.Number < owner.Number && step.ChangeScope!.Steps.Contains(change.Number)))
+                await simulator.ApplyAsync(HostCommandAnalyzer.Analyze(earlier, earlier.Command).Operations, cancellationToken);
+            tree.BeginStep(accounts.Login);
+            var before = tree.TakeSnapshot();
+            var operations = HostCommandAnalyzer.Analyze(owner, owner.Command).Operations;
+            await simulator.ApplyAsync(operations, cancellationToken);
+            if (accounts.GetUser(owner.HostChange!.Account).IsRoot)
+                tree.ThrowIfOthersCanSwapChanges();
+            var after = tree.TakeSnapshot();
+            var files = tree.ChangedPaths.Select(path => (path, before.GetValueOrDefault(path, HostFile.Absent), after[path]));
+            var services = operations.Where(operation => operation.Kind == HostOperationKind.Service)
+                .Select(operation => $"{operation.Name} service {operation.Target}");
+            return new(FileChangeFormatter.Format(files, services, step.Redactor.MaskText), before, after);
+        }
+        catch (PreviewException error) when (error.IsInaccessible)
+        {
+            return new($"Warning: this change is neither previewed nor verified, because {error.Message}.\n", null, null);
+        }
+    }
+
+    /// <summary>Returns a path whose saved state is not the inspected one, or null.</summary>
+    internal string? FindMismatchBefore(Dictionary<string, HostFile> saved) =>
+        saved.FirstOrDefault(entry => Before?.GetValueOrDefault(entry.Key) is { } expected && !expected.Matches(entry.Value)).Key;
+
+    /// <summary>Describes a path that did not end up as calculated, or returns null.</summary>
+    internal string? FindMismatchAfter(Dictionary<string, HostFile> saved, Dictionary<string, HostFile> recorded)
+    {
+        foreach (var (path, real) in After is null ? [] : recorded)
+        {
+            var expected = After!.GetValueOrDefault(path) ?? saved.GetValueOrDefault(path, HostFile.Absent);
+            if (expected.Matches(real))
+                continue;
+            var difference = expected.Kind != real.Kind ? $"the type '{real.ToVersion().Type}'"
+                : (expected with { Digest = null }).Matches(real) ? "other content"
+                : $"mode {real.ModeText} and owner {real.OwnerText}";
+            return $"unlike in the preview, the command left {path} with {difference}";
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,31 @@
+namespace Cavra.Actors.WorkerAgent.HostChanges;
+
+/// <summary>Describes what restoring would change on a host, for a conflict or for the preview of an undo.</summary>
+internal static class RestoreReportFormatter
+{
+    internal static IEnumerable<string> ListConflicts(HostReport report)
+    {
+        var cause = report.Has("interrupted") ? "differs from its saved copy" : "was changed by another user or process after the step";
+        return report.GetLines("interrupted")
+            .Select(line => $"step {line[0]} did not report its end, so it may still be running. Check that its processes have ended")
+            .Concat(report.GetLines("conflict")
+                .Select(line => line[1] == "blocked" ? $"{line[0]} cannot be checked, because {line[5]}" : $"{line[0]} {cause}"))
+            .Distinct(StringComparer.Ordinal);
+    }
+
+    internal static string FormatConflicts(HostReport report, Func<string, string> mask) =>
+        string.Concat(ListConflicts(report).Select(line => line + ".\n")) + $"Restoring anyway makes this change:\n{FormatChanges(report, mask)}";
+
+    internal static string FormatUndo(HostReport report, Func<string, string> mask) =>
+        string.Concat(ListConflicts(report).Select(line => $"Warning: {line}. Approving restores it anyway.\n")) + FormatChanges(report, mask);
+
+    private static string FormatChanges(HostReport report, Func<string, string> mask)
+    {
+        var originals = report.GetFiles("original");
+        var files = report.GetFiles("current").Select(entry => (entry.Key, entry.Value, originals.GetValueOrDefault(entry.Key, entry.Value)));
+        var services = report.GetLines("remove").Select(line => $"delete the link {line[0]}")
+            .Concat(report.GetLines("create").Select(line => $"create the link {line[0]}"))
+            .Concat(report.GetLines("service").Select(line => $"{(line is [_, "inactive", not "stop"] ? "start" : line[2])} service {line[0]}"));
+        return FileChangeFormatter.Format(files, services, mask);
+    }
+}

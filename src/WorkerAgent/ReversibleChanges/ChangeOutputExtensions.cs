@@ -1,0 +1,33 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+
+namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+/// <summary>Writes text that the worker produced as if a command had printed it.</summary>
+internal static class ChangeOutputExtensions
+{
+    /// <summary>Writes to the standard output of the invocation's host, and returns the redacted text.</summary>
+    internal static async Task<string> WriteOutputAsync(this CommandInvocation invocation, string text)
+    {
+        const int MaxLength = StepExpectationEvaluator.MaxSearchedChars;
+        using var output = new RedactingOutputDecoder("stdout", MaxLength, invocation.Step.Redactor.OpenStream(), invocation.Host?.Name);
+        using var source = new MemoryStream(Encoding.UTF8.GetBytes(text));
+        await invocation.Pump.PumpStreamAsync(source, output);
+        return output.GetTail(MaxLength);
+    }
+
+    /// <summary>Writes a preview's text, and adds the digest that approvals are bound to.</summary>
+    /// <param name="ignoredNote">Text that the digest does not cover at the end of a heading.</param>
+    internal static async Task<StepExecutionResult> CompletePreviewAsync(
+        this CommandInvocation invocation, StepExecutionResult result, string text, string ignoredNote = "")
+    {
+        var shown = await invocation.WriteOutputAsync(text);
+        var compared = shown.Split('\n').Select(
+            line => line is [>= 'a', ..] && line.EndsWith(ignoredNote, StringComparison.Ordinal) ? line[..^ignoredNote.Length] : line);
+        var outputs = StepOutputExtractor.ExtractOutputs(invocation.Step, () => string.Join('\n', compared), out var problem);
+        return problem is null
+            ? result with { Outputs = outputs, StdoutTail = shown[^Math.Min(shown.Length, SandboxStepExecutor.ResultTailCharacters)..] }
+            : result with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = problem };
+    }
+}
