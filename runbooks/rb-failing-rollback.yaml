@@ -1,5 +1,5 @@
-# A drill that shows what happens when a change fails. The second step fails on purpose because it requires the old setting. The rollbacks then run in
-# reverse order and restore that setting. The run finishes as failed, with the reason rolled_back.
+# A drill that shows what happens when a change fails. The second step fails on purpose because it requires the old setting. The first step's
+# rollback then restores that setting. The run finishes as failed, with the reason rolled_back.
 runbook_id: rb-failing-rollback
 title: "Drill: roll back a failed change"
 owner: sre
@@ -29,11 +29,7 @@ steps:
       echo "starting with $(cat setting)"
       grep -q -x "version=1" setting || { echo "cannot read this version" >&2; exit 1; }
     blast_radius: low
-    requires_rollback: true
     on_failure: rollback
-    rollback:
-      command: [echo, nothing was started and nothing has to be stopped]
-      conditions: [failure, manual]
 
 postchecks:
   - name: Verify the change (never reached)

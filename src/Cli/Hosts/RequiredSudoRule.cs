@@ -29,7 +29,7 @@ internal sealed record RequiredSudoRule(long StepNumber, bool IsRollback, string
         {
             AddIfEscalated(step.Command, StepDetailsPrinter.GetBecomeUser(step.Fields), isRollback: false);
             // Saving and restoring files needs a shell.
-            if (step.Rollback is { Automatic: true, Become: { Length: > 0 } owner } && owner != host.User)
+            if (step.Rollback is { Become: { Length: > 0 } owner } && owner != host.User && step.Fields.Any(field => field.Name == "restores"))
                 rules.Add(new RequiredSudoRule(step.StepNumber, true, owner, new StepCommand { Argv = ["auto"], Shell = true }, []));
             else
                 AddIfEscalated(step.Rollback.Command, step.Rollback.Become, isRollback: true);

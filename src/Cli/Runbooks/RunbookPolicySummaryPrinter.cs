@@ -88,11 +88,11 @@ internal static class RunbookPolicySummaryPrinter
         }
     }
 
-    /// <summary>Returns the warnings about <c>on_failure</c>, which depend on the environment. The command has printed the file's own.</summary>
+    /// <summary>Returns the warnings about failures and rollbacks, which depend on the environment. The command has printed the file's own.</summary>
     private static IEnumerable<string> ListReplacedActions(PreviewSheet plan) =>
         HasProblem(plan, ApiError.EnvironmentNotAllowed)
             ? []
-            : plan.Warnings.Where(w => w.StartsWith("on_failure: ", StringComparison.Ordinal)).Select(w => "warning: " + w);
+            : plan.Warnings.Where(w => w.Split(": ")[0] is "on_failure" or "rollback").Select(w => "warning: " + w);
 
     private static IEnumerable<string> SummarizePlan(PreviewSheet plan)
     {

@@ -29,6 +29,7 @@ internal static class RunCommands
         RunControlCommands.CreateCancelCommand(context),
         RunControlCommands.CreateDirectiveCommand(context),
         RunControlCommands.CreateRollbackCommand(context),
+        RunStartCommand.CreateUndoCommand(context),
     };
 
     internal static RunIdArgument CreateIdArgument() => new("ID") { Description = "Run ID or ticket ID. A ticket ID selects the ticket's active or latest run." };

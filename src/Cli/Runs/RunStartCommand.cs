@@ -5,9 +5,11 @@ using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>Implements <c>cavra run start</c> and <c>cavra run rerun</c>, which start a run and optionally watch it.</summary>
+/// <summary>Implements <c>cavra run start</c>, <c>rerun</c> and <c>undo</c>, which start a run and optionally watch it.</summary>
 internal static class RunStartCommand
 {
+    private delegate Task<SessionView> RunStarter(ApiCommandContext call, string idempotencyKey);
+
     internal static Command Create(CliContext context) =>
         AddStartOptions(context, new Command("start", "Run a runbook"), new SessionRequestOptions());
 
@@ -20,7 +22,27 @@ internal static class RunStartCommand
                 + "do not carry over."),
         new SessionRequestOptions { EarlierRun = RunCommands.CreateIdArgument() });
 
+    internal static Command CreateUndoCommand(CliContext context)
+    {
+        var id = RunCommands.CreateIdArgument();
+        var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket of the new run (default: the finished run's)", HelpName = "ID" };
+        var reason = new Option<string?>("--reason", "-r") { Description = "Reason for undoing the run (shown to approvers)", HelpName = "TEXT" };
+        var command = new Command(
+            "undo",
+            "Reverse the automatic changes of a finished run\n"
+            + "A new run previews what it would restore for the steps with `rollback: auto`, and waits for approval.") { id, ticket, reason };
+        return AddStartHandler(context, command, (call, key) => call.Client.Executions[call.GetValue(id)].Undo.PostAsync(
+            new UndoRequest { TicketId = call.GetValue(ticket), Reason = call.GetValue(reason) }, new() { IdempotencyKey = key },
+            call.CancellationToken));
+    }
+
     private static Command AddStartOptions(CliContext context, Command command, SessionRequestOptions request)
+    {
+        request.AddToCommand(command);
+        return AddStartHandler(context, command, request.StartAsync);
+    }
+
+    private static Command AddStartHandler(CliContext context, Command command, RunStarter start)
     {
         var key = new Option<string?>("--idempotency-key")
         {
@@ -34,11 +56,10 @@ internal static class RunStartCommand
         };
         var exitStatus = RunWatchCommand.CreateExitStatusOption();
         var web = new Option<bool>(ConsoleLinks.OptionName) { Description = "Open the new run in the console" };
-        request.AddToCommand(command);
         foreach (var option in (Option[])[key, watch, exitStatus, web]) command.Add(option);
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var session = await StartSessionAsync(call, request, call.GetValue(key) ?? CreateIdempotencyKey());
+            var session = await StartSessionAsync(call, start, call.GetValue(key) ?? CreateIdempotencyKey());
             var id = session.SessionId;
             if (id == 0) throw new CliFailureException("the server's response has no session_id.");
             var url = ConsoleLinks.GetRunUrl(call, id);
@@ -63,11 +84,11 @@ internal static class RunStartCommand
 
     // If the outcome is unknown, show the idempotency key. Repeating the command without it would generate a new key and could start a
     // second run.
-    private static async Task<SessionView> StartSessionAsync(ApiCommandContext call, SessionRequestOptions request, string idempotencyKey)
+    private static async Task<SessionView> StartSessionAsync(ApiCommandContext call, RunStarter start, string idempotencyKey)
     {
         try
         {
-            return await request.StartAsync(call, idempotencyKey);
+            return await start(call, idempotencyKey);
         }
         catch (UnknownOutcomeException e)
         {

@@ -62,6 +62,7 @@ internal static class DraftRunbookLoader
                     InputType.Integer or InputType.Number => "1",
                     InputType.Boolean => "true",
                     InputType.List => $"[\"<{input.Name}>\"]",
+                    _ when input.Pattern?.TrimStart('^') is ['/', ..] => $"/<{input.Name}>",
                     _ => $"<{input.Name}>",
                 },
             };

@@ -71,7 +71,7 @@ public sealed class SampleRunbookFileTests
 
     [Fact]
     public void FailingRollbackSample_HasStepThatRollsBack() =>
-        LoadSample("rb-failing-rollback").Runbook!.Steps.ShouldContain(s => s.OnFailure == OnFailure.Rollback && s.Rollback != null);
+        LoadSample("rb-failing-rollback").Runbook!.Steps.ShouldContain(s => s.OnFailure == OnFailure.Rollback);
 
     private static CompiledPlan CompileSample(string name, EnvironmentProfile profile) => PlanCompiler.Compile(new CompileRequest
     {

@@ -52,6 +52,32 @@ public sealed partial class KubernetesTargetTests
         (await fixture.Cluster.RunKubectlAsync(["-n", name, "get", "jobs,secrets", "-o", "name"])).ShouldBeEmpty();
     }
 
+    [RealKubernetesFact]
+    public async Task Undo_FinishedRun_PreviewsAndRestoresItsObjects()
+    {
+        var name = await fixture.CreateDeploymentAsync();
+        await fixture.Client.PutRunbookAsync($"rb-{name}", $$"""
+            cluster: dev-eu
+            namespace: {{name}}
+            steps:
+              - {command: kubectl scale deployment web --replicas=3, rollback: auto, auto_approve_threshold: 0}
+              - {command: kubectl scale deployment web --replicas=4; kubectl create configmap added, rollback: auto, auto_approve_threshold: 0}
+            """);
+        var run = await fixture.Client.StartSessionAsync($"KUBE-{name}", $"rb-{name}", "dev-flex");
+        await fixture.Client.WaitForEndAsync(run);
+        await fixture.Cluster.RunKubectlAsync(["-n", name, "scale", "deployment", "web", "--replicas=7"]);
+
+        var undo = JsonNode.Parse(await fixture.RunSuccessfulCliAsync("run", "undo", $"{run}", "-o", "json"))!["session_id"]!.GetValue<long>();
+        await fixture.Client.WaitForEventAsync(undo, "approval.requested");
+        (await fixture.RunSuccessfulCliAsync("run", "logs", $"{undo}", "--step", "1"))
+            .ReplaceLineEndings(" ").ShouldMention("delete configmaps/added ... Warning ... replicas: 7 ... replicas: 2");
+        await fixture.Client.ApproveStepAsync(undo, 2);
+        await fixture.Client.WaitForEventAsync(undo, "session.completed");
+
+        (await fixture.Cluster.GetAsync($"/apis/apps/v1/namespaces/{name}/deployments/web"))["spec"]!["replicas"]!.GetValue<int>().ShouldBe(2);
+        (await fixture.Cluster.SendAsync(HttpMethod.Get, $"/api/v1/namespaces/{name}/configmaps/added")).Status.ShouldBe(404);
+    }
+
     /// <summary>Runs a step that must succeed, followed by a check that fails, and approves everything.</summary>
     private async Task<long> RunAndRollBackAsync(string name, string stepFields)
     {

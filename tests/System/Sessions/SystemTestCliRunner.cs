@@ -20,7 +20,7 @@ internal static class SystemTestCliRunner
             Out = output,
             Error = output,
             In = TextReader.Null,
-            GetVariable = name => name == "CAVRA_DATA" ? data.Root : null,
+            GetVariable = name => name == "CAVRA_DATA" ? data.Root : name == "PATH" ? Environment.GetEnvironmentVariable(name) : null,
             CurrentDirectory = folder,
         };
         return (await CliApplication.RunAsync(arguments, context), output.ToString());

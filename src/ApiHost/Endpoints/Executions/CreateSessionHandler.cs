@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
@@ -53,16 +54,23 @@ internal sealed class CreateSessionHandler(
     /// <summary>Starts a session from a parsed request and writes the response. Honors the idempotency key, if there is one.</summary>
     public async Task StartSessionAsync(HttpContext context, SessionStartRequest startRequest, IdempotencyMark? idempotency)
     {
-        if (idempotency is null) await TryStartAndWriteResponseAsync(context, startRequest, writeRefusal: true);
-        else
-            await idempotentRequests.ExecuteOrReplayAsync(
-                context, startRequest.Request.Actor.Tenant, idempotency, checkStoreFirst: false,
-                writeRefusal => TryStartAndWriteResponseAsync(context, startRequest with { Idempotency = idempotency }, writeRefusal));
+        if ((await StartOrReplayAsync(context, startRequest, idempotency)).Body is { } view)
+            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status201Created, view);
     }
 
-    // Returns false without writing a response if the start is refused and writeRefusal is false. The idempotency key may have been used
+    /// <summary>Returns the new session. The result has no body if a refusal or a replayed response has been written.</summary>
+    public async Task<ApiResult<SessionView>> StartOrReplayAsync(HttpContext context, SessionStartRequest startRequest, IdempotencyMark? idempotency)
+    {
+        ApiResult<SessionView>? result = null;
+        await idempotentRequests.ExecuteOrReplayAsync(
+            context, startRequest.Request.Actor.Tenant, idempotency, checkStoreFirst: false,
+            async writeRefusal => (result = await TryStartAsync(context, startRequest with { Idempotency = idempotency }, writeRefusal)) is not null);
+        return result ?? ApiResult<SessionView>.ProblemWritten;
+    }
+
+    // Returns null without writing a response if the start is refused and writeRefusal is false. The idempotency key may have been used
     // before, in which case the original response must be replayed.
-    private async Task<bool> TryStartAndWriteResponseAsync(HttpContext context, SessionStartRequest startRequest, bool writeRefusal)
+    private async Task<ApiResult<SessionView>?> TryStartAsync(HttpContext context, SessionStartRequest startRequest, bool writeRefusal)
     {
         var trace = RequestTrace.GetOrCreate(context);
         var result = await starter.StartSessionAsync(
@@ -72,11 +80,10 @@ internal sealed class CreateSessionHandler(
             context.Response.Headers.Location = $"/api/v1/executions/{view.SessionId}";
             if (startRequest.WantsBriefReply) view = await snapshots.EnsureBriefAsync(view, context.RequestAborted);
             if (PreferWaitHeader.ReadAndAcknowledgeWait(context) is { } wait) view = await WaitForSessionEndAsync(view, wait);
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status201Created, view);
-            return true;
+            return view;
         }
 
-        if (!writeRefusal) return false;
+        if (!writeRefusal) return null;
         var refusal = result.Refusal
             ?? throw new InvalidOperationException($"the idempotency key of run {result.ExistingSessionId} has no stored response");
         // Audit only planning refusals. The session grain has already audited any refusal that it issued.
@@ -87,7 +94,7 @@ internal sealed class CreateSessionHandler(
         }
 
         await ProblemResponseWriter.WriteAsync(context, refusal);
-        return true;
+        return ApiResult<SessionView>.ProblemWritten;
     }
 
     /// <summary>

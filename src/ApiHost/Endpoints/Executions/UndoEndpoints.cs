@@ -14,10 +14,9 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 internal sealed class UndoEndpoints(CreateSessionHandler createHandler, ISessionReader reader, TimeProvider time)
 {
     public void Map(IEndpointRouteBuilder group) =>
-        group.MapPost("/{id}/undo", StartUndoAsync, new RouteDoc("Start a run that previews and reverses a finished run's automatic changes")
+        group.MapTypedPost("/{id}/undo", StartUndoAsync, new RouteDoc("Start a run that previews and reverses a finished run's automatic changes")
         {
             Status = 201,
-            ResponseType = typeof(SessionView),
             Body = new("UndoRequest", static body => ReadRequest(body)),
             BodyExample = """{"reason":"the new limit causes timeouts"}""",
             ErrorCodes =
@@ -33,28 +32,25 @@ internal sealed class UndoEndpoints(CreateSessionHandler createHandler, ISession
         body.ReadMaskedString("reason", "The reason for undoing the run (shown to approvers)", SessionOrigin.MaxReasonLength),
         IdempotencyKeyReader.ReadFromBody(body));
 
-    private async Task StartUndoAsync(HttpContext context)
+    private async Task<ApiResult<SessionView>> StartUndoAsync(HttpContext context)
     {
         var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null)
-            return;
+            return ApiResult<SessionView>.ProblemWritten;
         var (ticket, reason, bodyKey) = ReadRequest(body);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, bodyKey);
         if (!await body.ValidateOrWriteProblemAsync(context) || await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } id)
-            return;
+            return ApiResult<SessionView>.ProblemWritten;
         if (await reader.LoadSnapshotAsync(actor.Tenant, id, null, context.RequestAborted) is not { } snapshot)
         {
             await RequestSessionResolver.WriteNotFoundOrArchivedAsync(context);
-            return;
+            return ApiResult<SessionView>.ProblemWritten;
         }
 
         var run = snapshot.BuildBriefView();
         if (FindProblem(run) is { } problem)
-        {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.NothingToUndo, problem);
-            return;
-        }
+            return Refusal.Create(ApiError.NothingToUndo, problem);
 
         var generatesTicket = ticket is null && GeneratedTicket.IsGenerated(run.TicketId);
         var request = new PlanRequest
@@ -67,7 +63,8 @@ internal sealed class UndoEndpoints(CreateSessionHandler createHandler, ISession
             Undo = snapshot.FindUndoableChanges(),
         };
         var start = new SessionStartRequest(request) { Origin = CreateSessionHandler.CreateOrigin(actor, reason) };
-        await createHandler.StartSessionAsync(context, start, key is null ? null : new(key, body.ComputeDigest(), $"POST {context.Request.Path}"));
+        return await createHandler.StartOrReplayAsync(
+            context, start, key is null ? null : new(key, body.ComputeDigest(), $"POST {context.Request.Path}"));
     }
 
     private string? FindProblem(SessionView run) => run switch

@@ -101,6 +101,7 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "execution.step.filled" => $"{name}: using {FormatResolvedValues(payload)}",
             "execution.step.skipped" => $"{name}: skipped, {payload.Detail}",
             "execution.step.started" => $"{name}: started",
+            "execution.step.file_changed" when !payload.IsRollback => $"step {number} changed {payload.Change.Path} on {payload.Host}",
             "execution.step.kubernetes_request" => FormatKubernetesRequest(payload, number),
             "execution.step.completed" => $"{name}: succeeded, {ElapsedTimeFormatter.FormatMilliseconds(payload.ExecutionMs)}",
             "execution.step.failed" when WasStoppedOnRequest(payload) =>

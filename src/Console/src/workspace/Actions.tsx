@@ -13,6 +13,7 @@ import { OpenHolder } from './Holder'
 import { findRerunHosts, hostOverviewOf, totalOf, type StepTarget } from './hosts'
 import { fetchRemainingHosts } from './remainingHosts'
 import { actionsOf } from './runActions'
+import { UndoButton } from './UndoButton'
 
 /** What an operator most likely does next to the run in its present state; the rest is in a menu. */
 export function Actions({ session, wait }: { session: Session; wait: Why | undefined }) {
@@ -23,8 +24,9 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
   const holder = lock && <OpenHolder lock={lock} look="primary" />
   if (!me.can('operator')) return holder
   if (!live(session))
-    return (
+    return session.runbook_id === 'undo' ? null : (
       <>
+        <UndoButton run={session} />
         <Link to="/executions/new" search={{ again: session.session_id, runbook: session.runbook_id }} className="button small">
           Run again
         </Link>

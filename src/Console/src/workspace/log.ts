@@ -201,6 +201,8 @@ function markOf(event: SessionEvent, attempt: number): string | null {
   switch (event.event) {
     case 'execution.step.started':
       return `Step ${event.step_number} started${again}`
+    case 'execution.step.file_changed':
+      return payload['is_rollback'] ? null : `Step ${event.step_number} changed ${(payload['change'] as { path: string }).path} on ${String(payload['host'])}`
     case 'execution.step.kubernetes_request':
       return describeKubernetesRequest(event)
     case 'execution.step.completed':

@@ -66,7 +66,7 @@ public static class PlanCompiler
         return new CompiledPlan(plan, [.. problems])
         {
             Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, request.Hosts),
-            Warnings = [.. StepFailureRules.DescribeReplacedActions(steps, profile), .. HostRollbackAdvisor.FindWarnings(plan)],
+            Warnings = [.. StepFailureRules.DescribeReplacedActions(steps, profile), .. HostRollbackAdvisor.ListWarnings(plan, request)],
         };
     }
 

@@ -94,7 +94,8 @@ internal sealed class FileCommandReader(string program, ParsedCommandArguments a
         var directory = GetValue('t') ?? (operands.Count == 1 && kind is Symlink or HardLink ? "." : null);
         if (directory is null && operands.Count == 1)
             throw new UnsupportedShellException($"{program} with too few arguments");
-        foreach (var source in directory is null ? operands[..^1] : operands)
+        // An omitted file input is an empty operand, for which the program changes nothing.
+        foreach (var source in (directory is null ? operands[..^1] : operands).Where(operand => operand.Text.Length > 0))
         {
             var name = Path.GetFileName(source.Text.TrimEnd('/'));
             if (name is "" or "." or ".." || (kind != Symlink && source.Text.EndsWith('/')))

@@ -22,6 +22,10 @@ internal sealed class HostChangeKind : ChangeKind
     /// <summary>Returns whether the step has an automatic preview or rollback on hosts.</summary>
     public static bool IsUsedBy(RunbookStep step) => step is { Rollback.IsAutomatic: true } or { Preview.IsAuto: true } && IsOnHosts(step);
 
+    /// <summary>Returns whether the saved copies may belong to another user although the step has no <c>become</c>.</summary>
+    public static bool MaySwitchUser(RunbookStep step) => step.Undo is not null || (IsUsedBy(step)
+        && step.Command.Argv.Any(text => text.Contains("sudo", StringComparison.Ordinal) || text.Contains("doas", StringComparison.Ordinal)));
+
     public static bool IsOnHosts(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true };
 
     public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>

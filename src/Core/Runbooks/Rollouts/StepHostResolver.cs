@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -31,7 +32,8 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
         {
             if (ToPlannedHost(host, ref problem) is not { } plannedHost)
                 continue;
-            if (connector.GetEffectiveUser(runbookStep.Become ?? runbookStep.Rollback?.Become) is not null)
+            if (connector.GetEffectiveUser(runbookStep.Become ?? runbookStep.Rollback?.Become) is not null
+                || HostChangeKind.MaySwitchUser(runbookStep))
                 plannedHost = plannedHost with { BecomeMethod = host.BecomeMethod, BecomeCredential = host.BecomeCredential };
             // Ansible starts its own shells, which load no profile.
             hosts.Add(connector.HandlesMultipleHosts

@@ -37,7 +37,10 @@ mount -o remount,bind,ro "$root/usr"
 echo 0123456789abcdef0123456789abcdef >"$root/etc/machine-id"
 printf '[Service]\nType=oneshot\nExecStart=/bin/touch /started\n' >"$root/etc/systemd/system/started.service"
 mount -t proc proc "$root/proc"
+# Otherwise systemd-sysctl would apply its defaults to the machine's kernel.
+mount -o bind,ro "$root/proc/sys" "$root/proc/sys"
 mount -t sysfs sysfs "$root/sys"
+mount -o remount,bind,ro "$root/sys"
 mount -t tmpfs tmpfs "$root/run"
 mount -t tmpfs tmpfs "$root/dev"
 for node in null zero random urandom; do

@@ -8,8 +8,8 @@ prechecks:
   - {name: Check disk usage, command: [/usr/bin/df, -h, "{{inputs.path}}"], idempotent: true}
 steps:
   - name: Make the change
-    command: [/bin/echo, "changed {{inputs.path}}"]
+    command: [/bin/mkdir, reports]
     blast_radius: low
-    rollback: {command: [/bin/echo, "rolled back"], conditions: [failure, manual]}
+    rollback: {command: [/bin/rmdir, reports]} # On hosts and clusters, use "rollback: auto".
 postchecks:
   - {name: Verify disk usage, command: [/usr/bin/df, -h, "{{inputs.path}}"], idempotent: true}

@@ -1,0 +1,28 @@
+import { useNavigate } from '@tanstack/react-router'
+import type { ReactNode } from 'react'
+import { post } from '../api/request'
+import type { Session } from '../api/shapes'
+import { useNow } from '../design/Time'
+import { confirm } from '../shell/confirm'
+
+/** Starts the run that reverses a finished run's automatic changes, for as long as their saved copies exist. */
+export function UndoButton({ run }: { run: Session }): ReactNode {
+  const navigate = useNavigate()
+  const now = useNow(60_000)
+  if (!run.undoable_until || Date.parse(run.undoable_until) <= now) return null
+  const ask = (): void =>
+    confirm({
+      title: `Undo run ${run.session_id}?`,
+      effect: 'A new run previews the files, services and objects that it would restore. Nothing changes until that preview is approved.',
+      verb: 'Preview the undo',
+      run: async (reason) => {
+        const undo = await post('/api/v1/executions/{id}/undo', { params: { path: { id: run.session_id } }, body: { reason } })
+        await navigate({ to: '/executions/$id', params: { id: String(undo.session_id) } })
+      },
+    })
+  return (
+    <button type="button" className="button small" onClick={ask}>
+      Undo
+    </button>
+  )
+}

@@ -1,0 +1,127 @@
+using System.Text.Json;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Plans;
+
+/// <summary>Tests what <c>preview: auto</c> and <c>rollback: auto</c> cover on hosts.</summary>
+public sealed class HostChangePlanTests
+{
+    private static readonly PolicyData Team = PolicyData.Load("preset: team", out _)!;
+
+    [Theory]
+    [InlineData("sed -i.bak s/a/b/ /etc/a /etc/b", "/etc/a /etc/a.bak /etc/b /etc/b.bak")]
+    [InlineData("echo x | sudo tee -a /etc/a >/dev/null", "/etc/a")]
+    [InlineData("sudo sh -c 'echo x > /etc/a'", "/etc/a")]
+    [InlineData("cd /srv && cp a b backup/", "/srv/backup/a /srv/backup/b")]
+    [InlineData("f=/etc/a; grep -q x $f || echo x >> $f", "/etc/a")]
+    [InlineData("cat > /etc/{{inputs.name}} <<EOF\nname={{inputs.name}}\nEOF", "/etc/shop")]
+    [InlineData("{ date; uptime; } > /srv/a 2> /srv/b", "/srv/a /srv/b")]
+    [InlineData("echo $(rm /srv/a)", "/srv/a")]
+    [InlineData("set -e; mv /etc/a /etc/b; nginx -t; systemctl reload nginx", "/etc/a /etc/b")]
+    public void Compile_EveryEffectIsKnown_InfersRollbackForExactlyThosePaths(string command, string paths)
+    {
+        var compiled = Compile(FormatStep(command), infers: true);
+
+        compiled.Problems.ShouldBeEmpty();
+        compiled.Plan!.Steps[0].HostChange!.Items.Where(item => item.IsChangedPath).Select(item => item.Target).ShouldBe(paths.Split());
+        compiled.Plan.Requirements.Capabilities.ShouldContain(PlannedHostChange.Capability);
+    }
+
+    [Theory]
+    [InlineData("rm /srv/*.log")]
+    [InlineData("rm -r /srv/a")]
+    [InlineData("cp -b /srv/a /srv/b")]
+    [InlineData("cp /srv/a /srv/a.$(date +%s)")]
+    [InlineData("touch a")]
+    [InlineData("touch /srv/../etc/a")]
+    [InlineData("test -d /srv && cd /srv; touch a")]
+    [InlineData("cd /srv | cat; touch a")]
+    [InlineData("f=/srv/a; test -e $f && f=/srv/b; rm $f")]
+    [InlineData("sed -i 'w /srv/b' /srv/a")]
+    [InlineData("touch /srv/a; apt-get install -y jq")]
+    [InlineData("touch /srv/a; /opt/cat /srv/a")]
+    [InlineData("echo /srv/a | xargs rm")]
+    [InlineData("touch /srv/a &")]
+    [InlineData("sed -i s/yes/no/ /etc/ssh/sshd_config")]
+    [InlineData("echo key >> /root/.ssh/authorized_keys")]
+    [InlineData("echo 1 > /proc/sys/vm/drop_caches")]
+    [InlineData("systemctl restart sshd.service")]
+    [InlineData("systemctl start reboot.target")]
+    [InlineData("systemctl restart 'app*'")]
+    [InlineData("sudo touch /srv/d/a; sudo chown app /srv/d")]
+    public void Compile_AnEffectIsNotCovered_NeitherInfersNorAcceptsAuto(string command)
+    {
+        Compile(FormatStep(command), infers: true).Plan!.Steps[0].Rollback.ShouldBeNull();
+        Compile(FormatStep(command, "rollback: auto")).Plan!.Steps[0].Decision.Rules[0].Id.ShouldBe("rollback.auto-irreversible");
+    }
+
+    [Theory]
+    [InlineData("irreversible: true")]
+    [InlineData("rollback: {command: [rm, /srv/a]}")]
+    public void Compile_AuthorDecided_KeepsThePlan(string fields) =>
+        Compile(FormatStep("touch /srv/a", fields), infers: true).Plan!.Digest.ShouldBe(Compile(FormatStep("touch /srv/a", fields)).Plan!.Digest);
+
+    [Fact]
+    public void Compile_YamlStepWithoutRealRollback_SuggestsAuto()
+    {
+        Compile(FormatStep("touch /srv/a")).Problems.Single().Detail.ShouldContain("rollback: auto");
+        Compile(FormatStep("touch /srv/a", "rollback: {command: ['true']}")).Warnings.Single().ShouldContain("rollback: auto");
+    }
+
+    [Fact]
+    public void Compile_ListedFiles_TellsApproversThatOnlyThoseAreCovered()
+    {
+        var step = Compile(FormatStep("make install", "rollback: auto, files: ['/srv/{{inputs.name}}']")).Plan!.Steps[0];
+
+        PlannedStepFields.GetDisplayValues(step).Single(field => field.Name == "restores").Value.ShouldStartWith("/srv/shop\nOnly these");
+        step.Digest.ShouldNotBe(Compile(FormatStep("make install", "rollback: auto, files: [/srv/other]")).Plan!.Steps[0].Digest);
+    }
+
+    [Theory]
+    [InlineData("/etc/a", 1)]
+    [InlineData("/home/deploy/.aws/credentials", 2)]
+    public void Compile_PreviewsOfRootSteps_AreReadsByTheLoginUser(string path, int approvals)
+    {
+        var step = FormatStep($"sed -i s/a/b/ {path}", "become: root, preview: auto, rollback: auto");
+
+        var plan = Compile($"{step}, {step}").Plan!;
+
+        plan.Steps.Take(2).ShouldAllBe(preview => preview.IsDryRun && preview.Become == null && preview.Command.Argv[0] == "cat");
+        plan.Gates.Count(gate => !gate.Automatic).ShouldBe(approvals);
+    }
+
+    [Theory]
+    [InlineData("date > /srv/a")]
+    [InlineData("grep -q x /srv/a || echo x >> /srv/a")]
+    public void Compile_ResultDependsOnTheHost_RefusesThePreview(string command) =>
+        Compile(FormatStep(command, "preview: auto, rollback: auto")).Plan!.Steps[1].Decision.Rules[0].Id.ShouldBe("preview.auto-unsupported");
+
+    private static string FormatStep(string command, string fields = "") => $"{{command: {JsonSerializer.Serialize(command)}, {fields}}}";
+
+    private static CompiledPlan Compile(string steps, bool infers = false)
+    {
+        var loaded = RunbookLoader.Load($"runbook_id: rb-t\nhosts: web\ninputs: [{{name: name, default: shop}}]\nsteps: [{steps}]", RunbookFormat.Yaml);
+        loaded.Problems.ShouldBeEmpty();
+        var host = new InventoryHost
+        {
+            Name = "web",
+            Address = "10.0.0.1",
+            User = "deploy",
+            KeyCredential = "cred-key",
+            HostKeys = ["ssh-ed25519 AAAA"],
+            Environment = TargetEnvironment.Prod,
+        };
+        return PlanCompiler.Compile(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard) with
+        {
+            Runbook = loaded.Runbook!,
+            Policy = Team,
+            InfersRollbacks = infers,
+            Hosts = new Dictionary<string, InventoryHost> { ["web"] = host },
+        });
+    }
+}

@@ -1,0 +1,138 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Testing;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+/// <summary>Tests automatic previews, rollbacks and undos in prod, with a real server, worker, sshd, systemd and nginx.</summary>
+public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
+{
+    private const string ListState = "sha256sum /etc/nginx/*; curl -s --noproxy '*' localhost; systemctl show -p MainPID nginx";
+    private readonly NginxHostFixture _site;
+
+    public HostRollbackSystemTests(NginxHostFixture site)
+    {
+        Assert.SkipWhen(NginxHostFixture.SkipReason is not null, NginxHostFixture.SkipReason ?? "");
+        _site = site;
+    }
+
+    [Theory]
+    [InlineData("web-1")]
+    [InlineData("signed")]
+    public async Task CheckFails_FileIsRestoredBeforeNginxReloads(string host)
+    {
+        var start = await _site.RunOnWebAsync(ListState);
+        // A reload is asynchronous, so the check asks until the new configuration answers.
+        var run = await _site.StartAsync($$"""
+            hosts: {{host}}
+            become: root
+            steps:
+              - {command: "sed -i 's/worker_connections 768/worker_connections 2048/' /etc/nginx/nginx.conf", preview: auto, rollback: auto}
+              - {command: systemctl reload nginx, rollback: auto}
+              - {command: "while curl -fs http://localhost/ >/dev/null; do true; done", timeout: 1m}
+              - {command: "curl -fsS http://localhost/health", on_failure: rollback}
+            """);
+
+        var session = await _site.ApproveAsync(run, "failed");
+
+        (await _site.RunOnWebAsync(ListState)).ShouldBe(start);
+        session["detail"]!.ToString().ShouldMention("rolled back ... state restored ... step 5 passes");
+        (await _site.RunCliAsync("run", "logs", $"{run}", "--step", "1")).ShouldContain("+events { worker_connections 2048; }");
+        var changes = (await _site.Client.WaitForEndAsync(run)).Select(e => e["payload"]!["change"]).OfType<JsonNode>().ToList();
+        changes.Select(change => change["path"]!.ToString()).ShouldBe(["/etc/nginx/nginx.conf", "/etc/nginx/nginx.conf"]);
+        changes[0]["before"]!.ToJsonString().ShouldMention($"{start[..64]} ... 0644 ... root:root");
+        changes[1]["after"]!.ToJsonString().ShouldBe(changes[0]["before"]!.ToJsonString());
+        (await _site.RunOnWebAsync("systemctl list-timers")).ShouldContain($"cavra-saved-{run}-");
+    }
+
+    [Fact]
+    public async Task Undo_DisabledAndStoppedService_RestoresLinksAndDependents()
+    {
+        const string Services = "systemctl is-active queue consumer; find /etc/systemd/system -type l -printf '%p %l\n' | sort";
+        var start = await _site.RunOnWebAsync(Services);
+        var run = await _site.StartAsync("""
+            hosts: signed
+            steps: [{command: sudo systemctl disable --now queue, rollback: auto}, {command: sudo systemctl enable queue, rollback: auto}]
+            """);
+        await _site.ApproveAsync(run, "completed", needsTwo: true);
+        (await _site.RunOnWebAsync(Services)).ShouldStartWith("inactive\ninactive");
+
+        await _site.ApproveAsync(await _site.UndoAsync(run), "completed", needsTwo: true);
+
+        (await _site.RunOnWebAsync(Services)).ShouldBe(start);
+    }
+
+    [Fact]
+    public async Task Command_WithoutRollback_GetsOneAndCanBeUndoneAfterLaterEdit()
+    {
+        var body = new JsonObject { ["command"] = "echo ours | sudo tee /etc/notice", ["hosts"] = new JsonArray("web-1") };
+        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
+        var run = JsonNode.Parse(await response.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>();
+        using var early = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{run}/undo", []);
+        early.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        await _site.ApproveAsync(run, "completed");
+
+        var undo = await _site.UndoAsync(run);
+        await _site.WaitForAsync(undo, "waiting_for_approval");
+        await _site.RunOnWebAsync("echo theirs >>/etc/notice");
+        await _site.ApproveAsync(undo, "paused");
+        await _site.Client.SendDirectiveAsync(undo, "retry");
+        await _site.ApproveAsync(undo, "completed");
+
+        (await _site.RunCliAsync("run", "logs", $"{undo}", "--step", "1")).ReplaceLineEndings(" ").ShouldMention("Warning: /etc/notice ... -theirs");
+        (await _site.RunOnWebAsync("ls /etc")).ShouldNotContain("notice");
+    }
+
+    [Fact]
+    public async Task Undo_RollingUpdateByTwoUsers_DrainsEachHostAndRestartsItOnceWithItsOldFile()
+    {
+        await _site.RunOnWebAsync("echo ready >/etc/app-1; echo ready >/etc/app-2");
+        var run = await _site.StartAsync("""
+            steps:
+              - hosts: role=app
+                rollout: {at_once: 1}
+                steps:
+                  - {hosts: web-1, become: root, command: [sed, -i, s/ready/drained/, "/etc/{{host.name}}"], rollback: auto}
+                  - {command: sed -i s/443/8443/ /etc/web/web.conf, preview: auto, rollback: auto}
+                  - {command: sed -i s/8443/9443/ /etc/web/web.conf, preview: auto, rollback: auto}
+                  - {command: service web restart, become: root, rollback: auto}
+                  - {hosts: web-1, become: root, command: [sed, -i, s/drained/ready/, "/etc/{{host.name}}"], rollback: auto}
+            """);
+        await _site.ApproveAsync(run, "completed");
+
+        var undo = await _site.UndoAsync(run);
+        await _site.ApproveAsync(undo, "completed");
+
+        (await _site.Client.WaitForEndAsync(undo)).Where(e => e["payload"]!["change"] is not null).Select(e => e["payload"]!["host"]!.ToString())
+            .ShouldBe(["web-1", "app-2", "app-2", "web-1", "web-1", "app-1", "app-1", "web-1"]);
+        foreach (var host in (string[])["app-1", "app-2"])
+            (await _site.Hosts.RunCommandAsync(host, "sed -n 's/.*starting on port //p' /var/log/web.log")).Output.ShouldBe("443\n9443\n443\n");
+    }
+
+    [Fact]
+    public async Task WorkerKilledDuringStep_PausesUntilTheOperatorRestoresAnyway()
+    {
+        var start = await _site.RunOnWebAsync("cat /etc/motd");
+        var run = await _site.StartAsync("""
+            hosts: [web-1, app-1]
+            become: root
+            steps: [{command: "echo half >/etc/motd; sleep 600", rollback: auto, rollout: {at_once: 2}}]
+            """);
+        await _site.WaitForAsync(run, "waiting_for_approval");
+        await _site.Client.ApproveStepAsync(run, 1);
+        await new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100))
+            .UntilAsync(async () => await _site.RunOnWebAsync("cat /etc/motd") == "half");
+
+        _site.Installation.WorkerProcesses["local-1"].Kill();
+        await _site.Installation.WorkerProcesses["local-1"].WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        _site.Installation.StartWorker("local-1", "--policy", "team");
+        if ((await _site.WaitForAsync(run, "paused"))["reason"]!.ToString() != "rollback_failed")
+            await _site.Client.SendDirectiveAsync(run, "rollback");
+        var conflict = (await _site.WaitForAsync(run, "paused"))["directives"]![0]!["conflict_id"]!.ToString();
+        (await _site.RunOnWebAsync("cat /etc/motd")).ShouldBe("half");
+        await _site.RunCliAsync("run", "rollback", $"{run}", "--restore-anyway", conflict, "--reason", "it has ended");
+
+        (await _site.WaitForAsync(run, "failed"))["reason"]!.ToString().ShouldBe("rolled_back");
+        (await _site.RunOnWebAsync("cat /etc/motd")).ShouldBe(start);
+    }
+}

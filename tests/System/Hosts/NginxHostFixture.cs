@@ -1,0 +1,125 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Cavra.Actors.SystemTests.Sessions;
+using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Ssh;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+/// <summary>
+/// A server under the <c>team</c> preset, and a prod host on which a real systemd runs sshd and nginx. The host is in the inventory as
+/// <c>web-1</c> with a key, and as <c>signed</c> with certificates. <c>app-1</c> and <c>app-2</c> have no systemd.
+/// </summary>
+public sealed class NginxHostFixture : IAsyncLifetime
+{
+    // The health check passes only while the running nginx has read the original limit.
+    private const string Configure = """
+        mkdir -p etc/nginx etc/systemd/system/started.service.wants var/log/nginx var/lib/nginx
+        echo 'user nobody nogroup; pid /run/nginx.pid;
+        events { worker_connections 768; }
+        http { server { listen 80; set $limit "worker_connections 768"; if ($limit !~ 768) { return 500; } return 200 $limit; } }' >etc/nginx/nginx.conf
+        echo "$1" >etc/ssh/ca.pub
+        echo '127.0.0.1 localhost' >>etc/hosts
+        cd etc/systemd/system
+        printf '[Unit]\nBefore=started.service\n[Service]\nType=notify\nRuntimeDirectory=sshd\nExecStart=/usr/sbin/sshd -D -p 2222 -o TrustedUserCAKeys=/etc/ssh/ca.pub\n' >login.service
+        printf '[Unit]\nBefore=started.service\n[Service]\nType=forking\nExecStart=/usr/sbin/nginx\nExecReload=/usr/sbin/nginx -s reload\n' >nginx.service
+        printf '[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >queue.service
+        printf '[Unit]\nRequires=queue.service\n[Service]\nExecStart=/bin/sleep infinity\n' >consumer.service
+        ln -s ../login.service ../nginx.service ../queue.service ../consumer.service started.service.wants/
+        ln -s /dev/null systemd-tmpfiles-setup.service
+        """;
+
+    private static readonly Poller RunPoller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100));
+    private Process? _systemd;
+    private string _systemdPid = "";
+
+    internal static string? SkipReason { get; } = new SshHostsFactAttribute().Skip
+        ?? (File.Exists("/lib/systemd/systemd") && File.Exists("/usr/sbin/nginx") && Directory.Exists("/sys/fs/cgroup/systemd")
+            ? null
+            : "needs nginx, systemd and control groups of version 1");
+
+    internal SshHostFixture Hosts { get; private set; } = null!;
+
+    internal RunningInstallation Installation { get; private set; } = null!;
+
+    internal RetryingSessionClient Client { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        if (SkipReason is not null)
+            return;
+        Hosts = await SshHostFixture.StartAsync([.. "web-1 app-1 app-2".Split().Select(
+            name => new SshHostOptions(name) { HasWebServer = name != "web-1", Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" })]);
+        Installation = await RunningInstallation.StartAsync(workerCount: 1, new Dictionary<string, string>(), "--policy", "team");
+        Client = new(Installation);
+        await RunCliAsync("policy", "preset", "team");
+        var authority = (await RunCliAsync("host", "ca")).Split('\n').First(line => line.Contains(" AAAA", StringComparison.Ordinal)).Trim();
+        var web = Hosts["web-1"];
+        await SetupProgramRunner.RunAsync(web.Root, "sh", "-ec", Configure, "sh", authority);
+        var script = Path.Combine(WorkingCopy.Root, "tests/WorkerAgent.Tests/Sandbox/Units/service-manager.sh");
+        _systemd = Process.Start(new ProcessStartInfo("/bin/sh", [script, web.Root])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            Environment = { ["JOIN_NETWORK"] = Hosts.GetNetworkNamespace("web-1") },
+        })!;
+        _systemdPid = (await _systemd.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(2)))!.Trim();
+        string[] add = ["host", "add", "--user", "deploy", "--env", "prod", "--yes"];
+        await RunCliAsync([.. add, $"web-1={web.Address}", "--port", "2222", "--key-file", Hosts.KeyFile]);
+        await RunCliAsync([.. add, $"signed={web.Address}", "--port", "2222", "--certificate"]);
+        await RunCliAsync([.. add, .. Hosts.All.Skip(1).Select(host => $"{host.Name}={host.Address}"), "--key-file", Hosts.KeyFile, "-l", "role=app"]);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_systemd is not null)
+        {
+            _systemd.StandardInput.Close();
+            await _systemd.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
+            _systemd.Dispose();
+        }
+
+        Client?.Dispose();
+        await (Installation?.DisposeAsync() ?? default);
+        await (Hosts?.DisposeAsync() ?? default);
+    }
+
+    internal Task<string> RunCliAsync(params string[] arguments) =>
+        SystemTestCliRunner.RunSuccessfulCommandAsync(Installation, Installation.Data.Root, arguments);
+
+    /// <summary>Runs a script as root on the host with systemd.</summary>
+    internal async Task<string> RunOnWebAsync(string script) => (await SetupProgramRunner.RunAsync(
+        "/", "nsenter", "-t", _systemdPid, "-m", "-p", "-n", "chroot", Hosts["web-1"].Root, "sh", "-c", script)).Trim();
+
+    internal async Task<long> StartAsync(string runbook)
+    {
+        var id = $"rb-{Guid.NewGuid():N}";
+        await Client.PutRunbookAsync(id, runbook);
+        return await Client.StartSessionAsync(id, id, "prod-standard");
+    }
+
+    internal async Task<long> UndoAsync(long run) =>
+        JsonNode.Parse(await RunCliAsync("run", "undo", $"{run}", "-o", "json"))!["session_id"]!.GetValue<long>();
+
+    /// <summary>Waits until the run ends or needs a person, and checks its state.</summary>
+    internal async Task<JsonNode> WaitForAsync(long run, string state)
+    {
+        JsonNode session = null!;
+        await RunPoller.UntilAsync(async () =>
+            (session = await Client.GetSessionAsync(run))["state"]!.ToString() is "waiting_for_approval" or "paused" or "completed" or "failed");
+        var report = await RunCliAsync("run", "show", $"{run}") + await RunCliAsync("run", "logs", $"{run}");
+        TestContext.Current.TestOutputHelper!.WriteLine(report);
+        session["state"]!.ToString().ShouldBe(state);
+        return session;
+    }
+
+    /// <summary>Approves one request, after which the run must reach the state without asking again.</summary>
+    internal async Task<JsonNode> ApproveAsync(long run, string state, bool needsTwo = false)
+    {
+        var step = (await WaitForAsync(run, "waiting_for_approval"))["current_step"]!.GetValue<int>();
+        await Client.ApproveStepAsync(run, step);
+        if (needsTwo)
+            await Client.ApproveStepAsync(run, step, voter: "approver2");
+        return await WaitForAsync(run, state);
+    }
+}
