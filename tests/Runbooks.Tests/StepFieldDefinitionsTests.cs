@@ -30,6 +30,7 @@ public sealed class StepFieldDefinitionsTests
         ["auto_approve_threshold"] = "auto_approve_threshold: 0.5",
         ["requires_rollback"] = "requires_rollback: true, rollback: {command: [ls], conditions: [manual]}",
         ["rollback"] = "rollback: {command: [ls]}",
+        ["files"] = "files: [/srv/a], hosts: [web-1], rollback: auto",
         ["preview"] = "preview: {command: [nginx, -t], ignore: [time]}",
         ["retry"] = "retry: {max_attempts: 2, backoff: 6s}",
         ["credentials"] = "credentials: [{id: c, env: C, ttl: 1m}]",

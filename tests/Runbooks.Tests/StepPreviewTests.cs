@@ -15,6 +15,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.Targets), nameof(RunbookStep.Cwd), nameof(RunbookStep.Connector), nameof(RunbookStep.Inventory),
         nameof(RunbookStep.Become), nameof(RunbookStep.Lock), nameof(RunbookStep.Services), nameof(RunbookStep.Folder), nameof(RunbookStep.Ask),
         nameof(RunbookStep.SourcePath), nameof(RunbookStep.Use), nameof(RunbookStep.Cluster), nameof(RunbookStep.Namespace),
+        nameof(RunbookStep.Undo),
     ];
 
     private static readonly string[] DefaultedFields =
@@ -23,6 +24,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.Critical), nameof(RunbookStep.Destructive), nameof(RunbookStep.Irreversible), nameof(RunbookStep.BlastRadius),
         nameof(RunbookStep.OnFailure), nameof(RunbookStep.Quorum), nameof(RunbookStep.MaxRetries), nameof(RunbookStep.ActionBudget),
         nameof(RunbookStep.Expect), nameof(RunbookStep.Keep), nameof(RunbookStep.Wave), nameof(RunbookStep.Terminal),
+        nameof(RunbookStep.Files),
     ];
 
     private static readonly string[] ComputedFields =

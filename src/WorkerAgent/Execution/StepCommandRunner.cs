@@ -78,7 +78,8 @@ internal sealed class StepCommandRunner
         var result = await _supervisor.RunToCompletionAsync(started.Running, invocation, cancellationToken);
         if (invocation.HostOutputReader is null && step.Uploader is { } uploader)
             result = await _artifacts.SaveArtifactsAsync(uploader, step, invocation.Host, result, invocation.Pump, cancellationToken);
-        if (started.Running.Launch.Connection is { } connection && !invocation.KeepsConnection && !ShouldKeepConnection(step, invocation.Host!, result))
+        if (started.Running.Launch.Connection is { } connection && !invocation.KeepsConnection
+            && !ShouldKeepConnection(step, invocation.Host!, result))
             _ = _connections.CloseUnneededConnectionAsync(started.Request, connection);
         if (leftovers is not null)
             await leftovers.ReportNewFilesAsync(invocation.Pump);

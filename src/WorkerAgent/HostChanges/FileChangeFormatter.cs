@@ -28,6 +28,18 @@ internal static class FileChangeFormatter
         return text.Length == 0 ? "no changes\n" : text;
     }
 
+    /// <summary>Hashes the changed content, including what the text masks or omits, so that an approval is bound to that too.</summary>
+    internal static string ComputeFingerprint(IEnumerable<(string Path, HostFile Before, HostFile After)> files)
+    {
+        var changes = files.Where(file => file.Before.Digest != file.After.Digest).Select(file =>
+            GetContent(file.Before) is { } oldBytes && GetContent(file.After) is { } newBytes
+                ? string.Concat(UnifiedDiff.ListChangedLines(Encoding.Latin1.GetString(oldBytes), Encoding.Latin1.GetString(newBytes)))
+                : file.After.Digest);
+        return HostFile.ComputeDigest(Encoding.UTF8.GetBytes(string.Join('\0', changes)));
+    }
+
+    private static byte[]? GetContent(HostFile file) => file.Kind == HostFileKind.File ? file.Content : [];
+
     private static ChangeEntry CreateEntry(string path, HostFile before, HostFile after, Func<string, string> mask)
     {
         var details = FormatProperties(before, after) + FormatContent(path, before, after, mask);
@@ -57,7 +69,7 @@ internal static class FileChangeFormatter
         var isFile = after.Kind == HostFileKind.File;
         if (wasFile == isFile && (!isFile || (before.Digest == after.Digest && (after.Digest is not null || before.Stamp == after.Stamp))))
             return "";
-        if ((wasFile ? before.Content : []) is not { } oldBytes || (isFile ? after.Content : []) is not { } newBytes)
+        if (before.IsPrivate || after.IsPrivate || GetContent(before) is not { } oldBytes || GetContent(after) is not { } newBytes)
             return "  content not shown: the file is private, or larger than 256 KiB\n";
         if (!IsText(oldBytes) || !IsText(newBytes))
             return $"  binary content: {oldBytes.Length} bytes before, {newBytes.Length} after{(isFile ? ", SHA-256 " + after.Digest : "")}\n";
@@ -67,7 +79,7 @@ internal static class FileChangeFormatter
         var newMasked = mask(newText);
         var hunks = UnifiedDiff.FormatHunks(oldMasked, newMasked);
         var hidesChanges = (oldMasked != oldText || newMasked != newText)
-            && UnifiedDiff.CountChangedLines(oldText, newText) > UnifiedDiff.CountChangedLines(oldMasked, newMasked);
+            && UnifiedDiff.ListChangedLines(oldText, newText).Count > UnifiedDiff.ListChangedLines(oldMasked, newMasked).Count;
         return (hidesChanges ? "  a masked value changes\n" : "")
             + (hunks.Length == 0 ? "" : $"--- {(wasFile ? path : "/dev/null")}\n+++ {(isFile ? path : "/dev/null")}\n{hunks}");
     }

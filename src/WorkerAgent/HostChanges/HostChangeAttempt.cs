@@ -27,7 +27,7 @@ internal sealed class HostChangeAttempt(HostScriptClient client)
                 Outcome = StepOutcome.NotRun,
                 Detail = _saved.Result.Reason is StepReason.Unreachable or StepReason.HostKeyChanged or StepReason.Cancelled
                     ? _saved.Result.Detail
-                    : $"nothing was changed, because no automatic rollback is possible: {_saved.Result.Detail}",
+                    : $"nothing was changed, because no automatic rollback is possible: {_saved.Result.Detail}. To run it anyway, give it a rollback command or mark it as irreversible (--no-rollback)",
             };
         return Preview?.FindMismatchBefore(_saved.GetFiles("before")) is { } path
             ? await CompleteAsync(StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, $"{path} has changed since the preview"))

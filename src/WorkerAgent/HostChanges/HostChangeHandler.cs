@@ -28,14 +28,15 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         {
             var text = RestoreReportFormatter.FormatUndo(report, step.Redactor.MaskText);
             var result = report.Result with { Preview = new UndoPreview(report.GetValue("token") ?? "-") };
-            return await invocation.CompletePreviewAsync(result, text, FileChangeFormatter.HardLinkNote);
+            return await invocation.CompletePreviewAsync(result, text, FileChangeFormatter.HardLinkNote, report.GetValue("token") ?? "");
         }
 
         try
         {
             var contents = new PreviewContentReader(launcher, step, time, label);
             var preview = await HostPreview.CalculateAsync(report, step, invocation.Host!, contents, cancellationToken);
-            return await invocation.CompletePreviewAsync(report.Result with { Preview = preview }, preview.Text, FileChangeFormatter.HardLinkNote);
+            return await invocation.CompletePreviewAsync(
+                report.Result with { Preview = preview }, preview.Text, FileChangeFormatter.HardLinkNote, preview.Fingerprint);
         }
         catch (PreviewException error)
         {

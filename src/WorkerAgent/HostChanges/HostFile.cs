@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Cavra.Actors.Wire;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;
@@ -47,6 +48,9 @@ internal sealed record HostFile(HostFileKind Kind)
 
     internal bool Exists => Kind is not (HostFileKind.Absent or HostFileKind.Blocked);
 
+    /// <summary>Whether only the file's owner can read it. It may hold a secret that masking does not recognize.</summary>
+    internal bool IsPrivate => Kind == HostFileKind.File && (Mode & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) == UnixFileMode.None;
+
     internal string OwnerText => $"{User.Name}:{Group.Name}";
 
     internal string ModeText => Mode is { } mode ? Convert.ToString((int)mode, 8).PadLeft(4, '0') : "set by the directory's ACL";
@@ -60,7 +64,7 @@ internal sealed record HostFile(HostFileKind Kind)
 
     internal bool IsUnchangedIn(HostFile later) => Matches(later) && Attributes == later.Attributes && Stamp == later.Stamp;
 
-    internal FileVersion ToVersion() => new(Kind.ToString().ToLowerInvariant())
+    internal FileVersion ToVersion() => new(Kind.ToWireName())
     {
         Sha256 = Kind == HostFileKind.File ? Digest : null,
         Target = Kind == HostFileKind.Link ? Digest : null,

@@ -95,7 +95,8 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
         }
 
         _checkResults.Add(hasPassed);
-        await place.WriteOutputAsync(DescribeCheck(hasPassed) + "\n");
+        // The check's own output may not end with a line break.
+        await place.WriteOutputAsync($"\n{DescribeCheck(hasPassed)}\n");
     }
 
     private string DescribeCheck(bool hasPassed) =>

@@ -7,7 +7,8 @@ internal static class UnifiedDiff
 {
     private const int ContextLines = 3;
 
-    internal static int CountChangedLines(string before, string after) => Align(before, after).Count(line => line.Sign != ' ');
+    internal static List<string> ListChangedLines(string before, string after) =>
+        [.. Align(before, after).Where(line => line.Sign != ' ').Select(line => line.Sign + line.Entry)];
 
     internal static string FormatHunks(string before, string after)
     {

@@ -26,7 +26,7 @@ public sealed class DraftPreviewTests(ApiFixture fixture)
         var plan = await PreviewDraftAsync(tenant, Draft);
 
         plan.Status.ShouldBe(200, plan.Text);
-        plan["steps"][0].GetProperty("command").GetRawText().ShouldBe("""["/bin/echo","<path>"]""");
+        plan["steps"][0].GetProperty("command").GetRawText().ShouldBe("""["/bin/echo","/<path>"]""");
         plan["steps"][1].GetProperty("gate").GetProperty("automatic").GetBoolean().ShouldBeFalse();
         (await tenant.Viewer.GetAsync("/api/v1/runbooks/rb-draft")).ShouldBeProblem(404, "runbook_not_found");
     }

@@ -45,6 +45,27 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
         (await _site.RunOnWebAsync("systemctl list-timers")).ShouldContain($"cavra-saved-{run}-");
     }
 
+    [Theory]
+    [InlineData("edit restart")]
+    [InlineData("edit stop start")]
+    [InlineData("stop edit start")]
+    [InlineData("halt edit restart")]
+    public async Task CheckFails_WrittenRollbackAmongAutomaticOnes_ServiceEndsWithItsOldFile(string order)
+    {
+        var steps = order.Split().Select(verb => verb switch
+        {
+            "edit" => "{command: sed -i s/443/8443/ /etc/web/web.conf, rollback: {command: sed -i s/8443/443/ /etc/web/web.conf}}",
+            "halt" => "{command: service web stop, rollback: {command: service web start}}",
+            _ => $"{{command: service web {verb}, rollback: auto}}",
+        });
+        var run = await _site.StartAsync($"hosts: mixed\nsteps: [{string.Join(", ", steps)}, {{command: ls /nowhere, on_failure: rollback}}]");
+
+        await _site.ApproveAsync(run, "failed");
+
+        (await _site.Hosts.RunCommandAsync("mixed", "sed -n 's/.*starting on port //p' /var/log/web.log; service web status >/dev/null && echo up"))
+            .Output.ShouldEndWith("8443\n443\nup\n");
+    }
+
     [Fact]
     public async Task Undo_DisabledAndStoppedService_RestoresLinksAndDependents()
     {
@@ -54,10 +75,10 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
             hosts: signed
             steps: [{command: sudo systemctl disable --now queue, rollback: auto}, {command: sudo systemctl enable queue, rollback: auto}]
             """);
-        await _site.ApproveAsync(run, "completed", needsTwo: true);
+        await _site.ApproveAsync(run, "completed");
         (await _site.RunOnWebAsync(Services)).ShouldStartWith("inactive\ninactive");
 
-        await _site.ApproveAsync(await _site.UndoAsync(run), "completed", needsTwo: true);
+        await _site.ApproveAsync(await _site.UndoAsync(run), "completed");
 
         (await _site.RunOnWebAsync(Services)).ShouldBe(start);
     }
@@ -89,7 +110,7 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
         await _site.RunOnWebAsync("echo ready >/etc/app-1; echo ready >/etc/app-2");
         var run = await _site.StartAsync("""
             steps:
-              - hosts: role=app
+              - hosts: [app-1, app-2]
                 rollout: {at_once: 1}
                 steps:
                   - {hosts: web-1, become: root, command: [sed, -i, s/ready/drained/, "/etc/{{host.name}}"], rollback: auto}

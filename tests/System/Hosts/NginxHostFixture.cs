@@ -8,7 +8,7 @@ namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>
 /// A server under the <c>team</c> preset, and a prod host on which a real systemd runs sshd and nginx. The host is in the inventory as
-/// <c>web-1</c> with a key, and as <c>signed</c> with certificates. <c>app-1</c> and <c>app-2</c> have no systemd.
+/// <c>web-1</c> with a key, and as <c>signed</c> with certificates. The other hosts have no systemd.
 /// </summary>
 public sealed class NginxHostFixture : IAsyncLifetime
 {
@@ -48,7 +48,7 @@ public sealed class NginxHostFixture : IAsyncLifetime
     {
         if (SkipReason is not null)
             return;
-        Hosts = await SshHostFixture.StartAsync([.. "web-1 app-1 app-2".Split().Select(
+        Hosts = await SshHostFixture.StartAsync([.. "web-1 app-1 app-2 mixed".Split().Select(
             name => new SshHostOptions(name) { HasWebServer = name != "web-1", Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" })]);
         Installation = await RunningInstallation.StartAsync(workerCount: 1, new Dictionary<string, string>(), "--policy", "team");
         Client = new(Installation);
@@ -67,7 +67,7 @@ public sealed class NginxHostFixture : IAsyncLifetime
         string[] add = ["host", "add", "--user", "deploy", "--env", "prod", "--yes"];
         await RunCliAsync([.. add, $"web-1={web.Address}", "--port", "2222", "--key-file", Hosts.KeyFile]);
         await RunCliAsync([.. add, $"signed={web.Address}", "--port", "2222", "--certificate"]);
-        await RunCliAsync([.. add, .. Hosts.All.Skip(1).Select(host => $"{host.Name}={host.Address}"), "--key-file", Hosts.KeyFile, "-l", "role=app"]);
+        await RunCliAsync([.. add, .. Hosts.All.Skip(1).Select(host => $"{host.Name}={host.Address}"), "--key-file", Hosts.KeyFile]);
     }
 
     public async ValueTask DisposeAsync()
@@ -114,11 +114,11 @@ public sealed class NginxHostFixture : IAsyncLifetime
     }
 
     /// <summary>Approves one request, after which the run must reach the state without asking again.</summary>
-    internal async Task<JsonNode> ApproveAsync(long run, string state, bool needsTwo = false)
+    internal async Task<JsonNode> ApproveAsync(long run, string state)
     {
         var step = (await WaitForAsync(run, "waiting_for_approval"))["current_step"]!.GetValue<int>();
         await Client.ApproveStepAsync(run, step);
-        if (needsTwo)
+        if ((await RunCliAsync("run", "show", $"{run}")).Contains("pending, requires 2", StringComparison.Ordinal))
             await Client.ApproveStepAsync(run, step, voter: "approver2");
         return await WaitForAsync(run, state);
     }

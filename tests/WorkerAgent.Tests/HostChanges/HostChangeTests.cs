@@ -172,6 +172,23 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
         (await rig.ShellAsync("cat a")).ShouldNotContain("new");
     }
 
+    [SshHostsTheory]
+    [InlineData("echo password=Approved111 >b", "echo password=Swapped222 >b")]
+    [InlineData("truncate -s 1M b", "echo more >>b")]
+    [InlineData("echo Approved111 >b; chown 59213 a; chmod 600 a", "echo Swapped222 >b")]
+    public async Task Step_HiddenContentChangedAfterPreview_DoesNotStart(string setup, string swap)
+    {
+        await using var rig = await StartAsync(FormatStep("cp @/b @/a", "preview: auto"));
+        await rig.ShellAsync(setup);
+        await rig.RunAsync(1);
+        rig.Output.ShouldNotContain("Approved111");
+        await rig.ShellAsync(swap);
+
+        (await rig.RunAsync(2)).Reason.ShouldBe(StepReason.DigestMismatch);
+
+        (await rig.ShellAsync("cat a")).Trim().ShouldBe("old");
+    }
+
     [SshHostsFact]
     public async Task Step_HostsSedDiffersFromPreview_IsRestored()
     {

@@ -21,7 +21,7 @@ public sealed class UnifiedDiffTests : IDisposable
             lines.Insert(random.Next(lines.Count + 1), "added");
             var after = expected[$"f{index}"] = string.Join('\n', lines) + (random.Next(3) == 0 ? "" : "\n");
             File.WriteAllText(Path.Combine(_folder, $"f{index}"), before);
-            UnifiedDiff.CountChangedLines(before, after).ShouldBeLessThanOrEqualTo(6);
+            UnifiedDiff.ListChangedLines(before, after).Count.ShouldBeLessThanOrEqualTo(6);
             patch += $"--- a/f{index}\n+++ b/f{index}\n{UnifiedDiff.FormatHunks(before, after)}";
         }
 

@@ -98,7 +98,7 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "approval.resolved" =>
                 $"step {FormatStepNumbers(payload, number)} {(payload.Approved ? "approved" : "rejected")}{(payload.Automatic ? " by policy" : "")}",
             "approval.expired" => $"approval of step {FormatStepNumbers(payload, number)} expired",
-            "execution.step.filled" => $"{name}: using {FormatResolvedValues(payload)}",
+            "execution.step.filled" when FormatResolvedValues(payload) is { Length: > 0 } values => $"{name}: using {values}",
             "execution.step.skipped" => $"{name}: skipped, {payload.Detail}",
             "execution.step.started" => $"{name}: started",
             "execution.step.file_changed" when !payload.IsRollback => $"step {number} changed {payload.Change.Path} on {payload.Host}",

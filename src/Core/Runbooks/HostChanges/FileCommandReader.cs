@@ -37,7 +37,7 @@ internal sealed class FileCommandReader(string program, ParsedCommandArguments a
         if (!Syntaxes.TryGetValue(program, out var syntax))
             return null;
         if (words.Any(word => word.Dynamic))
-            throw new UnsupportedShellException($"an argument of {program} that is computed at run time or has a wildcard");
+            throw new UnsupportedShellException($"an argument of {program} that is computed at run time or has a wildcard or ~");
         if (program == "chmod" && words is [{ Text: ['-', 'r' or 'w' or 'x' or 's' or 't', ..] }, ..])
             words = [new ShellWord("--"), .. words];
         return syntax.MatchArguments(words, out var parsed) switch

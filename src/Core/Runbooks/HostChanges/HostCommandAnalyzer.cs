@@ -182,9 +182,9 @@ public sealed class HostCommandAnalyzer
     private string ToPath(ShellWord word)
     {
         if (word.Dynamic || word.Text is "" or "-")
-            throw new UnsupportedShellException("a path that is computed at run time or has a wildcard");
+            throw new UnsupportedShellException("a path that is computed at run time or has a wildcard or ~");
         return HostPaths.Normalize(word.Text.StartsWith('/') || _context.Directory is null ? word.Text : $"{_context.Directory}/{word.Text}")
-            ?? throw new UnsupportedShellException($"the path {word.Text}, which is not a plain absolute path");
+            ?? throw new UnsupportedShellException($"the path {word.Text}, which is not a plain absolute path (write the full path, or set 'cwd')");
     }
 
     /// <summary>Returns what a command prints, or null if only the host can tell.</summary>

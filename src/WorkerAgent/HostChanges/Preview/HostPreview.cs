@@ -10,6 +10,8 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
 /// <param name="After">The same paths after the step.</param>
 internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Before, Dictionary<string, HostFile>? After) : IChangePreview
 {
+    internal string Fingerprint { get; init; } = "";
+
     /// <exception cref="PreviewException">The command would fail.</exception>
     internal static async Task<HostPreview> CalculateAsync(
         HostReport report, StepExecution step, PlannedHost host, PreviewContentReader contents, CancellationToken cancellationToken)
@@ -31,10 +33,11 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
             if (accounts.GetUser(owner.HostChange!.Account).IsRoot)
                 tree.ThrowIfOthersCanSwapChanges();
             var after = tree.TakeSnapshot();
-            var files = tree.ChangedPaths.Select(path => (path, before.GetValueOrDefault(path, HostFile.Absent), after[path]));
+            var files = tree.ChangedPaths.Select(path => (path, before.GetValueOrDefault(path, HostFile.Absent), after[path])).ToList();
             var services = operations.Where(operation => operation.Kind == HostOperationKind.Service)
                 .Select(operation => $"{operation.Name} service {operation.Target}");
-            return new(FileChangeFormatter.Format(files, services, step.Redactor.MaskText), before, after);
+            var text = FileChangeFormatter.Format(files, services, step.Redactor.MaskText);
+            return new(text, before, after) { Fingerprint = FileChangeFormatter.ComputeFingerprint(files) };
         }
         catch (PreviewException error) when (error.IsInaccessible)
         {

@@ -16,7 +16,7 @@ internal static class HostChangeRules
         if (step.HostChange is null)
             return null;
         var scope = new HostChangeScope(GetRunKey(session));
-        var neighbors = FindChangesOnSameHosts(step, session.Plan.Steps).Select(other => other.Number);
+        var neighbors = FindStepsOnSameHosts(step, session.Plan.Steps).Where(other => other.HostChange is not null).Select(other => other.Number);
         if (step.IsDryRun)
             return scope with { Steps = [.. neighbors.Where(number => number > step.Number && session.Steps[number - 1].IsAhead)] };
         if (!isRollback)
@@ -24,7 +24,7 @@ internal static class HostChangeRules
         var progress = session.Steps[step.Number - 1];
         return scope with
         {
-            Steps = [.. neighbors.Intersect(session.Rollback!.Remaining).Where(number => IsRestoredOnHosts(session.Plan.Steps[number - 1]))],
+            Steps = [.. ListRemainingRollbacks(session, step).TakeWhile(IsRestoredOnHosts).Select(other => other.Number)],
             UnconfirmedHosts = [.. ListChangedHosts(step, progress).Where(host => !HasCertainlyStarted(progress, host))],
             CheckStep = FindCheckToRepeat(session, step)?.Number,
         };
@@ -41,32 +41,24 @@ internal static class HostChangeRules
     /// <summary>Returns the failed check that the step's rollback repeats. A check on the worker waits for the last automatic rollback.</summary>
     public static PlannedStep? FindCheckToRepeat(Session session, PlannedStep step)
     {
+        if (!ListRemainingRollbacks(session, step).All(other => AreRestoredTogether(step, other)))
+            return null;
         var check = session.Plan.Steps.Skip(step.Number).LastOrDefault(
             later => later.IsRepeatableCheck && session.Steps[later.Number - 1] is { State: StepState.Failed, Outcome: StepOutcome.Failed });
         var isLast = session.Rollback?.Remaining.All(number => number == step.Number || !IsRestoredOnHosts(session.Plan.Steps[number - 1]));
         return check is { Hosts.IsDefaultOrEmpty: true } && isLast != true ? null : check;
     }
 
-    /// <summary>
-    /// A host restores all files of one user before it activates a service. Files that other users changed need their own login, so their steps
-    /// move ahead of the service's.
-    /// </summary>
-    /// <param name="steps">The steps to roll back, newest first.</param>
-    public static ImmutableArray<int> OrderFilesBeforeServices(SessionPlan plan, ImmutableArray<int> steps)
-    {
-        var changes = steps.Select(number => plan.Steps[number - 1]).Where(IsRestoredOnHosts).ToList();
-        if (changes.DistinctBy(step => step.HostChange!.Account).Count() <= 1)
-            return steps;
-        return [.. steps.SelectMany(number => ListOtherUsersFiles(plan.Steps[number - 1]).Append(number)).Distinct()];
+    /// <summary>Returns whether one call to a host can restore the other step along with this automatic one.</summary>
+    public static bool AreRestoredTogether(PlannedStep step, PlannedStep other) =>
+        IsRestoredOnHosts(other) && other.HostChange!.Account == step.HostChange?.Account;
 
-        IEnumerable<int> ListOtherUsersFiles(PlannedStep step) => !IsRestoredOnHosts(step) || !step.HostChange!.HasServices ? []
-            : FindChangesOnSameHosts(step, changes).Where(other => !other.HostChange!.HasServices)
-                .Where(other => other.HostChange!.Account != step.HostChange.Account).Select(other => other.Number);
+    public static IEnumerable<PlannedStep> FindStepsOnSameHosts(PlannedStep step, IEnumerable<PlannedStep> candidates)
+    {
+        var hosts = (step.Hosts.IsDefault ? [] : step.Hosts).Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
+        return candidates.Where(other => other is { Hosts.IsDefault: false, IsDryRun: false } && other.Hosts.Any(host => hosts.Contains(host.Name)));
     }
 
-    private static IEnumerable<PlannedStep> FindChangesOnSameHosts(PlannedStep step, IEnumerable<PlannedStep> candidates)
-    {
-        var hosts = step.Hosts.Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
-        return candidates.Where(other => other is { HostChange: not null, IsDryRun: false } && other.Hosts.Any(host => hosts.Contains(host.Name)));
-    }
+    private static IEnumerable<PlannedStep> ListRemainingRollbacks(Session session, PlannedStep step) =>
+        FindStepsOnSameHosts(step, (session.Rollback?.Remaining ?? []).Select(number => session.Plan.Steps[number - 1]));
 }

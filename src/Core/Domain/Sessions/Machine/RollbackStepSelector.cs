@@ -22,6 +22,6 @@ internal static class RollbackStepSelector
         var found = ImmutableArray.CreateBuilder<int>();
         for (var number = session.Steps.Length; number >= 1; number--)
             if (CanRollBack(session, number) && predicate(number, session.Plan.Steps[number - 1].Rollback!)) found.Add(number);
-        return HostChangeRules.OrderFilesBeforeServices(session.Plan, found.DrainToImmutable());
+        return HostRollbackOrder.PutFilesBeforeServices(session.Plan, found.DrainToImmutable());
     }
 }

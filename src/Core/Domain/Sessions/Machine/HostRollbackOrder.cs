@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Sessions;
+using static Cavra.Actors.Domain.Sessions.Machine.HostChangeRules;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>
+/// Orders rollbacks so that a service is activated after its files are back. A host ensures this for the automatic steps of one user. Written
+/// rollbacks and the files of other users need their own calls, so their steps move ahead of the service's.
+/// </summary>
+internal static class HostRollbackOrder
+{
+    private static readonly char[] WordSeparators = [' ', '\t', '\n', ';', '&', '|', '/', '"', '\''];
+
+    /// <param name="numbers">The steps to roll back, newest first.</param>
+    public static ImmutableArray<int> PutFilesBeforeServices(SessionPlan plan, ImmutableArray<int> numbers)
+    {
+        var steps = numbers.Select(number => plan.Steps[number - 1]).ToList();
+        if (!steps.Exists(RestoresServices) || steps.DistinctBy(step => (IsRestoredOnHosts(step), step.HostChange?.Account)).Count() == 1)
+            return numbers;
+        return [.. steps.SelectMany(step => ListStepsToMoveAhead(step, steps).Append(step)).Select(step => step.Number).Distinct()];
+    }
+
+    private static bool RestoresServices(PlannedStep step) => IsRestoredOnHosts(step) && step.HostChange!.HasServices;
+
+    private static IEnumerable<PlannedStep> ListStepsToMoveAhead(PlannedStep step, List<PlannedStep> steps)
+    {
+        if (!RestoresServices(step))
+            return [];
+        var earlier = FindStepsOnSameHosts(step, steps).Where(other => other.Number < step.Number).ToList();
+        // If an earlier step stopped the service, that step's rollback activates it.
+        var activates = ListServices(step, "restart", "reload", "stop").Any(service => !earlier.Exists(other => Stops(other, service)));
+        var files = earlier.Where(other => !RestoresServices(other)).TakeWhile(other => activates || IsRestoredOnHosts(other)).ToList();
+        return files.Take(files.FindLastIndex(other => !AreRestoredTogether(step, other)) + 1);
+    }
+
+    private static bool Stops(PlannedStep step, string service)
+    {
+        if (IsRestoredOnHosts(step))
+            return ListServices(step, "stop").Contains(service);
+        var words = step.Command.Argv.SelectMany(argument => argument.Split(WordSeparators)).Select(RemoveUnitSuffix).ToList();
+        return words.Contains("stop") && words.Contains(service);
+    }
+
+    private static IEnumerable<string> ListServices(PlannedStep step, params string[] verbs) => step.HostChange!.Items
+        .Where(item => item.Action == HostChangeItem.Service && verbs.Contains(item.Name)).Select(item => RemoveUnitSuffix(item.Target));
+
+    private static string RemoveUnitSuffix(string name) => name.Replace(".service", "", StringComparison.Ordinal);
+}
