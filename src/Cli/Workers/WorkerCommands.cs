@@ -48,6 +48,8 @@ internal static class WorkerCommands
         };
         var environment = new Option<string?>("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" };
         var command = new Command("list", "List workers") { state, environment };
+        // The built-in capabilities come from the runbook model, which the native CLI omits.
+        if (!ManagedCliLauncher.IsManagedProcess) return command.WithApiOptions(context).DelegateToManagedCli();
         return command.WithApiHandler(context, "viewer", async call =>
         {
             var page = await call.Client.Workers.GetAsync(
