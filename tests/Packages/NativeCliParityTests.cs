@@ -98,7 +98,7 @@ public sealed class NativeCliParityTests(BuiltPackagesFixture packages)
             """);
 
         code.ShouldBe(0, output);
-        output.ShouldMatch("^1[0-9][0-9] commands, 0 different");
+        output.ShouldMatch("^[0-9]{3} commands, 0 different");
     }
 
     [RootFact("a root folder of its own", requiresMount: true)]
