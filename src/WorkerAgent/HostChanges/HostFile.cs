@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Cavra.Actors.Wire;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 

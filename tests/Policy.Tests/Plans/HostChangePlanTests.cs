@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Workers.Channel;
