@@ -59,6 +59,7 @@ public sealed class NginxHostFixture : IAsyncLifetime
         var script = Path.Combine(WorkingCopy.Root, "tests/WorkerAgent.Tests/Sandbox/Units/service-manager.sh");
         _systemd = Process.Start(new ProcessStartInfo("/bin/sh", [script, web.Root])
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             Environment = { ["JOIN_NETWORK"] = Hosts.GetNetworkNamespace("web-1") },

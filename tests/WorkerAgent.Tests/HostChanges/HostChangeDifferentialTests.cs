@@ -1,4 +1,3 @@
-using System.Globalization;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
@@ -123,7 +122,8 @@ public sealed class HostChangeDifferentialTests(SandboxFixture sandbox, ChangeHo
                 continue;
             var names = (old?.Names ?? name).Split('|');
             names.Any(records.ContainsKey).ShouldBeTrue($"{name} is not in the evidence");
-            (shown is null || names.Any(shown.Contains)).ShouldBeTrue($"{name} is not in the preview:\n{preview}");
+            var linkedNames = names.Concat((after.Entries.GetValueOrDefault(name)?.Names ?? name).Split('|'));
+            (shown is null || linkedNames.Any(shown.Contains)).ShouldBeTrue($"{name} is not in the preview:\n{preview}");
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;

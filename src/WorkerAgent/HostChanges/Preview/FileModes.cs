@@ -16,7 +16,7 @@ internal static partial class FileModes
     internal static UnixFileMode? Apply(string text, HostFile file, UnixFileMode umask, UnixFileMode keptBits)
     {
         if (OctalRegex().IsMatch(text))
-            return (UnixFileMode)Convert.ToInt32(text, 8) | (text.Length > 4 || keptBits == 0 ? 0 : file.Mode & keptBits);
+            return (UnixFileMode)Convert.ToInt32(text, 8) | (text.Length > 4 || keptBits == UnixFileMode.None ? 0 : file.Mode & keptBits);
         if ((int?)file.Mode is not { } mode)
             return null;
         foreach (var clause in text.Split(',').Select(part => ClauseRegex().Match(part)))

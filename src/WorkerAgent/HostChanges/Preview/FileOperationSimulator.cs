@@ -55,14 +55,14 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
     private void Create(string path, HostFileKind kind, UnixFileMode? mode, string? linkTarget = null)
     {
         var parent = tree.GetParent(path);
-        var inherited = (parent.Mode & UnixFileMode.SetGroup) ?? 0;
+        var inherited = (parent.Mode & UnixFileMode.SetGroup) ?? UnixFileMode.None;
         var isDirectory = kind == HostFileKind.Directory;
-        mode = parent.HasDefaultAcl ? null : (mode & ~_user.Umask) | (isDirectory ? inherited : 0);
+        mode = parent.HasDefaultAcl ? null : (mode & ~_user.Umask) | (isDirectory ? inherited : UnixFileMode.None);
         tree.Replace(path, new(kind)
         {
             Mode = kind == HostFileKind.Link ? FileModes.All : mode,
             User = _user.User,
-            Group = inherited != 0 ? parent.Group : _user.Group,
+            Group = inherited != UnixFileMode.None ? parent.Group : _user.Group,
             Digest = kind == HostFileKind.File ? HostFile.ComputeDigest([]) : linkTarget,
             Content = kind == HostFileKind.File ? [] : null,
             HasDefaultAcl = isDirectory && parent.HasDefaultAcl,
@@ -159,7 +159,8 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         Create(path, HostFileKind.File, 0);
         SetContent(path, source.Content, source.Digest);
         ChangeOwner(path, operation);
-        tree.Update(path, tree[path] with { Mode = FileModes.Apply(operation.Mode!, tree[path] with { Mode = 0 }, 0, 0) });
+        var installed = tree[path] with { Mode = UnixFileMode.None };
+        tree.Update(path, installed with { Mode = FileModes.Apply(operation.Mode!, installed, UnixFileMode.None, UnixFileMode.None) });
     }
 
     private void Move(HostOperation operation)
@@ -219,7 +220,8 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
     private void ChangeMode(string path, string text)
     {
         var file = tree[path];
-        var mode = FileModes.Apply(text, file, _user.Umask, file.Kind == HostFileKind.Directory && !accounts.UsesBusyBox ? FileModes.SetIds : 0);
+        var keptBits = file.Kind == HostFileKind.Directory && !accounts.UsesBusyBox ? FileModes.SetIds : UnixFileMode.None;
+        var mode = FileModes.Apply(text, file, _user.Umask, keptBits);
         tree.Update(path, file with { Mode = _user.CanUseGroup(file.Group) ? mode : mode & ~UnixFileMode.SetGroup });
     }
 

@@ -27,7 +27,7 @@ internal sealed class HostAccounts(HostReport report)
     {
         var line = FindLine("user", name ?? _host[0]) ?? throw PreviewException.ForFailure($"the user {name}", "does not exist");
         // By default, sudo adds 022 to the login user's umask.
-        var umask = (UnixFileMode)Convert.ToInt32(_host[1], 8) | (line[1] == _host[0] ? 0 : FileModes.WritableByOthers);
+        var umask = (UnixFileMode)Convert.ToInt32(_host[1], 8) | (line[1] == _host[0] ? UnixFileMode.None : FileModes.WritableByOthers);
         return new(ToIdentity(line), GetIdentity("group", line[2]), line[3].Split(' '), umask);
     }
 

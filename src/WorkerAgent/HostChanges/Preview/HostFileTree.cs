@@ -95,7 +95,7 @@ internal sealed class HostFileTree
             for (var child = path; child != "/"; child = HostPaths.GetParent(child))
             {
                 var parent = this[HostPaths.GetParent(child)];
-                var isProtected = (parent.Mode & FileModes.WritableByOthers) is null or 0
+                var isProtected = (parent.Mode & FileModes.WritableByOthers) is null or UnixFileMode.None
                     || ((parent.Mode & UnixFileMode.StickyBit) != 0 && this[child].User.Id == 0);
                 if (parent.User.Id != 0 || !isProtected)
                     throw new PreviewException($"root cannot safely restore {path}, because users other than root can replace files in "
