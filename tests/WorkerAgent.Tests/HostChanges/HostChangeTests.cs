@@ -232,6 +232,7 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
         rig.Plan("root", FormatStep(Edit));
         await rig.RunAsync(1);
         await File.WriteAllTextAsync(earlier + "/expires", "1\n", TestContext.Current.CancellationToken);
+        File.Delete(earlier + "/../.swept");
 
         await rig.RunAsync(1);
 

@@ -10,7 +10,10 @@ export LC_ALL=C TZ=UTC0 PATH="$PATH:/usr/sbin:/sbin"
 tab='	'
 newline='
 '
-me=$(id -u) || exit
+# Starting programs takes most of a call's time, so the shell does what it can itself.
+me=''
+{ while read -r field _ me _ && [ "$field" != Uid: ]; do :; done </proc/self/status; } 2>/dev/null
+[ -n "$me" ] || me=$(id -u) || exit
 content_budget=4194304
 
 say() {

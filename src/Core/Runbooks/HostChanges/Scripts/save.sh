@@ -42,10 +42,13 @@ copy_file() {
   [ "$kind" = link ] || : >"$2.basic"
 }
 
+# is_copy_exact RECORD PATH
 is_copy_exact() {
   local original="$attributes" attributes
   [ ! -e "$1.basic" ] || return 1
-  [ "$me" = 0 ] || [ "$(stat -c '%a %u %g' -- "$1.copy")" = "$mode $uid $gid" ] || return 1
+  if [ "$me" != 0 ] && { [ "$uid" != "$me" ] || [ ! -G "$2" ] || [ "$kind" = link ] || [ ${#mode} = 4 ]; }; then
+    [ "$(stat -c '%a %u %g' -- "$1.copy")" = "$mode $uid $gid" ] || return 1
+  fi
   [ "$original" != - ] || return 0
   read_attributes "$1.copy"
   [ "$attributes" = "$original" ]
@@ -53,7 +56,7 @@ is_copy_exact() {
 
 # A hard link keeps what a copy cannot: the other names of the file, and attributes that this user or these tools cannot set.
 keep_inode() {
-  if { [ "$links" = 1 ] || [ "$kind" = link ]; } && is_copy_exact "$2"; then return; fi
+  if { [ "$links" = 1 ] || [ "$kind" = link ]; } && is_copy_exact "$2" "$1"; then return; fi
   if [ "$kind" = link ] || ! ln -- "$1" "$2.link" 2>/dev/null; then : >"$2.inexact"; fi
 }
 
@@ -184,7 +187,9 @@ item() {
 }
 
 remove_expired_runs() {
-  local other expires
+  local other expires minute
+  if read -r minute 2>/dev/null <"$base/.swept" && [ "$minute" = $((now / 60)) ]; then return; fi
+  echo $((now / 60)) >"$base/.swept"
   set +f
   set -- "$base"/*
   set -f
