@@ -189,6 +189,24 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
         (await rig.ShellAsync("cat a")).Trim().ShouldBe("old");
     }
 
+    [SshHostsTheory]
+    [InlineData("gnu", "echo new >b; chmod 444 a", "cp -f @/b @/a")]
+    [InlineData("busybox", "echo new >b; chmod 444 a", "cp -f @/b @/a")]
+    [InlineData("busybox", "ln -s a b", "mv @/b @/a")]
+    public async Task Step_UnusualDestination_MatchesItsPreviewAndIsRestored(string host, string setup, string command)
+    {
+        await using var rig = await StartAsync(FormatStep("true"), host);
+        rig.Plan(null, FormatStep(command, "preview: auto"));
+        await rig.ShellAsync($"{setup}; chown -Rh 59213:59213 .");
+        var start = await TreeSnapshot.TakeAsync(rig);
+        await rig.RunAsync(1);
+
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+        (await rig.RollBackAsync(2)).Detail.ShouldBeNull();
+
+        start.ListDifferences(await TreeSnapshot.TakeAsync(rig)).ShouldBeEmpty();
+    }
+
     [SshHostsFact]
     public async Task Step_HostsSedDiffersFromPreview_IsRestored()
     {

@@ -135,6 +135,10 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         var path = FindDestination(operation);
         if (operation.Has("n") && tree[path].Exists)
             return;
+        // With -f, a destination that cannot be opened is replaced.
+        if (operation.Has("f") && !_user.IsRoot && tree[tree.Resolve(path, true)] is { Kind: HostFileKind.File } existing
+            && existing.User.Id == _user.User.Id && (existing.Mode & UnixFileMode.UserWrite) == UnixFileMode.None)
+            tree.Replace(path, HostFile.Absent);
         // Only BusyBox writes through a link whose target is missing, and empties the source if the link leads to it.
         if (source.Kind == HostFileKind.File && accounts.UsesBusyBox && tree[path].Kind == HostFileKind.Link)
         {

@@ -140,6 +140,8 @@ replace_file() {
   attempt "$path" mkdir -- "$stage"
   staged=$stage
   if [ -e "$1.link" ]; then attempt "$path" ln -- "$1.link" "$stage/$name"; else attempt "$path" cp -a -- "$1.copy" "$stage/$name"; fi
+  # BusyBox cannot move a file onto a loop of links.
+  [ -e "$path" ] || rm -f -- "$path"
   attempt "$path" mv -f -- "$stage/$name" "${path%/*}/"
   rm -rf -- "$stage"
   staged=''
