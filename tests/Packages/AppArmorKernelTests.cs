@@ -23,7 +23,7 @@ public sealed class AppArmorKernelTests(BuiltPackagesFixture packages)
           for attempt in 1 2 3; do
             code=0
             systemd-run --quiet --wait --pipe -p Delegate=yes -p User=$user "$@" $worker --check-sandbox >/tmp/said || code=$?
-            grep -Eq "did not end within|has timed out" /tmp/said || break
+            grep -Eq "did not (end|finish) within|has timed out" /tmp/said || break
           done
           cat /tmp/said
           echo "exit code $code"
