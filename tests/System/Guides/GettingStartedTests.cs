@@ -29,7 +29,7 @@ public sealed partial class GettingStartedTests : IAsyncLifetime
 
         runs.Select(DescribeOutcome).ShouldBe(["rb-host-health completed", "rb-failing-rollback failed"]);
         runs[1]["reason"]!.ToString().ShouldBe("rolled_back");
-        await RunLineAsync("./cavra runbook validate rb-restart-nginx.yaml");
+        await RunLineAsync("./cavra runbook validate rb-tune-nginx.yaml");
     }
 
     [Fact]

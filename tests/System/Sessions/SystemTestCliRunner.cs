@@ -20,7 +20,13 @@ internal static class SystemTestCliRunner
             Out = output,
             Error = output,
             In = TextReader.Null,
-            GetVariable = name => name == "CAVRA_DATA" ? data.Root : name == "PATH" ? Environment.GetEnvironmentVariable(name) : null,
+            GetVariable = name => name switch
+            {
+                "CAVRA_DATA" => data.Root,
+                // Adding a host runs ssh-keyscan. Tests of other commands rely on finding no programs.
+                "PATH" when arguments is ["host", "add", ..] => Environment.GetEnvironmentVariable(name),
+                _ => null,
+            },
             CurrentDirectory = folder,
         };
         return (await CliApplication.RunAsync(arguments, context), output.ToString());
