@@ -8,6 +8,7 @@ using Cavra.Actors.Cli.Backups;
 using Cavra.Actors.Cli.BreakGlass;
 using Cavra.Actors.Cli.Completion;
 using Cavra.Actors.Cli.Credentials;
+using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Dev.Cluster;
 using Cavra.Actors.Cli.Dev.Demo;
 using Cavra.Actors.Cli.Dev.GameDay;
@@ -54,6 +55,7 @@ internal static class CliApplication
         ("investigate", InvestigateCommand.Create),
         ("investigation", InvestigationCommands.Create),
         ("do", DoCommand.Create),
+        ("sql", SqlCommand.Create),
         ("approve", ApprovalCommands.CreateApproveCommand),
         ("reject", ApprovalCommands.CreateRejectCommand),
         ("approvals", context => ApprovalListCommand.Create(context, "approvals")),
@@ -66,6 +68,7 @@ internal static class CliApplication
         ("credential", CredentialCommands.Create),
         ("host", HostCommands.Create),
         ("kube", KubeCommands.Create),
+        ("db", DatabaseCommands.Create),
         ("source", SourceCommands.Create),
         ("schedule", ScheduleCommands.Create),
         ("hook", HookCommands.Create),

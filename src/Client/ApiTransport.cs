@@ -15,6 +15,9 @@ public sealed record ApiCall(HttpMethod Method, string Path)
 
     /// <summary>The version that the resource must still have.</summary>
     public string? IfMatch { get; init; }
+
+    /// <summary>The <c>Prefer</c> header, such as <c>wait=5</c> to delay the response until a new run ends.</summary>
+    public string? Prefer { get; init; }
 }
 
 /// <summary>Sends requests to one server. Derive from it to renew tokens, trust a private CA or observe retries.</summary>
@@ -141,6 +144,7 @@ public class ApiTransport(Uri server, string token, HttpMessageHandler? handler 
     {
         var request = new HttpRequestMessage(call.Method, BuildUrl(call.Path)) { Content = call.Body };
         AddHeader(request, ApiOptions.IdempotencyKeyHeader, call.IdempotencyKey);
+        AddHeader(request, "Prefer", call.Prefer);
         AddHeader(request, ApiOptions.IfMatchHeader, call.IfMatch is null ? null : $"\"{call.IfMatch}\"");
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", await GetTokenAsync(null, cancellationToken).ConfigureAwait(false));
         return request;

@@ -179,6 +179,8 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Credentials);
         services.AddStore(s => s.Hosts);
         services.AddStore(s => s.KubeClusters);
+        services.AddStore(s => s.Databases);
+        services.AddStore(s => s.SqlResults);
         services.AddStore(s => s.Sources);
         services.AddStore(s => s.InputFiles);
         services.AddStore(s => s.KeptFiles);

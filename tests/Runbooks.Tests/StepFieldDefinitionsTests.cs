@@ -50,6 +50,9 @@ public sealed class StepFieldDefinitionsTests
         ["cluster"] = "cluster: eu",
         ["namespace"] = "namespace: shop, cluster: eu",
         ["lock"] = "lock: false",
+        ["sql"] = "sql: SELECT 1, database: shop",
+        ["database"] = "sql: SELECT 1, database: shop",
+        ["max_rows"] = "sql: DELETE FROM t, database: shop, max_rows: 5",
         ["services"] = "services: [nginx], connector: host",
         ["id"] = "id: found",
         ["outputs"] = "outputs: [{name: a, file: b, json: /c, pattern: d}], id: found",
@@ -75,7 +78,7 @@ public sealed class StepFieldDefinitionsTests
     {
         var step = LoadExampleStep(name);
 
-        SerializeStep(step).ShouldContain($"\"{name}\":");
+        SerializeStep(step).ShouldContain(name == "sql" ? "SELECT 1" : $"\"{name}\":");
         GetNonDefaultProperties(step).ShouldNotBeEmpty();
     }
 
@@ -145,7 +148,7 @@ public sealed class StepFieldDefinitionsTests
         var example = Examples.GetValueOrDefault(name) ?? (field.Shape is TextShape ? $"{name}: a" : null);
         example.ShouldNotBeNull($"say above what a step with {name} looks like");
         var head = example.StartsWith("name:", StringComparison.Ordinal) ? "" : "name: One, ";
-        var tail = example.StartsWith("command:", StringComparison.Ordinal) || example.StartsWith("ask:", StringComparison.Ordinal) ? "" : ", command: [echo]";
+        var tail = example.Split(':')[0] is "command" or "ask" or "sql" ? "" : ", command: [echo]";
         var text = $"{{runbook_id: rb-a, title: T, steps: [{{{head}{example}{tail}}}]}}";
         var loaded = field.IsStoredOnly
             ? RunbookLoader.LoadStored($$"""{"runbook_id":"rb-a","title":"T","steps":[{"name":"One","command":["echo"],{{example}}}]}""")

@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Endpoints.BreakGlass;
 using Cavra.Actors.ApiHost.Endpoints.Changes;
 using Cavra.Actors.ApiHost.Endpoints.Comments;
 using Cavra.Actors.ApiHost.Endpoints.Credentials;
+using Cavra.Actors.ApiHost.Endpoints.Databases;
 using Cavra.Actors.ApiHost.Endpoints.Demo;
 using Cavra.Actors.ApiHost.Endpoints.Evidence;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
@@ -83,6 +84,7 @@ internal static class ApiFeatureExtensions
         routes.MapCredentialEndpoints();
         routes.MapHostEndpoints();
         routes.MapKubeClusterEndpoints();
+        routes.MapDatabaseEndpoints();
         routes.MapSourceEndpoints();
         routes.MapPeopleEndpoints();
         routes.MapAccountRequestEndpoints();

@@ -4,6 +4,7 @@ using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Assurance;
 using Cavra.Actors.ApiHost.Endpoints.Credentials;
+using Cavra.Actors.ApiHost.Endpoints.Databases;
 using Cavra.Actors.ApiHost.Endpoints.Demo;
 using Cavra.Actors.ApiHost.Endpoints.Diagnostics;
 using Cavra.Actors.ApiHost.Endpoints.Evidence;
@@ -28,6 +29,7 @@ using Cavra.Actors.Application.Retention;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Importers.Inventories;
@@ -118,6 +120,8 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(Page<Credential>))]
 [JsonSerializable(typeof(Page<InventoryHost>))]
 [JsonSerializable(typeof(Page<KubernetesCluster>))]
+[JsonSerializable(typeof(Page<InventoryDatabase>))]
+[JsonSerializable(typeof(DatabaseGrants))]
 [JsonSerializable(typeof(Page<ServiceAccount>))]
 [JsonSerializable(typeof(NewTokenAnswer))]
 [JsonSerializable(typeof(AgentStopAnswer))]

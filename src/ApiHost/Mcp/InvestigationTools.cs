@@ -60,12 +60,7 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
         [Description("The next_cursor value from the previous page.")] string? cursor = null)
     {
         var response = await api.GetAsync("/api/v1/kube-clusters", ("limit", "200"), ("cursor", cursor));
-        if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
-        string[] fields = ["name", "environment", "default_namespace", "namespaces", "labels"];
-        var clusters = response.Json["items"]!.AsArray()
-            .Select(cluster => new JsonObject(fields.Select(field => KeyValuePair.Create(field, cluster![field]?.DeepClone()))));
-        return ToolResultFactory.FromJson(
-            new JsonObject { ["items"] = new JsonArray([.. clusters]), ["next_cursor"] = response.Json["next_cursor"]?.DeepClone() });
+        return ToolResultFactory.FromPage(response, "name", "environment", "default_namespace", "namespaces", "labels");
     }
 
     [McpServerTool(Name = "close_investigation", Title = "Close an investigation", Destructive = false, Idempotent = true, OpenWorld = false)]

@@ -40,6 +40,7 @@ internal static class McpEndpointExtensions
             .WithTools<RunPageTools>()
             .WithTools<HostTools>()
             .WithTools<InvestigationTools>()
+            .WithTools<DatabaseTools>()
             .WithRequestFilters(filters =>
                 filters.AddCallToolFilter(LargeToolResultStream.CreateToolCallFilter)
                     .AddCallToolFilter(ToolResultRedactor.CreateToolCallFilter).AddCallToolFilter(ToolSchemaValidator.CreateToolCallFilter)

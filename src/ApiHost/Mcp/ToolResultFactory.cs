@@ -33,6 +33,16 @@ internal static class ToolResultFactory
         return result;
     }
 
+    /// <summary>Creates the result for a page of an API list, with only some fields of each item.</summary>
+    public static CallToolResult FromPage(InProcessResponse response, params string[] fields)
+    {
+        if (!response.IsSuccess) return FromErrorResponse(response);
+        var page = response.Json;
+        var items = page["items"]!.AsArray()
+            .Select(item => new JsonObject(fields.Select(field => KeyValuePair.Create(field, item![field]?.DeepClone()))));
+        return FromJson(new JsonObject { ["items"] = new JsonArray([.. items]), ["next_cursor"] = page["next_cursor"]?.DeepClone() });
+    }
+
     /// <summary>Creates an error result for an invalid argument.</summary>
     public static CallToolResult ForInvalidArgument(string argument, string problem)
     {

@@ -20,6 +20,11 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
             {
                 BodyMediaTypes = ["application/octet-stream"],
             });
+        group.MapPut("/{worker_id}/sessions/{id}/sql-results", context => HandleRequestAsync(context, SavedObjectAction.SaveResult),
+            CreateDoc("Store a page of the rows that a database returned to the current step", ApiError.FileTooLarge, ApiError.FilesFull) with
+            {
+                BodyMediaTypes = ["application/octet-stream"],
+            });
         group.MapGet(Path, context => HandleRequestAsync(context, SavedObjectAction.LoadPrevious),
             CreateDoc("Get the saved copy of the next Kubernetes object to restore during a step's rollback", ApiError.DigestMismatch) with
             {
@@ -50,7 +55,7 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
         var position = query.GetInteger("position", null, 1, long.MaxValue) ?? ReportMissing(query, "position");
         if (!await query.ValidateOrWriteProblemAsync() || await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } session)
             return;
-        var content = action == SavedObjectAction.Save
+        var content = action is SavedObjectAction.Save or SavedObjectAction.SaveResult
             ? await FileUploadReader.ReadOrWriteProblemAsync(context, SavedObject.MaxBytes, ApiError.FileTooLarge)
             : [];
         if (content is null) return;

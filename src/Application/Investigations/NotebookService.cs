@@ -97,6 +97,8 @@ public sealed class NotebookService(
         var notebook = BuildNotebook(stored, history);
         if (notebook.Cells.FirstOrDefault(c => c.Block?.Id == blockId)?.Block is not { } block)
             return EditResult<AdHocCommand>.ForInvalidField("block", DescribeMissingBlock(blockId));
+        if (FindSqlProblem(block, command) is var (field, problem))
+            return EditResult<AdHocCommand>.ForInvalidField(field, problem);
         if (!isPreview && history.FindPendingChange(idempotencyKey) is { } pending)
             return EditResult<AdHocCommand>.FromRefusal(ApiError.CommandsRunning,
                 $"Run {pending.Id} is still active and may change this block's variables or working directory. Wait for that run to finish, or cancel it.");
@@ -114,6 +116,19 @@ public sealed class NotebookService(
         // The inputs link the run to its block, and inputs that are too large are not stored.
         return GivenInputs.CreateIfStorable(command.ToInputs()) is not null ? new(command)
             : EditResult<AdHocCommand>.ForInvalidField("command", "is too long for one command block; split it into several blocks");
+    }
+
+    private static (string Field, string Problem)? FindSqlProblem(CommandBlock block, AdHocCommand command)
+    {
+        if (block.Shell != CommandBlock.SqlShell)
+            return command.Database is null ? null : ("database", "is allowed only for a SQL block");
+        if (command.Database is null)
+            return ("database", "is required, because the block is SQL");
+        // Otherwise PASSWORD '<password>' would set the password to the placeholder.
+        var sql = command.Text + command.Rollback;
+        return block.Placeholders.FirstOrDefault(p => p.IsSecret && p.Value != "" && sql.Contains(p.Text, StringComparison.Ordinal)) is { } secret
+            ? ("command", $"cannot contain the secret {secret.Text}, because everyone who can view the run sees its SQL")
+            : null;
     }
 
     private Notebook BuildNotebook(StoredInvestigation stored, NotebookHistory history)

@@ -46,7 +46,9 @@ public static class PausedSessionCommandRules
             return EditResult<AdHocCommand>.ForInvalidField("hosts", $"{disallowedHost} is not one of the run's hosts; allowed hosts: {allowed}");
         }
 
-        AdHocCommand ApplyDefaultHosts(AdHocCommand item) => item is { Hosts.IsEmpty: true, Cluster: null } ? item with { Hosts = hosts } : item;
+        AdHocCommand ApplyDefaultHosts(AdHocCommand item) => item is { Hosts.IsEmpty: true, Cluster: null, Database: null }
+            ? item with { Hosts = hosts }
+            : item;
         var onHosts = ApplyDefaultHosts(command) with { Then = [.. command.Then.Select(ApplyDefaultHosts)] };
         return new(onHosts.WithDefaultCluster(clusters.FirstOrDefault()));
     }

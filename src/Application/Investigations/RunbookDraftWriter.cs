@@ -94,6 +94,8 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
             Become = GetInput("become"),
             Timeout = GetInput("timeout"),
             Cluster = GetInput("cluster"),
+            Database = isCommand ? GetInput("database") : null,
+            MaxRows = isCommand ? inputs.GetValueOrDefault("max_rows") : null,
             Namespace = GetInput("namespace"),
             Block = isCommand && GetInput(NotebookBlockRef.IdInput) is { } block
                 ? new(block, GetInput("shell") ?? "bash", GetInput("template") ?? commandText)

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Identity;
@@ -14,11 +14,10 @@ namespace Cavra.Actors.Application.ReversibleChanges;
 /// Keeps the objects that steps with <c>rollback: auto</c> save. A worker can save objects only while it runs the step, and can
 /// load them only while it rolls back or undoes the run. The objects may hold secrets, so they are encrypted with a key that is derived for the run.
 /// </summary>
-public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore store, SealedValueService values, IAuditLog audit, TimeProvider time)
+public sealed class SavedObjectService(
+    IGrainFactory grains, ISavedObjectStore store, SqlResultService results, SealedValueService values, IAuditLog audit, TimeProvider time)
 {
-    private const int NonceBytes = 12;
-    private const int TagBytes = 16;
-    private const int HeaderBytes = NonceBytes + TagBytes;
+    private readonly SavedObjectCipher _cipher = new(values, "saved-objects");
 
     /// <summary>Performs a worker's request. Only <see cref="SavedObjectAction.LoadPrevious"/> returns an object.</summary>
     public async Task<(SavedObject? Found, Refusal? Refusal)> HandleRequestAsync(
@@ -27,6 +26,8 @@ public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore s
         var view = await grains.GetGrain<IExecutionSession>(request.Session.Value).GetViewAsync();
         if (view is null || view.WorkerId != worker)
             return (null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker."));
+        if (request.Action == SavedObjectAction.SaveResult)
+            return (null, await results.SavePageAsync(worker, view, request));
         var current = view.State == SessionState.Executing ? view.Steps.FirstOrDefault(s => s.StepNumber == view.CurrentStep) : null;
         var id = new SavedObjectId(view.TenantId, current?.Undo?.Run ?? request.Session, request.StepNumber, request.Position);
         var (found, refusal) = (current?.Undo is null ? FindRefusal(view, request) : FindUndoRefusal(current, request)) is { } refused
@@ -84,11 +85,11 @@ public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore s
             switch (request.Action)
             {
                 case SavedObjectAction.Save:
-                    return (null, await store.TrySaveAsync(id, worker, await EncryptAsync(id, request.Content)) ? null : Refusal.Create(
+                    return (null, await store.TrySaveAsync(id, worker, await _cipher.EncryptAsync(id, request.Content)) ? null : Refusal.Create(
                         ApiError.FilesFull,
                         $"A run can save at most {SavedObject.MaxPerRun} objects and {SavedObject.MaxBytesPerRun >> 20} MiB. Split the change into several runs."));
                 case SavedObjectAction.LoadPrevious:
-                    return (await store.FindPreviousAsync(id, cancellationToken) is { } found ? await DecryptAsync(id, found) : null, null);
+                    return (await store.FindPreviousAsync(id, cancellationToken) is { } found ? await _cipher.DecryptAsync(id, found) : null, null);
                 default:
                     await store.RemoveAsync(id, cancellationToken);
                     return (null, null);
@@ -103,32 +104,4 @@ public sealed class SavedObjectService(IGrainFactory grains, ISavedObjectStore s
             return (null, Refusal.Create(ApiError.DigestMismatch, "A saved object cannot be decrypted because it was modified in the database."));
         }
     }
-
-    private async Task<byte[]> EncryptAsync(SavedObjectId id, byte[] content)
-    {
-        using var cipher = await CreateCipherAsync(id);
-        var stored = new byte[HeaderBytes + content.Length];
-        RandomNumberGenerator.Fill(stored.AsSpan(0, NonceBytes));
-        cipher.Encrypt(stored.AsSpan(0, NonceBytes), content, stored.AsSpan(HeaderBytes), stored.AsSpan(NonceBytes, TagBytes), GetAssociatedData(id));
-        return stored;
-    }
-
-    private async Task<SavedObject> DecryptAsync(SavedObjectId id, SavedObject found)
-    {
-        var stored = found.Content.Length >= HeaderBytes ? found.Content : throw new AuthenticationTagMismatchException();
-        using var cipher = await CreateCipherAsync(id);
-        var content = new byte[stored.Length - HeaderBytes];
-        cipher.Decrypt(stored.AsSpan(0, NonceBytes), stored.AsSpan(HeaderBytes), stored.AsSpan(NonceBytes, TagBytes), content,
-            GetAssociatedData(id with { Position = found.Position }));
-        return found with { Content = content };
-    }
-
-    // No worker ever receives the key of this scope.
-    private async Task<AesGcm> CreateCipherAsync(SavedObjectId id)
-    {
-        using var key = await ShellStateKeyProvider.DeriveKeyAsync(values, id.Tenant, $"saved-objects/{id.Session}");
-        return new AesGcm(key.GetSpan(), TagBytes);
-    }
-
-    private static byte[] GetAssociatedData(SavedObjectId id) => Encoding.UTF8.GetBytes(FormattableString.Invariant($"{id.StepNumber}/{id.Position}"));
 }

@@ -20,7 +20,7 @@ internal static class StandaloneSchemaBuilder
             TreatNullObliviousAsNonNullable = true,
             TransformSchemaNode = (context, node) => AnnotateNode(context, WireSchemaGenerator.TransformSchemaNode(context, node), getDescription),
         }).AsObject();
-        InlineReferences(schema, schema, "#");
+        InlineReferences(schema, schema, "#", []);
         return schema;
     }
 
@@ -37,25 +37,26 @@ internal static class StandaloneSchemaBuilder
         return schema;
     }
 
-    private static void InlineReferences(JsonNode? node, JsonObject root, string path)
+    private static void InlineReferences(JsonNode? node, JsonObject root, string path, ImmutableArray<string> inlined)
     {
         if (node is JsonArray items)
         {
             for (var index = 0; index < items.Count; index++)
-                InlineReferences(items[index], root, string.Create(CultureInfo.InvariantCulture, $"{path}/{index}"));
+                InlineReferences(items[index], root, string.Create(CultureInfo.InvariantCulture, $"{path}/{index}"), inlined);
             return;
         }
 
         if (node is not JsonObject schema)
             return;
-        // A recursive type stays a reference.
-        if ((string?)schema["$ref"] is { } reference && !path.StartsWith(reference, StringComparison.Ordinal))
+        // A recursive type stays a reference, also within a copy of itself.
+        if ((string?)schema["$ref"] is { } reference && !path.StartsWith(reference, StringComparison.Ordinal) && !inlined.Contains(reference))
         {
+            inlined = inlined.Add(reference);
             schema.Remove("$ref");
             foreach (var (name, value) in ResolveReference(root, reference).AsObject()) schema.TryAdd(name, value?.DeepClone());
         }
 
-        foreach (var (name, value) in schema.ToList()) InlineReferences(value, root, $"{path}/{name}");
+        foreach (var (name, value) in schema.ToList()) InlineReferences(value, root, $"{path}/{name}", inlined);
     }
 
     private static JsonNode ResolveReference(JsonNode root, string reference) => reference.Split('/').Skip(1)

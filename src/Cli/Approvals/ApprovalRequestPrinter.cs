@@ -47,5 +47,7 @@ internal static class ApprovalRequestPrinter
             StepDetailsPrinter.PrintStepDetails(printer, sheet);
         }
         ApprovalFindingsPrinter.PrintFindings(printer, approval.Findings, call.Context.Time.GetUtcNow());
+        if (approval.Findings.Steps.Count > 0 && sheets.Values.Any(sheet => sheet.Connector == "database"))
+            printer.PrintLine($"  to see the rows: {CliExecutable.Name} run result {approval.SessionId}");
     }
 }

@@ -49,6 +49,8 @@ internal static class ApiNameCompleter
             (await client.Runbooks.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.RunbookId, x.Title }),
         "cluster" => async (client, token) =>
             (await client.KubeClusters.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.Name, x.Environment, x.Server }),
+        "database" => async (client, token) =>
+            (await client.Databases.GetAsync(new() { Limit = PageSize }, token)).Items.Select(x => new[] { x.Name, x.Environment, x.Url }),
         "host" => async (client, token) =>
             (await client.Hosts.GetAsync(new() { Limit = PageSize, Text = prefix }, token)).Items
                 .Select(x => new[] { x.Name, x.Environment, x.Address }),

@@ -10,10 +10,10 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
 {
     internal static readonly (string Heading, string[] Commands)[] Groups =
     [
-        ("Core commands", ["do", "run", "runbook", "approvals", "approve", "reject", "investigate"]),
+        ("Core commands", ["do", "sql", "run", "runbook", "approvals", "approve", "reject", "investigate"]),
         ("Login commands", ["login", "logout", "whoami", "context"]),
         ("Automation commands", ["schedule", "notification", "hook", "source", "mcp"]),
-        ("Administration commands", ["host", "kube", "credential", "worker", "account", "policy", "on-call", "break-glass", "setup", "doctor"]),
+        ("Administration commands", ["host", "kube", "db", "credential", "worker", "account", "policy", "on-call", "break-glass", "setup", "doctor"]),
         ("Maintenance commands", ["backup", "restore", "upgrade"]),
         ("Audit commands", ["evidence", "retention", "assurance", "verify", "gameday"]),
         ("Local instance commands", ["up", "down", "reset", "cluster", "demo", "dev"]),
@@ -23,8 +23,8 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
     /// <summary>The commands that <c>cavra --help</c> lists. Each needs an entry in <see cref="CommandExamples"/>.</summary>
     internal static readonly string[] ListedCommands =
     [
-        "do", "run", "runbook", "approvals", "approve", "reject", "investigate", "login", "whoami", "context", "schedule", "notification", "hook",
-        "source", "host", "kube", "credential", "worker", "policy", "evidence", "up", "setup", "doctor",
+        "do", "sql", "run", "runbook", "approvals", "approve", "reject", "investigate", "login", "whoami", "context", "schedule", "notification", "hook",
+        "source", "host", "kube", "db", "credential", "worker", "policy", "evidence", "up", "setup", "doctor",
     ];
 
     /// <summary>Help must work even when required arguments are missing.</summary>

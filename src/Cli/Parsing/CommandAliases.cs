@@ -50,6 +50,7 @@ internal static class CommandAliases
 
     private static string[] GetCommandAliases(string path, Command command) => (path, command.Name) switch
     {
+        ("db", _) => ["database"],
         ("do", _) => ["exec"],
         ("source", _) => ["repo"],
         ("hook", _) => ["webhook"],

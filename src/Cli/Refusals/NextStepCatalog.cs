@@ -31,6 +31,8 @@ internal static class NextStepCatalog
         ([EnvironmentNotAllowed, EnvironmentProfileNotDerivable], ChooseEnvironment),
         ([HostsInvalid], r => [UseTargetEnvironment(r) ?? CorrectHost(r) ?? r.Suggest("To list the hosts", "host list")]),
         ([KubeClusterInvalid], r => [UseTargetEnvironment(r) ?? r.Suggest("To list the clusters", "kube list")]),
+        ([DatabaseInvalid, DatabaseForbidden, DatabasesFull], r => [r.Suggest("To list the databases", "db list")]),
+        ([NoResult], r => [ShowRun(r, "To see the run's steps")]),
         ([UnknownCredential, CredentialScope, SecretInCommand], r => [PutCredential(r)]),
         ([CredentialError, CredentialStore], r => [r.SuggestToAdmin("An admin can check the credentials with", "credential list")]),
         ([ValidationModeNotAllowed], r => [r.Retry("To use the policy's approval mode", without: ["--mode"])]),
@@ -181,6 +183,12 @@ internal static class NextStepCatalog
 
     private static NextStep[] AddRollback(RefusedCommand r)
     {
+        if (r.Path == "sql")
+            return
+            [
+                r.Retry("If a statement undoes it, replace SQL in", ["--rollback", "SQL"]),
+                r.Retry("Otherwise, tell the approvers why there is none", ["--no-rollback", "No statement undoes it"]),
+            ];
         if (r.Path != "do" || r.Arguments.Count == 0) return [ShowRunbook(r)];
         return
         [

@@ -42,7 +42,8 @@ internal static class RunbookPolicySummaryPrinter
 
     private static bool HasProblem(PreviewSheet plan, ApiError code) => plan.Problems.Any(p => p.Code == code);
 
-    private static bool LacksTargets(PreviewSheet plan) => HasProblem(plan, ApiError.HostsInvalid) || HasProblem(plan, ApiError.KubeClusterInvalid);
+    private static bool LacksTargets(PreviewSheet plan) =>
+        HasProblem(plan, ApiError.HostsInvalid) || HasProblem(plan, ApiError.KubeClusterInvalid) || HasProblem(plan, ApiError.DatabaseInvalid);
 
     /// <summary>
     /// Returns the previewed plan, or null if the request fails. The summary is optional, so a failure must not fail the command.

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cavra.Actors.Cli.Databases;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -16,6 +17,7 @@ internal static class RunCommands
         RunWatchCommand.Create(context),
         RunLogsCommand.Create(context),
         RunOutputCommand.Create(context),
+        RunResultCommand.Create(context),
         RunFilesCommand.Create(context),
         RunWhyCommand.Create(context),
         RunCompareCommand.Create(context),

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Credentials;
+using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
@@ -57,6 +58,8 @@ internal static class RunShowCommand
         if (!RunAnswerCommand.PrintOpenQuestion(printer, session))
             foreach (var line in NextActionFormatter.FormatNextActions(session)) printer.PrintLine(line);
         PrintStepOutputs(printer, session, verbose);
+        if (RunResultCommand.FormatHint(session) is { } hint)
+            printer.PrintLine("--- " + hint);
     }
 
     private static void PrintAllHostResults(CliOutputPrinter printer, SessionView session)

@@ -185,7 +185,8 @@ internal sealed class SessionRequestOptions
             : throw new CliFailureException($"{ApiError.TicketRequired}: {reason}", ExitCodes.Usage) { Code = ApiError.TicketRequired };
 
     private static bool DependsOnEnvironment(string? code) => ApiError.IsAnyOf(
-        code ?? "", ApiError.EnvironmentNotAllowed, ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.CredentialScope);
+        code ?? "", ApiError.EnvironmentNotAllowed, ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.DatabaseInvalid,
+        ApiError.CredentialScope);
 
     private Request ReadRequest(ApiCommandContext call)
     {

@@ -13,6 +13,8 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
 
     internal bool IsYaml { get; init; }
 
+    internal bool IsCsv { get; init; }
+
     /// <summary>Whether tables show all columns and exact times, even if they do not fit the terminal.</summary>
     internal bool IsWide { get; init; }
 

@@ -21,12 +21,14 @@ internal static class PlanComparer
     private static readonly ApiError[] PlannerErrors =
     [
         ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.PolicyDenied, ApiError.RollbackRequired, ApiError.ConditionInvalid,
+        ApiError.DatabaseInvalid,
         ApiError.ConditionTooCostly, ApiError.ValidationModeNotAllowed, ApiError.InputsInvalid,
     ];
 
     /// <summary>Returns whether the environment has none of the runbook's hosts or clusters, so that it cannot run there in any release.</summary>
     internal static bool LacksTargets(PreviewSheet preview) =>
-        preview.Problems.Any(problem => problem.Code == ApiError.HostsInvalid || problem.Code == ApiError.KubeClusterInvalid);
+        preview.Problems.Any(problem => problem.Code == ApiError.HostsInvalid || problem.Code == ApiError.KubeClusterInvalid
+            || problem.Code == ApiError.DatabaseInvalid);
 
     /// <param name="isOnlyStricter">Whether a more lenient result can only come from something that the server alone evaluates.</param>
     internal static IEnumerable<UpgradeFinding> CompareWithPreview(PreviewSheet preview, CompiledPlan compiled, bool isOnlyStricter)

@@ -1,4 +1,5 @@
 using Cavra.Actors.Client;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
@@ -26,6 +27,8 @@ internal sealed record UpgradePlanner
 
     internal required IReadOnlyDictionary<string, KubernetesCluster> Clusters { get; init; }
 
+    internal required IReadOnlyDictionary<string, InventoryDatabase> Databases { get; init; }
+
     internal required ImmutableArray<OnCallNow> OnCall { get; init; }
 
     /// <summary>The user for whom the server plans its previews.</summary>
@@ -44,12 +47,16 @@ internal sealed record UpgradePlanner
         var clusters = serverFormat < FormatLevel.Seventh
             ? []
             : await client.KubeClusters.ListAsync(cancellationToken).Take(KubernetesCluster.MaxClustersPerTenant).ToListAsync(cancellationToken);
+        var databases = serverFormat < FormatLevel.Eighth
+            ? []
+            : await client.Databases.ListAsync(cancellationToken).Take(InventoryDatabase.MaxDatabasesPerTenant).ToListAsync(cancellationToken);
         var onCall = policy.HasRequirements ? (await client.OnCall.GetAsync(cancellationToken)).Items : [];
         return new()
         {
             Policy = policy,
             Hosts = hosts.Select(PlannerInputConverter.Parse<InventoryHost>).ToDictionary(host => host.Name, StringComparer.Ordinal),
             Clusters = clusters.Select(PlannerInputConverter.Parse<KubernetesCluster>).ToDictionary(cluster => cluster.Name, StringComparer.Ordinal),
+            Databases = databases.Select(PlannerInputConverter.Parse<InventoryDatabase>).ToDictionary(d => d.Name, StringComparer.Ordinal),
             OnCall = [.. onCall.Select(PlannerInputConverter.Parse<OnCallNow>)],
             Caller = new()
             {
@@ -75,6 +82,7 @@ internal sealed record UpgradePlanner
         Policy = Policy,
         Hosts = Hosts,
         KubeClusters = Clusters,
+        Databases = Databases,
         FileSizes = ToFileSizes([]),
     };
 

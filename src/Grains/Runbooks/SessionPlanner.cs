@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
@@ -16,6 +17,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -48,10 +50,11 @@ internal sealed class SessionPlanner(
     IChangeRecordReader? changes = null,
     ISourceDirectory? sources = null,
     IRegistryDirectory<KubernetesCluster>? kubeClusters = null,
+    IRegistryDirectory<InventoryDatabase>? databases = null,
     SessionOptions? options = null)
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
-        ApiError.HostsInvalid, ApiError.KubeClusterInvalid];
+        ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.DatabaseInvalid];
 
     // Replace this cache instead of clearing it, so that an in-flight request cannot add a plan built from outdated hosts or credentials.
     private PlanCache _plans = new();
@@ -59,7 +62,8 @@ internal sealed class SessionPlanner(
     private long _credentialsVersion = -1;
     private IReadOnlyDictionary<string, InventoryHost> _hosts = ImmutableDictionary<string, InventoryHost>.Empty;
     private IReadOnlyDictionary<string, KubernetesCluster> _kubeClusters = ImmutableDictionary<string, KubernetesCluster>.Empty;
-    private (long? Hosts, long? KubeClusters) _inventoryVersion;
+    private IReadOnlyDictionary<string, InventoryDatabase> _databases = ImmutableDictionary<string, InventoryDatabase>.Empty;
+    private (long? Hosts, long? KubeClusters, long? Databases) _inventoryVersion;
     private (string? Stamp, Task Loading) _registries = (null, Task.CompletedTask);
 
     private bool CanSaveOnHosts => format is null or { Level: >= FormatLevel.Eighth };
@@ -92,6 +96,8 @@ internal sealed class SessionPlanner(
         var reply = await SelectProfileAndPlanAsync(request, entry);
         if (reply.Problems.Any(p => RegistryProblemCodes.Contains(p.Code)) && await TryFindRegistryChangesAsync())
             reply = await SelectProfileAndPlanAsync(request, entry);
+        if (request is not { Command: null, Undo: null } && DatabaseAccessRules.RefuseUnlessMember(reply.Plan, request.Actor) is { } forbidden)
+            return new() { Problems = [forbidden] };
         // If the subject directory is incomplete, approvers who have not called the API yet are unknown, so the quorum is not checked here.
         // Eligibility is checked when an approver votes.
         return subjects.IsComplete
@@ -133,7 +139,7 @@ internal sealed class SessionPlanner(
         if (runbook.Environments is [var only]) return (only, null);
         var fileSizes = await GetInputFileSizesAsync(runbook, request);
         ReloadInventoryIfChanged();
-        var inferrer = new EnvironmentInferrer(_hosts, _kubeClusters, fileSizes);
+        var inferrer = new EnvironmentInferrer(_hosts, _kubeClusters, _databases, fileSizes);
         return await threads.RunAsync(tenant, () => inferrer.Infer(runbook, request));
     }
 
@@ -152,6 +158,7 @@ internal sealed class SessionPlanner(
         credentials.RefreshAsync(CancellationToken.None),
         hosts?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
         kubeClusters?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
+        databases?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
         sources?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
 
     /// <summary>
@@ -160,7 +167,7 @@ internal sealed class SessionPlanner(
     /// </summary>
     private async Task<bool> TryFindRegistryChangesAsync()
     {
-        var before = (credentials.Version, hosts?.Version, kubeClusters?.Version);
+        var before = (credentials.Version, hosts?.Version, kubeClusters?.Version, databases?.Version);
         try
         {
             await RefreshRegistriesAsync();
@@ -170,7 +177,7 @@ internal sealed class SessionPlanner(
             return false;
         }
 
-        return before != (credentials.Version, hosts?.Version, kubeClusters?.Version);
+        return before != (credentials.Version, hosts?.Version, kubeClusters?.Version, databases?.Version);
     }
 
     private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry, PolicyData policyData)
@@ -264,6 +271,7 @@ internal sealed class SessionPlanner(
             Credentials = _credentials,
             Hosts = _hosts,
             KubeClusters = _kubeClusters,
+            Databases = _databases,
             FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
         };
 
@@ -302,9 +310,10 @@ internal sealed class SessionPlanner(
 
     private void ReloadInventoryIfChanged()
     {
-        if (_inventoryVersion == (hosts?.Version, kubeClusters?.Version)) return;
-        _inventoryVersion = (hosts?.Version, kubeClusters?.Version);
+        if (_inventoryVersion == (hosts?.Version, kubeClusters?.Version, databases?.Version)) return;
+        _inventoryVersion = (hosts?.Version, kubeClusters?.Version, databases?.Version);
         (_hosts, _kubeClusters) = (hosts?.GetItems(tenant) ?? _hosts, kubeClusters?.GetItems(tenant) ?? _kubeClusters);
+        _databases = databases?.GetItems(tenant) ?? _databases;
         _plans = new();
     }
 }

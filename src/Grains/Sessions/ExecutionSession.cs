@@ -169,7 +169,8 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Stop: null } attempt || attempt.Key != key)
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
         var step = session.Plan.Steps[run.StepNumber - 1];
-        if (step.Hosts.IsDefault || step.Hosts.FirstOrDefault(h => h.Name == host) is not { } plannedHost)
+        var hosts = step.Database is { } database ? [database.ToHost()] : step.Hosts;
+        if (hosts.IsDefault || hosts.FirstOrDefault(h => h.Name == host) is not { } plannedHost)
             return new() { Refusal = Refusal.Create(ApiError.NoSuchHost, "the step does not run on this host") };
         return new()
         {

@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
@@ -17,9 +18,11 @@ public sealed class StepCheckRegistries(
     IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
     IRegistryDirectory<InventoryHost> hosts,
     IRegistryDirectory<KubernetesCluster> clusters,
+    IRegistryDirectory<InventoryDatabase> databases,
     bool isShared)
 {
-    internal CurrentInventory GetInventory(TenantId tenant) => new(hosts.GetItems(tenant), clusters.GetItems(tenant));
+    internal CurrentInventory GetInventory(TenantId tenant) =>
+        new(hosts.GetItems(tenant), clusters.GetItems(tenant)) { Databases = databases.GetItems(tenant) };
 
     /// <summary>
     /// Refreshes the caches before a command that lets a run continue, so that a freeze applies to the very next vote and a new plan is not
@@ -39,7 +42,8 @@ public sealed class StepCheckRegistries(
             await Task.WhenAll(
                 acceptedPolicies.RefreshAsync(CancellationToken.None),
                 hosts.RefreshAsync(CancellationToken.None),
-                clusters.RefreshAsync(CancellationToken.None));
+                clusters.RefreshAsync(CancellationToken.None),
+                databases.RefreshAsync(CancellationToken.None));
             return true;
         }
         catch (StoreUnavailableException)
@@ -50,5 +54,5 @@ public sealed class StepCheckRegistries(
 
     private bool CanBeNewerThanCaches(SessionPlan plan, TenantId tenant) =>
         !plan.PolicyRevision.StartsWith(policy.GetForTenant(tenant).DecisionRevision, StringComparison.Ordinal)
-        || !plan.Rounds.IsDefaultOrEmpty || plan.Steps.Any(step => !step.Hosts.IsDefaultOrEmpty || step.Cluster is not null);
+        || !plan.Rounds.IsDefaultOrEmpty || plan.Steps.Any(step => !step.Hosts.IsDefaultOrEmpty || step is not { Cluster: null, Database: null });
 }

@@ -6,6 +6,7 @@ using Cavra.Actors.Changes;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sources;
@@ -106,13 +107,15 @@ public sealed class PostgresStorage : IAsyncDisposable
         SealedRows = new SealedValueRowStore(Database);
         Hosts = new RegistryStore<InventoryHost>(Database, "host_inventories", "hosts", "host");
         KubeClusters = new RegistryStore<KubernetesCluster>(Database, "kube_inventories", "kube_clusters", "definition");
+        Databases = new RegistryStore<InventoryDatabase>(Database, "database_inventories", "inventory_databases", "definition");
         Sources = new SourceStore(Database);
         Accounts = new AccountStore(Database);
         Schedules = new(Database);
         Hooks = new HookStore(Database);
         InputFiles = new InputFileStore(Database, time);
         KeptFiles = new ArtifactStore(Database, time);
-        SavedObjects = new SavedObjectStore(Database);
+        SavedObjects = new SavedObjectStore(Database, SavedObjectStore.ObjectsTable);
+        SqlResults = new SavedObjectStore(Database, SavedObjectStore.ResultsTable);
         Retention = new RetentionStore(Database);
         BreakGlass = new BreakGlassStore(Database);
         Notifications = new NotificationOutboxStore(Database);
@@ -209,6 +212,10 @@ public sealed class PostgresStorage : IAsyncDisposable
     public IRegistryStore<InventoryHost> Hosts { get; }
 
     public IRegistryStore<KubernetesCluster> KubeClusters { get; }
+
+    public IRegistryStore<InventoryDatabase> Databases { get; }
+
+    public ISqlResultStore SqlResults { get; }
 
     /// <summary>Stores the repositories from which runbooks are synced.</summary>
     public ISourceStore Sources { get; }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Kubernetes;
 using Cavra.Actors.Grains.Sessions;
@@ -10,10 +11,11 @@ namespace Cavra.Actors.Silo.Hosts;
 /// <summary>Registers the host inventory.</summary>
 internal static class HostInventoryServiceExtensions
 {
-    /// <summary>Adds the directories and editors of hosts and Kubernetes clusters.</summary>
+    /// <summary>Adds the directories and editors of hosts, Kubernetes clusters and databases.</summary>
     public static IServiceCollection AddHostInventory(this IServiceCollection services) =>
         services.AddRegistryDirectory(s => s.Hosts).AddSingleton<HostEditor>().AddSingleton<SharedLoginAuthorizer>()
             .AddRegistryDirectory(s => s.KubeClusters).AddSingleton<KubeClusterEditor>()
+            .AddRegistryDirectory(s => s.Databases).AddSingleton<DatabaseEditor>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<StepCheckRegistries>(s, s.GetRequiredService<SiloSettings>().Cluster.IsShared));
 
     /// <summary>Adds the background service that imports the configured inventory sources.</summary>

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -68,6 +69,12 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
         step is { Rollback.Automatic: true } or { Undo: not null }
             ? new(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time)
             : null;
+
+    /// <summary>Creates the function that stores the pages of a database step's result. Returns null for any other step.</summary>
+    internal Func<SqlResultPage, Task>? CreateResultSaver(CommandFrame command, PlannedStep step, TimeProvider time) =>
+        step.Database is null ? null : page =>
+            new SavedObjectClient(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time)
+                .SaveResultPageAsync(page, command.IsRollback);
 
     private async Task<StepInputFile> GetInputFileAsync(TenantId tenant, CommandFrame command, InputFile file, CancellationToken cancellationToken)
     {

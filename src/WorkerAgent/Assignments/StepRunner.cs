@@ -135,7 +135,7 @@ internal sealed partial class StepRunner(
                 : StepReason.SandboxError, downloadError);
         try
         {
-            using var logins = credentials.CreateCertificateProvider(command, prepared.Hosts);
+            using var logins = credentials.CreateCertificateProvider(command, step!.Database?.Jump is { } jump ? [jump] : prepared.Hosts);
             if (logins is not null)
                 prepared = prepared with { Certificates = logins, Credentials = [logins.PrivateKeyFile] };
             prepared = prepared with
@@ -143,6 +143,7 @@ internal sealed partial class StepRunner(
                 Files = inputFiles,
                 FilesFolder = folders.GetFilesFolderPath(command.AssignmentId),
                 SavedObjects = files.CreateSavedObjectClient(command, step!, time),
+                SaveResultPage = files.CreateResultSaver(command, step!, time),
                 AcceptedConflictId = command.AcceptedConflictId,
                 ChangeScope = command.ChangeScope,
                 Uploader = files.CreateArtifactUploader(command, step!, time),

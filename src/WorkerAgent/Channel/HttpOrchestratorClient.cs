@@ -263,10 +263,11 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
     /// <inheritdoc/>
     public async Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken)
     {
+        var collection = request.Action == SavedObjectAction.SaveResult ? "sql-results" : "saved-objects";
         var path = string.Create(CultureInfo.InvariantCulture,
-            $"/api/v1/agent/{Uri.EscapeDataString(_name)}/sessions/{request.Session}/saved-objects?step={request.StepNumber}&position={request.Position}");
+            $"/api/v1/agent/{Uri.EscapeDataString(_name)}/sessions/{request.Session}/{collection}?step={request.StepNumber}&position={request.Position}");
         using var message = new HttpRequestMessage(request.Action == SavedObjectAction.Remove ? HttpMethod.Delete : HttpMethod.Get, path);
-        if (request.Action == SavedObjectAction.Save)
+        if (request.Action is SavedObjectAction.Save or SavedObjectAction.SaveResult)
         {
             message.Method = HttpMethod.Put;
             message.Content = new ByteArrayContent(request.Content) { Headers = { ContentType = new("application/octet-stream") } };

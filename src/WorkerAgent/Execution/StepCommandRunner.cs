@@ -53,6 +53,10 @@ internal sealed class StepCommandRunner
         return restarted.GetHostResults(await RunProcessAsync(invocation with { HostOutputReader = restarted }, cancellationToken));
     }
 
+    /// <inheritdoc cref="CommandStarter.CreateTunneledTargetAsync"/>
+    internal Task<PinnedNetworkTarget> CreateTunneledTargetAsync(CommandInvocation invocation, PlannedHost server, CancellationToken token) =>
+        _starter.CreateTunneledTargetAsync(invocation, server, token);
+
     /// <summary>Closes the host connections that a session has kept open.</summary>
     /// <param name="workFolder">The session's work folder, which identifies its connections.</param>
     internal Task CloseConnectionsAsync(string workFolder) => _connections.CloseSessionConnectionsAsync(workFolder);

@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Redaction;
@@ -62,6 +63,9 @@ internal sealed record StepExecution
     /// <summary>The objects that the step saves on the server. Null unless the step has <c>rollback: auto</c>.</summary>
     internal SavedObjectClient? SavedObjects { get; init; }
 
+    /// <summary>Stores a page of the step's SQL result on the server. Null unless the step has a database.</summary>
+    internal Func<SqlResultPage, Task>? SaveResultPage { get; init; }
+
     /// <summary>The conflict that an operator allowed an automatic rollback to overwrite, or null.</summary>
     internal string? AcceptedConflictId { get; init; }
 
@@ -122,6 +126,9 @@ internal sealed record StepExecutionResult
     internal StepReason? Reason { get; init; }
 
     internal int? ExitCode { get; init; }
+
+    /// <summary>Whether the failed step certainly changed nothing, so that its rollback must not run.</summary>
+    internal bool IsUnchanged { get; init; }
 
     /// <summary>Whether all of the step's processes have exited. Only then are its credential leases confirmed as ended.</summary>
     internal bool AllProcessesExited { get; init; } = true;

@@ -5,6 +5,7 @@ using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Credentials;
+using Cavra.Actors.WorkerAgent.Databases;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.HostChanges;
@@ -381,7 +382,8 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
             var commands = new StepCommandRunner(setup.Launcher, targets, time, label);
             var kubernetes = new KubernetesChangeHandler(commands, setup.Launcher, targets, time);
             var hosts = new HostChangeHandler(commands, setup.Launcher, time, label);
-            return new SandboxStepExecutor(commands, [kubernetes, hosts], setup.Machine, setup.Proofs, time, options.OutputLimitBytes);
+            var databases = new DatabaseChangeHandler(commands, targets, time);
+            return new SandboxStepExecutor(commands, [kubernetes, hosts, databases], setup.Machine, setup.Proofs, time, options.OutputLimitBytes);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Wire;
@@ -32,6 +33,12 @@ internal sealed class SavedObjectClient(
         change.Serialize() is { Length: <= SavedObject.MaxBytes } content
             ? SendAsync(SavedObjectAction.Save, position, content, cancellationToken)
             : throw new OrchestratorClientException(ApiError.FileTooLarge, $"the object is larger than {SavedObject.MaxBytes >> 10} KiB when compressed");
+
+    internal Task SaveResultPageAsync(SqlResultPage page, bool isRollback) => SendAsync(
+        SavedObjectAction.SaveResult,
+        SavedObject.GetPosition(attempt, page.Page) + (isRollback ? SqlResultPage.RollbackOffset : 0),
+        JsonSerializer.SerializeToUtf8Bytes(page, WireJson.Options),
+        CancellationToken.None);
 
     internal Task RemoveAsync(long position, CancellationToken cancellationToken) =>
         SendAsync(SavedObjectAction.Remove, position, [], cancellationToken);

@@ -46,6 +46,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             "A worker calls this endpoint to upload an artifact (a file that a step produced) in chunks of up to 1 MiB. In the path, `{id}` "
             + "is the run ID and `{sha256}` is the SHA-256 digest of the whole file. Send an empty request body to start the upload, and then "
             + "send each chunk as a request body. After all bytes are stored, send another empty body to complete the upload.",
+        ["PUT sql-results"] = "A worker sends each page of a database step's result here instead of as output. The server encrypts and stores it.",
         ["PUT saved-objects"] =
             "A worker calls this endpoint before a step with `rollback: auto` changes a Kubernetes object. The request body is the worker's "
             + "record of the object, up to 2.5 MiB, which the server encrypts and stores. In the path, `{id}` is the run ID.",
@@ -100,6 +101,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         ["notes"] = "The response is the same even if a lease has already ended, so you can safely retry the request.",
         ["certificates"] = "The response contains the certificates in OpenSSH format.",
         ["kept-files"] = "In the response, `stored` is the number of bytes stored so far, and `whole` is true when the upload is complete.",
+        ["PUT sql-results"] = "You can safely retry the request.",
         ["PUT saved-objects"] = "The server responds after the object is stored durably. You can safely retry the request.",
         ["GET saved-objects"] = "The response contains the record's `position` and Base64-encoded `content`, or is `{}` if no record is left.",
         ["DELETE saved-objects"] = "The response is the same even if the record was already deleted, so you can safely retry the request.",

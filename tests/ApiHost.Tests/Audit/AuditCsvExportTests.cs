@@ -1,6 +1,6 @@
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Audit;

@@ -40,15 +40,27 @@ public sealed class BlockRecognitionTests
 
     [Theory]
     [MemberData(nameof(ForeignCode))]
-    public void Build_SqlOrConfigurationWithAnyLabel_IsNotOffered(string code)
+    public void Build_SqlOrConfigurationWithAnyLabel_IsNotOfferedToShell(string code)
     {
         foreach (var language in new[] { "", "text", "yaml", "sql", "sh", "bash", "console" })
-            GetBlocks($"```{language}\n{code}\n```").Select(b => b.Command).ShouldBeEmpty($"labeled '{language}'");
+            GetBlocks($"```{language}\n{code}\n```").ShouldAllBe(b => b.Shell == "sql", $"labeled '{language}'");
+    }
+
+    [Theory]
+    [InlineData("shop=# select 1\nshop-# from t;\n n\n---\n 1\n(1 row)", "select 1\nfrom t;")]
+    [InlineData("mysql> delete from t\n    -> where id = 1;\nQuery OK, 1 row affected", "delete from t\nwhere id = 1;")]
+    [InlineData("shop=# delete from t\n\nwhere id = 1;\nDELETE 1", "delete from t\n\nwhere id = 1;")]
+    [InlineData("\\x\nselect a, b from t;\n a | b\n---+---\n 1 | 2", "select a, b from t;")]
+    public void Build_SqlTranscript_OffersWholeStatements(string code, string expected)
+    {
+        var block = GetBlocks($"```sql\n{code}\n```").ShouldHaveSingleItem();
+
+        (block.Shell, block.Command).ShouldBe(("sql", expected));
     }
 
     [Theory]
     [InlineData("Run `select pg_reload_conf();` and then `set role admin`.")]
-    [InlineData("```sql\ntruncate jobs\n```")]
+    [InlineData("```sql ignore\ntruncate jobs\n```")]
     [InlineData("```toml\n# reboot workers\n```")]
     [InlineData("```bash\n# your commands here\n```")]
     [InlineData("```\n# check disk space\n```")]

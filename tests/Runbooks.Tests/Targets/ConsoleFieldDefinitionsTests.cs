@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Schema;
@@ -18,7 +19,8 @@ public sealed class ConsoleFieldDefinitionsTests
     [Fact]
     public void Definitions_EveryKind_AreCurrent()
     {
-        string[] kinds = [FormatKind(HostFieldDefinitions.Kind), FormatKind(KubeClusterFieldDefinitions.Kind)];
+        string[] kinds =
+            [FormatKind(HostFieldDefinitions.Kind), FormatKind(KubeClusterFieldDefinitions.Kind), FormatKind(DatabaseFieldDefinitions.Kind)];
 
         GeneratedDocument.CompareOrWrite("src/Console/src/targets/definitions.json", $"{{\n{string.Join(",\n", kinds)}\n}}\n").ShouldBeNull();
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Schema;
@@ -22,6 +23,9 @@ public sealed class TargetKindTests
 
     [Fact]
     public void Fields_Cluster_MatchItsJson() => AssertFieldsMatchJson(KubeClusterFieldDefinitions.Kind);
+
+    [Fact]
+    public void Fields_Database_MatchItsJson() => AssertFieldsMatchJson(DatabaseFieldDefinitions.Kind);
 
     [Fact]
     public void KeepReadOnlyValues_ImportedHost_KeepsItsSourceButNotItsSettings()

@@ -53,6 +53,7 @@ public sealed class VaultInstallationFixture : IAsyncLifetime
         {
             ["CAVRA_TRACES__GRAIN_CALLS"] = "true",
             ["CAVRA_WORKERS__PING"] = "1s",
+            ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
             ["CAVRA_WORKERS__FAILOVER_GRACE"] = "2s",
         };
         foreach (var (name, value) in settings) environment["CAVRA_VAULT__" + name] = value!;
@@ -97,12 +98,14 @@ public sealed class VaultInstallationFixture : IAsyncLifetime
     }
 
     /// <summary>Returns everything that the event WebSocket sends for a session, from its first event to its end.</summary>
-    internal async Task<string> ReadEventSocketAsync(long session)
+    internal Task<string> ReadEventSocketAsync(long session) => ReadEventSocketAsync(Installation, session);
+
+    internal static async Task<string> ReadEventSocketAsync(RunningInstallation installation, long session)
     {
         using var socket = new ClientWebSocket();
-        socket.Options.SetRequestHeader("Authorization", "Bearer " + Installation.Dev.Tokens["operator"]);
+        socket.Options.SetRequestHeader("Authorization", "Bearer " + installation.Dev.Tokens["operator"]);
         await socket.ConnectAsync(
-            new UriBuilder(new Uri(new Uri(Installation.Dev.Api), $"/ws/executions/{session}")) { Scheme = "ws" }.Uri,
+            new UriBuilder(new Uri(new Uri(installation.Dev.Api), $"/ws/executions/{session}")) { Scheme = "ws" }.Uri,
             CancellationToken.None
         );
         var received = new StringBuilder();
@@ -114,9 +117,11 @@ public sealed class VaultInstallationFixture : IAsyncLifetime
     }
 
     /// <summary>Returns the concatenated text of all files in the session's evidence bundle.</summary>
-    internal async Task<string> ReadEvidenceTextAsync(long session)
+    internal Task<string> ReadEvidenceTextAsync(long session) => ReadEvidenceTextAsync(Installation, session);
+
+    internal static async Task<string> ReadEvidenceTextAsync(RunningInstallation installation, long session)
     {
-        using var auditor = Installation.CreateClient("auditor");
+        using var auditor = installation.CreateClient("auditor");
         await using var zip = new ZipArchive(
             new MemoryStream(await auditor.GetByteArrayAsync(new Uri($"/api/v1/executions/{session}/evidence", UriKind.Relative)))
         );
@@ -158,13 +163,15 @@ public sealed class VaultInstallationFixture : IAsyncLifetime
     }
 
     /// <summary>Returns the files in the data directory, including logs, journals and database files, that contain the value.</summary>
-    internal List<string> FindFilesContaining(string value)
+    internal List<string> FindFilesContaining(string value) => FindFilesContaining(Installation, value);
+
+    internal static List<string> FindFilesContaining(RunningInstallation installation, string value)
     {
         var bytes = Encoding.UTF8.GetBytes(value);
         var found = new List<string>();
         foreach (
             var file in Directory.EnumerateFiles(
-                Installation.Data.Root,
+                installation.Data.Root,
                 "*",
                 new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint }
             )

@@ -4,6 +4,7 @@ using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.Testing.Vault;
+using Cavra.Actors.WorkerAgent.Tests.Execution;
 
 namespace Cavra.Actors.SystemTests.Credentials;
 
@@ -35,6 +36,19 @@ public sealed class VaultSessionTests(VaultInstallationFixture fixture)
         await fixture.Target.ExecuteAsync("CREATE TABLE obstacle ()");
         await Poller.UntilAsync(async () => !(await RunCliAsync("run", "show", sessionId)).Contains("warning", StringComparison.Ordinal));
         (await RunCliAsync("credential", "leases", "--run", sessionId)).ShouldMatch("cred-stuck.*revoked");
+    }
+
+    [RealVaultFact]
+    public async Task Query_VaultDatabaseRole_LogsInAsGeneratedUserAndRevokesIt()
+    {
+        var target = new Npgsql.NpgsqlConnectionStringBuilder(fixture.Target.OwnerConnectionString);
+        using var proxy = new UnixSocketTcpProxy($"{target.Host}/.s.PGSQL.{target.Port}");
+        await RunCliAsync("credential", "put", "cred-reads", "--scope", "dev", "--vault-database", "database/" + fixture.DatabaseRole);
+        await RunCliAsync("db", "add", "leased", "--env", "dev", "--url", $"postgresql://127.0.0.1:{proxy.Port}/{target.Database}", "--read-credential", "cred-reads", "--auto-approve-reads");
+
+        (await RunCliAsync("sql", "leased", "SELECT current_user")).ShouldContain("v-approle-" + fixture.DatabaseRole);
+
+        await Poller.UntilAsync(async () => (await fixture.ListDatabaseUsersAsync()).Count == 0);
     }
 
     [RealVaultFact]

@@ -32,7 +32,7 @@ public sealed class MariaDbServer : IAsyncLifetime
         if (SkipReason is not null)
             return;
         var initFile = Path.Combine(_folder, "start.sql");
-        await File.WriteAllTextAsync(initFile, "CREATE USER app@localhost;\nGRANT ALL ON *.* TO app@localhost;\nCREATE DATABASE shop;\n");
+        await File.WriteAllTextAsync(initFile, "CREATE USER app@localhost;\nGRANT ALL ON *.* TO app@localhost WITH GRANT OPTION;\nCREATE DATABASE shop;\n");
         string[] options = ["--no-defaults", $"--datadir={_folder}/data", $"--user={Environment.UserName}"];
         using var install = StartProcess("/usr/bin/mariadb-install-db", [.. options, "--skip-test-db", "--auth-root-authentication-method=normal"]);
         await install.WaitForExitAsync().WaitAsync(WaitTimeout);

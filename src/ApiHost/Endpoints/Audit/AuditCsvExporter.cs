@@ -1,5 +1,4 @@
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 

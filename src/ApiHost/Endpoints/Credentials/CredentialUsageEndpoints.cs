@@ -3,12 +3,14 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Targets;
@@ -18,14 +20,14 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 /// <summary>A resource that refers to a credential.</summary>
-/// <param name="Kind">The type of resource: <c>cluster</c>, <c>host</c>, <c>repository</c> or <c>runbook</c>.</param>
+/// <param name="Kind">The type of resource: <c>cluster</c>, <c>database</c>, <c>host</c>, <c>repository</c> or <c>runbook</c>.</param>
 /// <param name="Name">The resource's name or ID.</param>
 internal sealed record CredentialReference(string Kind, string Name);
 
 /// <summary>Handles <c>GET /api/v1/credentials/{id}/usage</c>, which shows what would stop working if a credential were removed.</summary>
 internal sealed class CredentialUsageEndpoints(
     IRegistryDirectory<ImmutableArray<Credential>> credentials, IRegistryDirectory<InventoryHost> hosts, ISourceDirectory sources,
-    IRegistryDirectory<KubernetesCluster> clusters, IGrainFactory grains, EnvironmentAuthorizer scope)
+    IRegistryDirectory<KubernetesCluster> clusters, IRegistryDirectory<InventoryDatabase> databases, IGrainFactory grains, EnvironmentAuthorizer scope)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/api/v1/credentials/{id}/usage", ListUsesAsync, new RouteDoc("List the resources that refer to a credential")
@@ -52,6 +54,7 @@ internal sealed class CredentialUsageEndpoints(
         [
             .. ListTargets(HostFieldDefinitions.Kind, hosts, actor, id),
             .. ListTargets(KubeClusterFieldDefinitions.Kind, clusters, actor, id),
+            .. ListTargets(DatabaseFieldDefinitions.Kind, databases, actor, id),
             .. sources.GetItems(actor.Tenant).Values.Where(s => s.Credential == id || s.KeyCredential == id)
                 .Select(s => new CredentialReference("repository", s.Name)),
             .. runbooks.Where(r => r.CredentialIds?.Contains(id) == true).Select(r => new CredentialReference("runbook", r.RunbookId)),

@@ -50,7 +50,7 @@ internal sealed partial class AdHocCommandEndpoints
         if (body is null) return;
         var request = ReadStandaloneRequest(body);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, request.Body.IdempotencyKeyValue);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request.Body)) return;
+        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body)) return;
         var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(author.Actor.Tenant, request.Ticket, context.RequestAborted);
         var planRequest = open is null
             ? CreateStandalonePlanRequest(author.Actor, request)
@@ -68,7 +68,8 @@ internal sealed partial class AdHocCommandEndpoints
     {
         var command = request.Body.Command;
         // Like a run, a command without targets defaults to dev. That guess must not fix the environment of a ticket's investigation.
-        var defaultsToDev = request.Ticket is null && command?.GetAllCommands().All(c => c is { Hosts.IsEmpty: true, Cluster: null }) == true;
+        var defaultsToDev = request.Ticket is null
+            && command?.GetAllCommands().All(c => c is { Hosts.IsEmpty: true, Cluster: null, Database: null }) == true;
         return new()
         {
             Actor = actor,

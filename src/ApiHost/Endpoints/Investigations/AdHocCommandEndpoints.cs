@@ -3,11 +3,13 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -22,7 +24,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 internal sealed partial class AdHocCommandEndpoints(
     CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
     RequestSessionResolver sessions,
-    InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction)
+    InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction,
+    IClusterFormat format)
 {
     private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
@@ -34,6 +37,7 @@ internal sealed partial class AdHocCommandEndpoints(
         ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied,
         ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
         ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.ClusterUpgrading, ApiError.TicketRequired,
+        ApiError.DatabaseInvalid, ApiError.DatabaseForbidden,
     ];
 
     /// <summary>The investigation or paused session that an ad hoc command belongs to.</summary>
@@ -97,6 +101,8 @@ internal sealed partial class AdHocCommandEndpoints(
             "is required unless 'runbook_id' is set; specify only one of the two");
         if (runbookId is not null && (command.Cluster ?? command.Namespace) is not null)
             body.Fail("cluster", "cannot be combined with 'runbook_id', because a runbook selects its own cluster and namespace");
+        if (runbookId is not null && command is not { Database: null, MaxRows: null })
+            body.Fail("database", "cannot be combined with 'runbook_id', because a runbook selects its own database and limits");
         var blockId = body.ReadName(
             "block", "The ID of the notebook block that the command is for. The command then runs in the block's shell, with the variables and "
                 + "working directory of earlier blocks", MaxNameLength);
@@ -116,15 +122,17 @@ internal sealed partial class AdHocCommandEndpoints(
 
     private static AdHocCommand ReadCommand(JsonBody body)
     {
-        var command = new AdHocCommand(body.ReadString("command", "The shell command to run", AdHocCommand.MaxTextLength) ?? "")
+        var command = new AdHocCommand(body.ReadString("command", "The shell command to run, or the SQL if 'database' is set", AdHocCommand.MaxTextLength) ?? "")
         {
             Hosts = [.. body.ReadNameList(
                 "hosts", "Host names or selectors to run the command on. By default, the command runs in a private sandbox on a worker", MaxHosts, MaxNameLength) ?? []],
             Cluster = body.ReadName(
                 "cluster", "The Kubernetes cluster that kubectl, oc and helm use (default: the cluster of the investigation or run)", MaxNameLength),
             Namespace = body.ReadName("namespace", "The default Kubernetes namespace. The command cannot change anything outside this namespace", MaxNameLength),
+            Database = body.ReadName("database", "The database that receives the command and its rollback as SQL", MaxNameLength),
+            MaxRows = body.ReadInt32("max_rows", "The number of rows that the SQL can change. If it changes more, nothing is committed", 0, int.MaxValue),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
-            Timeout = body.ReadName("timeout", "The command timeout (default: 5m)", MaxNameLength),
+            Timeout = body.ReadName("timeout", "The command timeout (default: 5m, or 30s for SQL)", MaxNameLength),
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services or Kubernetes objects", AdHocCommand.MaxTextLength),
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };
@@ -139,7 +147,7 @@ internal sealed partial class AdHocCommandEndpoints(
         if (body is null) return;
         var request = ReadRequest(body);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, request.IdempotencyKeyValue);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request)
+        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request)
             || await findParent(context, true) is not { } parent)
             return;
         var planRequest = await BuildPlanRequestOrWriteProblemAsync(
@@ -162,16 +170,19 @@ internal sealed partial class AdHocCommandEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var request = ReadRequest(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request)) return;
+        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request)) return;
         if (await findParent(context, false) is { } parent
             && await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request, true) is { } planRequest)
             await previewEndpoints.WritePreviewAsync(context, planRequest, parent.IsPausedSession);
     }
 
-    private async ValueTask<bool> RejectIfContainsSecretAsync(HttpContext context, CommandRequestBody request)
+    private async ValueTask<bool> RejectIfUnsafeAsync(HttpContext context, CommandRequestBody request)
     {
-        if (request.Command is null || CommandSecretValidator.CheckForSecrets(request.Command, redaction) is not { } refusal)
-            return false;
+        if (request.Command is not { } command) return false;
+        var refusal = format.Level < FormatLevel.Eighth && command.GetAllCommands().Any(c => c.Database is not null)
+            ? DatabaseEditor.UpgradeRefusal
+            : CommandSecretValidator.CheckForSecrets(command, redaction);
+        if (refusal is null) return false;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return true;
     }

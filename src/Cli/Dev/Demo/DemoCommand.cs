@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Dev.Demo.Database;
 using Cavra.Actors.Cli.Dev.Demo.Kube;
 using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Cavra.Actors.Cli.Dev.Up;
@@ -14,10 +15,10 @@ namespace Cavra.Actors.Cli.Dev.Demo;
 internal static class DemoCommand
 {
     internal static Command Create(CliContext context) =>
-        new("demo", "Create demo hosts, a demo Kubernetes cluster and sample data")
+        new("demo", "Create demo hosts, a Kubernetes cluster, a database and sample data")
         {
             CreateHostsCommand(context),
-            DemoKubeCommand.Create(context),
+            DemoKubeCommand.Create(context), DemoDatabaseCommand.Create(context),
             DemoHistoryCommand.Create(context),
         };
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.Cli.Dev.Demo.Database;
 using Cavra.Actors.Cli.Dev.Demo.Kube;
 using Cavra.Actors.Installation.Files;
 
@@ -20,6 +21,7 @@ internal static class DownCommand
             var data = ApiConnectionSettings.FindDataDirectory(context);
             await DemoHostCleanup.TryStopAsync(context, data);
             await DemoKubeLauncher.TryStopAsync(context, data);
+            await DemoDatabaseServer.TryStopAsync(context, data);
             if (PidsFile.Read(data.PidsFilePath) is { } pids && ProcessOwnershipChecker.IsInstanceSupervisor(data, pids.Up))
             {
                 PosixProcessHelper.SendSignal(pids.Up, PosixProcessHelper.SigTerm);

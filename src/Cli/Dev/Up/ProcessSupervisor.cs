@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.Cli.Dev.Demo.Database;
 using Cavra.Actors.Cli.Dev.Demo.Kube;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
@@ -122,6 +123,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
         PrintStatus("stopping");
         await DemoHostCleanup.TryStopAsync(context, Data);
         await DemoKubeLauncher.TryStopAsync(context, Data);
+        await DemoDatabaseServer.TryStopAsync(context, Data);
         // A second Ctrl-C forces an immediate stop.
         using var forceStop = new CancellationTokenSource();
         using var signalTimer = new Timer(

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.Cli.Dev.Demo.Database;
 using Cavra.Actors.Cli.Dev.Demo.Kube;
 using Cavra.Actors.Installation.Files;
 
@@ -37,6 +38,7 @@ internal static class ResetCommand
             await OrphanedProcessCleaner.StopOrphansAsync(context, data);
             await DemoHostCleanup.TryRemoveAsync(context, data);
             await DemoKubeLauncher.TryStopAsync(context, data);
+            await DemoDatabaseServer.TryStopAsync(context, data);
             var kept = DeleteInstanceData(data);
             await context.Out.WriteLineAsync($"cavra: deleted {(Directory.Exists(data.Root) ? "Cavra's files in " : "")}{data.Root}");
             foreach (var (path, reason) in kept) await context.Out.WriteLineAsync(

@@ -1,5 +1,8 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Databases;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
@@ -20,6 +23,8 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
     private List<BlockPlaceholder> OpenPlaceholders =>
         [.. Block.Placeholders.Where(p => !p.IsAnswered && _overrides.Command?.Contains(p.Text, StringComparison.Ordinal) != false)];
 
+    private bool NeedsDatabase => Block.Shell == "sql" && client.GetDatabase(Block, _overrides) is null;
+
     internal async Task<BlockOutcome> RunAsync()
     {
         try
@@ -27,6 +32,8 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
             printer.PrintBlock(Block);
             if (Block.State == "running" && await ResumeWatchingAsync() is { } resumed) return resumed;
             await AskForValuesAsync(OpenPlaceholders, "press Enter to decide later", keepsEmpty: false);
+            if (Block.Shell == "sql" && client.Database is null && await ListDatabasesAsync() is [var only])
+                client.Database = only;
             await ShowCommandAsync(isAfterSource: true);
             while (true)
             {
@@ -101,7 +108,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
                 await AskForValuesAsync([.. Block.Placeholders], "press Enter to keep the current value", keepsEmpty: false);
                 break;
             case "t" or "target":
-                await AskForTargetAsync();
+                await (Block.Shell == "sql" ? AskForDatabaseAsync() : AskForTargetAsync());
                 break;
             case "o" or "options":
                 _overrides = _overrides with
@@ -120,6 +127,22 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
                 throw new CliFailureException(
                     $"unknown answer for block {Block.Number}; enter r (run), e (edit), s (skip), q (quit) or ? (help)", ExitCodes.Usage);
         }
+    }
+
+    private async Task<List<string>> ListDatabasesAsync()
+    {
+        var environment = EnvironmentProfileSelector.GetEnvironment(client.Investigation.EnvironmentProfile);
+        return [.. (await call.Client.Databases.GetAsync(new() { Environment = environment }, call.CancellationToken)).Items.Select(d => d.Name)];
+    }
+
+    private async Task AskForDatabaseAsync()
+    {
+        if (await ListDatabasesAsync() is not [_, ..] names)
+            throw new CliFailureException($"this environment has no database. An admin can add one with {CliExecutable.Name} db add");
+        if (await AskOptionalAsync($"Database for this and later SQL blocks ({string.Join(", ", names)}): ") is not { } name)
+            return;
+        client.Database = name;
+        _overrides = _overrides with { IgnoresOwnTarget = true };
     }
 
     private async Task AskForTargetAsync()
@@ -155,7 +178,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
     private async Task ShowCommandAsync(bool isAfterSource)
     {
         printer.PrintCommand(Block, _overrides, isAfterSource);
-        if (OpenPlaceholders.Count > 0) return;
+        if (OpenPlaceholders.Count > 0 || NeedsDatabase) return;
         try
         {
             printer.PrintPreview(await client.PreviewAsync(Block, _overrides));
@@ -175,6 +198,8 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
             return null;
         }
 
+        if (NeedsDatabase)
+            await AskForDatabaseAsync();
         SessionView session;
         try
         {
@@ -201,6 +226,13 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
     /// <summary>Streams the run's output. Returns null if the block failed and the user can choose again.</summary>
     private async Task<BlockOutcome?> WatchAsync(SessionView session)
     {
+        if (Block.Shell == "sql")
+        {
+            var exitCode = await SqlRunWatcher.WatchAsync(call, session);
+            await client.LoadAsync();
+            return exitCode == ExitCodes.Ok ? new() : answers.IsInteractive ? null : new(ExitCode: exitCode);
+        }
+
         var watched = new WatchedSession(session, 0);
         await using var view = new RemoteCommandView(call, watched);
         try

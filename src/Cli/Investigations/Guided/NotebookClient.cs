@@ -25,6 +25,9 @@ internal sealed class NotebookClient(ApiCommandContext call, Investigation inves
 {
     internal Investigation Investigation => investigation;
 
+    /// <summary>The database for SQL blocks that name none.</summary>
+    internal string? Database { get; set; }
+
     /// <summary>The notebook as last loaded.</summary>
     internal Notebook Notebook { get; private set; } = Notebook.Empty;
 
@@ -46,12 +49,17 @@ internal sealed class NotebookClient(ApiCommandContext call, Investigation inves
     /// <summary>Returns the hosts that a block runs on or, if there are none, its Kubernetes cluster, which may be empty.</summary>
     internal (IReadOnlyList<string> Hosts, string Cluster) GetTarget(CommandBlock block, BlockOverrides overrides)
     {
+        if (block.Shell == "sql") return ([], "");
         if (overrides.Cluster is { } chosen) return ([], chosen);
         var usesOwnTarget = !overrides.IgnoresOwnTarget && (block.Hosts.Count > 0 || block.Cluster.Length > 0);
         var hosts = usesOwnTarget ? block.Hosts : Notebook.Hosts;
         var cluster = usesOwnTarget ? block.Cluster : Notebook.Cluster;
         return (hosts, hosts.Count > 0 ? "" : cluster);
     }
+
+    /// <summary>Returns the database of a SQL block, or null if none has been chosen.</summary>
+    internal string? GetDatabase(CommandBlock block, BlockOverrides overrides) =>
+        block.Shell != "sql" ? null : overrides.IgnoresOwnTarget ? Database : OmitIfEmpty(block.Database) ?? Database;
 
     internal Task<PreviewSheet> PreviewAsync(CommandBlock block, BlockOverrides overrides)
     {
@@ -87,6 +95,8 @@ internal sealed class NotebookClient(ApiCommandContext call, Investigation inves
             Rollback = overrides.NoRollback is null ? OmitIfEmpty(overrides.Rollback ?? block.Rollback) : null,
             NoRollback = overrides.NoRollback,
             Cluster = OmitIfEmpty(cluster),
+            Database = GetDatabase(block, overrides),
+            MaxRows = block.MaxRows,
             Namespace = cluster.Length > 0 ? OmitIfEmpty(block.Namespace) : null,
         };
     }

@@ -77,7 +77,10 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
 
         var (hosts, cluster) = client.GetTarget(block, overrides);
         var user = (overrides.Become ?? block.Become) is { Length: > 0 } become ? $", as {become}" : "";
-        call.Printer.PrintLine($"Target: {(hosts.Count > 0 ? string.Join(' ', hosts) : cluster.Length > 0 ? $"cluster {cluster}" : "worker sandbox")}{user}");
+        if (block.Shell == "sql")
+            call.Printer.PrintLine($"Target: database {client.GetDatabase(block, overrides) ?? "not chosen; enter t"}");
+        else
+            call.Printer.PrintLine($"Target: {(hosts.Count > 0 ? string.Join(' ', hosts) : cluster.Length > 0 ? $"cluster {cluster}" : "worker sandbox")}{user}");
     }
 
     internal void PrintPreview(PreviewSheet preview)

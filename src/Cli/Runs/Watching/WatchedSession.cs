@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Credentials;
+using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 
@@ -86,6 +87,7 @@ internal sealed class WatchedSession
     private readonly bool _isReplaying;
     private readonly long _lastPastEventId;
     private bool _awaitsManualRollback;
+    private string? _resultHint;
 
     // The step counts of a large run's latest snapshot. Null once a later event has been applied.
     private IReadOnlyList<StepsInState>? _totals;
@@ -138,6 +140,7 @@ internal sealed class WatchedSession
         Detail = session.Detail;
         StoppedBy = session.StoppedBy;
         WorkerId = session.WorkerId;
+        _resultHint = RunResultCommand.FormatHint(session);
         LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session)];
         NextActionHints = [.. Runs.NextActionFormatter.FormatNextActions(session)];
         CurrentStep = session.CurrentStep ?? 1;
@@ -196,7 +199,7 @@ internal sealed class WatchedSession
             CultureInfo.InvariantCulture,
             $"run {Id} {StateNameFormatter.FormatSessionState(State)}{reason}{stoppedBySuffix}, {succeededCount} of {_steps.Count} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}"
         ));
-        foreach (var hint in NextActionHints) printLine(hint);
+        foreach (var hint in NextActionHints.Prepend(_resultHint).OfType<string>()) printLine(hint);
     }
 
     private long CountSteps(string state) =>

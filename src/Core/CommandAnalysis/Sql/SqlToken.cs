@@ -50,4 +50,8 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text)
 /// <summary>The tokens of a SQL text, excluding comments.</summary>
 /// <param name="IsAmbiguous">Whether a client, server version or setting could change where strings and comments start or end.</param>
 /// <param name="IsStrict">Whether the text is unambiguous and uses only the lexical forms that read-only SQL may use.</param>
-internal sealed record SqlTokenizeResult(IReadOnlyList<SqlToken> Items, bool IsAmbiguous, bool IsStrict);
+internal sealed record SqlTokenizeResult(IReadOnlyList<SqlToken> Items, bool IsAmbiguous, bool IsStrict)
+{
+    /// <summary>The position of each token in the text.</summary>
+    public IReadOnlyList<Range> Ranges { get; init; } = [];
+}

@@ -34,9 +34,16 @@ internal sealed class SqlTokenizer
     public static SqlTokenizeResult Tokenize(string text, SqlDialect dialect)
     {
         var tokenizer = new SqlTokenizer(text, dialect) { _isUnusual = HasUnusualCharacters(text) };
+        var ranges = new List<Range>();
         while (tokenizer._position < text.Length)
+        {
+            var start = tokenizer._position;
             tokenizer.ReadToken();
-        return new SqlTokenizeResult(tokenizer._tokens, tokenizer._isAmbiguous, !tokenizer._isAmbiguous && !tokenizer._isUnusual);
+            if (tokenizer._tokens.Count > ranges.Count)
+                ranges.Add(start..Math.Min(tokenizer._position, text.Length));
+        }
+
+        return new SqlTokenizeResult(tokenizer._tokens, tokenizer._isAmbiguous, !tokenizer._isAmbiguous && !tokenizer._isUnusual) { Ranges = ranges };
     }
 
     /// <summary>Finds control characters, and backslashes or backticks that encodings such as GBK would merge into the character before.</summary>

@@ -19,6 +19,7 @@ public static class ChangeTypes
         ["worker"] = Worker,
         ["host"] = "host",
         ["kube_cluster"] = "kube_cluster",
+        ["database"] = "database",
         ["account"] = "account",
         ["schedule"] = "schedule",
         ["hook"] = "hook",

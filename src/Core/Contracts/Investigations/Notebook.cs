@@ -56,6 +56,8 @@ public enum CommandBlockState
 /// <summary>A command that a user can run, edit or skip.</summary>
 public sealed record CommandBlock
 {
+    public const string SqlShell = "sql";
+
     /// <summary>The block's ID. It stays the same when other parts of the document change.</summary>
     public required string Id { get; init; }
 
@@ -65,7 +67,7 @@ public sealed record CommandBlock
     /// <summary>The heading that the block is under.</summary>
     public required string Heading { get; init; }
 
-    /// <summary>The shell that runs the block: <c>bash</c>, <c>sh</c> or <c>zsh</c>.</summary>
+    /// <summary>The shell that runs the block: <c>bash</c>, <c>sh</c> or <c>zsh</c>. It is <c>sql</c> if the block needs a database.</summary>
     public required string Shell { get; init; }
 
     /// <summary>The command without prompts and sample output, before values are filled in.</summary>
@@ -91,6 +93,12 @@ public sealed record CommandBlock
 
     /// <summary>The namespace from the block's <c># namespace:</c> comment.</summary>
     public string? Namespace { get; init; }
+
+    /// <summary>The database from a SQL block's <c>-- database:</c> comment, or from the document's front matter.</summary>
+    public string? Database { get; init; }
+
+    /// <summary>The limit from a SQL block's <c>-- max_rows:</c> comment.</summary>
+    public int? MaxRows { get; init; }
 
     /// <summary>The user from the block's <c># become:</c> comment.</summary>
     public string? Become { get; init; }

@@ -18,3 +18,6 @@ public interface ISavedObjectStore
     /// <summary>Deletes an object if it exists.</summary>
     Task RemoveAsync(SavedObjectId id, CancellationToken cancellationToken);
 }
+
+/// <summary>Stores the encrypted pages of SQL results, with the same limits and lifetime as saved objects.</summary>
+public interface ISqlResultStore : ISavedObjectStore;

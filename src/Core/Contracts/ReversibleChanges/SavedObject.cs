@@ -48,6 +48,9 @@ public enum SavedObjectAction
 
     /// <summary>Deletes the object at the position, because it was restored or was never changed.</summary>
     Remove,
+
+    /// <summary>Stores a page of a SQL result. Results are kept apart from saved objects, and no worker can load them.</summary>
+    SaveResult,
 }
 
 /// <summary>A worker's request to save, load or remove a saved object. Every action is idempotent.</summary>

@@ -44,10 +44,18 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The command's namespace in its Kubernetes cluster.</summary>
     [Id(101)] public string? Namespace { get; init; }
 
-    /// <summary>Returns this command with a cluster for itself and each follow-up command that names neither hosts nor a cluster.</summary>
+    /// <summary>The database that receives the command and its rollback, which are then SQL.</summary>
+    [Id(130)]
+    public string? Database { get; init; }
+
+    /// <summary>The number of rows that the SQL can change at most.</summary>
+    [Id(131)]
+    public int? MaxRows { get; init; }
+
+    /// <summary>Returns this command with a cluster for itself and each follow-up command that names no target.</summary>
     public AdHocCommand WithDefaultCluster(string? cluster) => this with
     {
-        Cluster = Cluster ?? (Hosts.IsDefaultOrEmpty ? cluster : null),
+        Cluster = Cluster ?? (Hosts.IsDefaultOrEmpty && Database is null ? cluster : null),
         Then = Then.IsDefaultOrEmpty ? Then : [.. Then.Select(command => command.WithDefaultCluster(cluster))],
     };
 
@@ -66,6 +74,8 @@ public sealed record AdHocCommand(string Text)
 
         if (Cluster is not null) inputs["cluster"] = ToJsonString(Cluster);
         if (Namespace is not null) inputs["namespace"] = ToJsonString(Namespace);
+        if (Database is not null) inputs["database"] = ToJsonString(Database);
+        if (MaxRows is { } maxRows) inputs["max_rows"] = maxRows.ToString(CultureInfo.InvariantCulture);
         if (!Hosts.IsDefaultOrEmpty) inputs["hosts"] = $"[{string.Join(',', Hosts.Select(ToJsonString))}]";
         if (Block is not null) (inputs[NotebookBlockRef.IdInput], inputs["shell"]) = (ToJsonString(Block.Id), ToJsonString(Block.Shell));
         if (Block?.Template is { } template) inputs["template"] = ToJsonString(template);

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 
@@ -210,6 +211,10 @@ public sealed record PlannedStep
     /// <summary>The Kubernetes cluster that the step can reach through the worker's proxy. Null if it has none.</summary>
     [Id(100), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedKubeCluster? Cluster { get; init; }
+
+    /// <summary>The database that receives the step's SQL. Null if it has none.</summary>
+    [Id(130), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedDatabase? Database { get; init; }
 
     /// <summary>The files and services of an automatic preview or rollback on hosts. Null for other steps.</summary>
     [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedHostChange? HostChange { get; init; }

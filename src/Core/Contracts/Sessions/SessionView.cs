@@ -1,8 +1,9 @@
-using Cavra.Actors.Runbooks;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Sessions;
 
@@ -255,6 +256,10 @@ public sealed record StepView
 
     /// <summary>The changes of another run that the step previews or reverses. Not included in API responses.</summary>
     [Id(117), JsonIgnore] public PlannedUndo? Undo { get; init; }
+
+    /// <summary>The database whose groups can see the step's result. Not included in API responses.</summary>
+    [Id(130), JsonIgnore]
+    public PlannedDatabase? Database { get; init; }
 }
 
 /// <summary>The execution settings of a command.</summary>

@@ -139,6 +139,10 @@ public sealed record ApiError
     public static readonly ApiError JumpHostInvalid = Declare("jump_host_invalid", 422, "Invalid jump host configuration");
     public static readonly ApiError KubeClusterInvalid = Declare("kube_cluster_invalid", 422, "A step cannot use its Kubernetes cluster");
     public static readonly ApiError KubeClustersFull = Declare("kube_clusters_full", 422, "Kubernetes cluster limit reached");
+    public static readonly ApiError DatabaseInvalid = Declare("database_invalid", 422, "A step cannot use its database");
+    public static readonly ApiError DatabasesFull = Declare("databases_full", 422, "Database limit reached");
+    public static readonly ApiError DatabaseForbidden = Declare("database_forbidden", 403, "Not in a group that can query the database");
+    public static readonly ApiError NoResult = Declare("no_result", 404, "The step has no stored SQL result");
     public static readonly ApiError WorkerPolicyDenied = Declare("worker_policy_denied", 422, "Denied by the policy of every eligible worker");
     public static readonly ApiError PolicyDenied = Declare("policy_denied", 422, "Denied by policy");
     public static readonly ApiError QuorumUnsatisfiable = Declare("quorum_unsatisfiable", 422, "Not enough eligible approvers");

@@ -5,6 +5,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
@@ -91,6 +92,8 @@ public static class WireJson
 [JsonSerializable(typeof(CredentialRun))]
 [JsonSerializable(typeof(InventoryHost))]
 [JsonSerializable(typeof(KubernetesCluster))]
+[JsonSerializable(typeof(InventoryDatabase))]
+[JsonSerializable(typeof(SqlResultPage))]
 [JsonSerializable(typeof(ServiceAccount))]
 [JsonSerializable(typeof(AgentStop))]
 [JsonSerializable(typeof(CredentialLease))]

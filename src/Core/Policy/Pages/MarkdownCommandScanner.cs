@@ -57,6 +57,10 @@ public static partial class MarkdownCommandScanner
             { Kind: MarkdownBlockKind.Unclear } => (PageFindingKind.Question, block.Reason),
             { Kind: MarkdownBlockKind.Manual } => (PageFindingKind.Instruction, JoinNotes(DescribeConditions(block), block.Reason)),
             { Kind: MarkdownBlockKind.Rollback, Command: null } => (PageFindingKind.Instruction, RollbackNote),
+            { Kind: MarkdownBlockKind.Ignored, Code.IsSql: true } => (PageFindingKind.Text, block.Reason),
+            { Code.IsSql: true, Command: { } sql } => (
+                MarkdownSqlReader.IsQuery(sql) ? PageFindingKind.Reads : PageFindingKind.Changes,
+                block.Kind == MarkdownBlockKind.Rollback ? RollbackNote : DescribeConditions(block)),
             { Kind: not MarkdownBlockKind.Ignored, Command: { } script } => ClassifyCommand(block, script),
             // An investigation offers a person the commands that a runbook would leave out.
             { Command: { } script, Code: { IsMarkedShell: true } or { Transcript.HasPrompts: true } } when !isRunbook =>

@@ -37,12 +37,12 @@ public static partial class MarkdownPlanReviewer
             new(page.Blocks.Where(b => b is { Kind: MarkdownBlockKind.Manual, Command: null }).DistinctBy(b => b.ItemGroup), DescribeExplanation,
                 "Some numbered lists look like explanations, but they will become manual steps", "To keep a list as documentation, use bullets"),
             new(fields["hosts"] is null ? commands.Where(b => !b.Code!.Fields.Any(f => f.Name is "hosts" or "connector")) : [],
-                b => MarkdownTargetTracker.FindMachineDependency(b.Command!),
+                b => b.Code!.IsSql ? null : MarkdownTargetTracker.FindMachineDependency(b.Command!),
                 "Some commands may need a specific machine or its files, but they will run in an empty sandbox on the worker",
                 "To run them on a host, add `hosts:` under `runbook:` or `# hosts:` at the top of the block"),
             new(unprepared, b => MarkdownExampleValueFinder.FindSpecificValues(b.Command!).FirstOrDefault(),
                 "Some values look like examples, but they will be used exactly as written", "Replace each example with a placeholder, such as <name>"),
-            new(commands, b => FindUnsetVariable(fields, code, b),
+            new(commands, b => b.Code!.IsSql ? null : FindUnsetVariable(fields, code, b),
                 "Some variables are not set by an earlier block, so a step may fail", "Set each variable in an earlier block, or replace it with a placeholder"),
             new(unprepared, b => DescribeInstructionToEdit(b.Introduction),
                 "The document says to edit some commands, but they will run exactly as written", "Replace the values that need editing with placeholders, such as <name>"),
@@ -76,6 +76,8 @@ public static partial class MarkdownPlanReviewer
 
     private static string? DescribeChange(MarkdownBlock block)
     {
+        if (block.Code!.IsSql)
+            return MarkdownSqlReader.IsQuery(block.Command!) ? null : GetFirstLine(block.Command!);
         var command = AdHocRunbookBuilder.ToStepCommand(MarkdownValueResolver.InsertSampleValues(block.Command!));
         return ReadOnlyStepAnalyzer.AppearsReadOnly(command, PolicyData.Default, isOnHosts: true) ? null : GetFirstLine(block.Command!);
     }

@@ -1,4 +1,7 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.HostChanges;
@@ -21,6 +24,12 @@ public sealed record DraftCommand(string? Text, ImmutableArray<string> Hosts)
 
     /// <summary>The namespace that the command was limited to.</summary>
     public string? Namespace { get; init; }
+
+    /// <summary>The database that received the command as SQL.</summary>
+    public string? Database { get; init; }
+
+    /// <summary>The number of rows that the SQL was allowed to change.</summary>
+    public string? MaxRows { get; init; }
 
     /// <summary>The user that the command ran as.</summary>
     public string? Become { get; init; }
@@ -130,7 +139,7 @@ public static partial class RunbookDraftGenerator
 
     private static CommandIdentity GetIdentity(DraftCommand command) => new(
         command.Block?.Id, command.Block?.Template ?? command.Text, command.Runbook, string.Join(' ', command.Hosts), command.Cluster,
-        command.Namespace, command.Become);
+        command.Namespace, command.Become, command.Database);
 
     /// <summary>Ends the previous step's question and starts the next one. Steps with equal conditions share a question.</summary>
     private static void ChangeConditions(StringBuilder page, IReadOnlyList<string> previous, IReadOnlyList<string> next)
@@ -152,6 +161,8 @@ public static partial class RunbookDraftGenerator
         DraftCommand command, DraftPlaceholderExtractor extractor, List<PageFinding> pageCommands, DraftConditionFinder finder)
     {
         var text = command.Text ?? "";
+        if (command.Database is not null)
+            return new("", CommandBlock.SqlShell, text);
         return pageCommands.Find(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, text)) is { } pageCommand
             ? new(pageCommand.Heading, "sh", extractor.ApplyTemplate(pageCommand.Text, text)) { Conditions = finder.FindConditions(pageCommand.Line) }
             : new("", "sh", extractor.ParameterizeCommand(text));
@@ -165,7 +176,8 @@ public static partial class RunbookDraftGenerator
         {
             var isPlainStep = block is { Kind: not (MarkdownBlockKind.Ignored or MarkdownBlockKind.Unclear) }
                 && block.Conditions.All(c => !c.Question.Answers.IsEmpty) && !block.Placeholders.Any(p => p.IsGuessed);
-            if (!isPlainStep && block.CodeBlockLine is { } line && line <= lines.Length && lines[line - 1] is ['`', .., 's', 'h'])
+            if (!isPlainStep && block.CodeBlockLine is { } line && line <= lines.Length
+                && lines[line - 1] is ['`', .., 's', 'h'] or ['`', .., 's', 'q', 'l'])
                 lines[line - 1] += " run";
         }
 
@@ -218,7 +230,8 @@ public static partial class RunbookDraftGenerator
             page.Append(CultureInfo.InvariantCulture, $"\n> No rollback: {ToSingleLine(reason)}\n");
         else if (command.Rollback is { } rollback)
             AppendRollback(page, step.Shell, extractor.ParameterizeCommand(rollback), text.Split().Except(script.Split(), StringComparer.Ordinal));
-        else if (!ReadOnlyStepAnalyzer.AppearsReadOnly(
+        else if (command.Database is not null ? !SqlStatementClassifier.LooksLikeQuery(text, SqlDialect.Postgres)
+            : !ReadOnlyStepAnalyzer.AppearsReadOnly(
             MarkdownTerminalTracker.CreateCommand(text, step.Shell), PolicyData.Default, isOnHosts: !command.Hosts.IsDefaultOrEmpty))
             AppendCodeBlock(page, step.Shell, ["# rollback"], "");
     }
@@ -236,9 +249,14 @@ public static partial class RunbookDraftGenerator
         else if (command.Hosts.Length > 1)
             yield return $"# hosts: [{string.Join(", ", command.Hosts.Select(FormatYaml))}]";
         (string Name, string? Value)[] fields =
-            [("cluster", command.Cluster), ("namespace", command.Namespace), ("become", command.Become), ("timeout", command.Timeout)];
+        [
+            ("database", command.Database), ("cluster", command.Cluster), ("namespace", command.Namespace), ("become", command.Become),
+            ("timeout", command.Timeout),
+        ];
         foreach (var (name, value) in fields.Where(f => f.Value is not null))
             yield return $"# {name}: {FormatYaml(value!)}";
+        if (command.MaxRows is not null)
+            yield return "# max_rows: " + command.MaxRows;
         if (command.NoRollbackReason is not null)
             yield return "# irreversible: true";
         if (command.Rollback == AutomaticRollback.Keyword)
@@ -267,9 +285,9 @@ public static partial class RunbookDraftGenerator
         var fence = new string('`', Math.Max(3, maxBackticks + 1));
         page.Append(CultureInfo.InvariantCulture, $"\n{fence}{shell}\n");
         foreach (var option in options)
-            page.Append(option).Append('\n');
+            page.Append(shell == CommandBlock.SqlShell ? "--" + option[1..] : option).Append('\n');
         // Add a blank line so that the script's leading comment is not parsed as a step option.
-        if (script is ['#', not '!', ..])
+        if (script is ['#', not '!', ..] or ['-', '-', ..])
             page.Append('\n');
         if (script.Length > 0)
             page.Append(script.Trim('\n')).Append('\n');
@@ -300,7 +318,7 @@ public static partial class RunbookDraftGenerator
 
     /// <summary>Commands with the same identity are repetitions, and become one step.</summary>
     private sealed record CommandIdentity(
-        string? Block, string? Text, string? Runbook, string Hosts, string? Cluster, string? Namespace, string? Become);
+        string? Block, string? Text, string? Runbook, string Hosts, string? Cluster, string? Namespace, string? Become, string? Database);
 
     // Matches grep at the end of a pipeline, unless a condition or `||` handles its exit code.
     [GeneratedRegex(@"(^|;)(?!\s*(if|elif|while|until|!)\s)([^;]*[|&(`])?\s*(sudo\s+)?(\S*/)?([zefp]?grep|rg)\s([^|;&]|>&|&>)*(;|$)",

@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Emergencies;
@@ -76,6 +77,8 @@ public sealed record CompileRequest
 
     /// <summary>The Kubernetes clusters in the inventory, by name.</summary>
     public IReadOnlyDictionary<string, KubernetesCluster> KubeClusters { get; init; } = ImmutableDictionary<string, KubernetesCluster>.Empty;
+
+    public IReadOnlyDictionary<string, InventoryDatabase> Databases { get; init; } = ImmutableDictionary<string, InventoryDatabase>.Empty;
 
     /// <summary>The sizes of the stored files that the inputs refer to, by digest.</summary>
     public IReadOnlyDictionary<string, long> FileSizes { get; init; } = ImmutableDictionary<string, long>.Empty;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks;
@@ -15,7 +16,7 @@ namespace Cavra.Actors.Policy.Plans;
 /// </summary>
 public sealed class EnvironmentInferrer(
     IReadOnlyDictionary<string, InventoryHost> hosts, IReadOnlyDictionary<string, KubernetesCluster> clusters,
-    IReadOnlyDictionary<string, long> fileSizes)
+    IReadOnlyDictionary<string, InventoryDatabase> databases, IReadOnlyDictionary<string, long> fileSizes)
 {
     /// <summary>Returns the environment, or else a refusal that lists the choices.</summary>
     public (TargetEnvironment? Environment, Refusal? Refusal) Infer(Runbook runbook, PlanRequest request)
@@ -43,7 +44,9 @@ public sealed class EnvironmentInferrer(
         var steps = runbook.EnumerateAllSteps().Select(s => s.Step).Where(step => step.When is null).ToList();
         return Resolve(steps.Select(step => step.Wave?.Hosts ?? step.Hosts)).All(selector => HasHosts(selector, environment))
             && Resolve(steps.Select(step => step.Cluster is null ? [] : ImmutableArray.Create(step.Cluster)))
-                .All(name => clusters.GetValueOrDefault(name)?.Environment == environment);
+                .All(name => clusters.GetValueOrDefault(name)?.Environment == environment)
+            && Resolve(steps.Select(step => step.Database is null ? [] : ImmutableArray.Create(step.Database)))
+                .All(name => databases.GetValueOrDefault(name)?.Environment == environment);
 
         // Skips the targets whose values are not known yet.
         IEnumerable<string> Resolve(IEnumerable<ImmutableArray<string>> targets) => targets
@@ -61,6 +64,7 @@ public sealed class EnvironmentInferrer(
         return candidates.MaxBy(environment => (
             names.Count(name => hosts.GetValueOrDefault(name)?.Environment == environment),
             command.Cluster is null ? 0 : clusters.Values.Count(cluster => cluster.Environment == environment),
+            command.Database is null ? 0 : databases.Values.Count(database => database.Environment == environment),
             hosts.Values.Count(host => host.Environment == environment)));
     }
 }

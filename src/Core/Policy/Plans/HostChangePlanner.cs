@@ -147,7 +147,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
 
     /// <summary>A check is repeated within another step's rollback, so it must need nothing but the logins to its hosts.</summary>
     private bool IsRepeatableCheck(PlannedStep planned, RunbookStep step) =>
-        step is { IsPreview: false, Ask: null, Rollback: null, Cluster: null, Credentials: [], Writable: [] }
+        step is { IsPreview: false, Ask: null, Rollback: null, Cluster: null, Database: null, Credentials: [], Writable: [] }
         && planned is { Template: null, Terminal: null or { Sources: [] }, Files.IsDefaultOrEmpty: true }
         && !StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts
         && ReadOnlyStepAnalyzer.IsRollbackUnnecessary(planned, request.Profile, request.Policy);

@@ -50,8 +50,8 @@ public static class PlanCompiler
             planner.HostProblems[steps.FindIndex(s => s.Step.Wave?.Key == key) + 1] = problem;
         if (PlanValidator.CreateInvalidHostsRefusal(planner.HostProblems) is { } hostsRefusal)
             problems.Add(hostsRefusal);
-        if (planner.ClusterRefusal is { } clusterRefusal)
-            problems.Add(clusterRefusal);
+        if (planner.TargetRefusal is { } targetRefusal)
+            problems.Add(targetRefusal);
         problems.AddRange(planner.ConditionProblems.Select(p => Refusal.Create(
             p.Value == EvaluationBudget.ExceededMessage ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
             $"The condition of step {p.Key} cannot be evaluated: {p.Value}")));

@@ -27,6 +27,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
 
     private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
     private readonly KubeStepPlanner _kubePlanner = new(request, checkedInputs.Values);
+    private readonly DatabaseStepPlanner _databasePlanner = new(request, checkedInputs.Values);
     private readonly HostChangePlanner _changePlanner = new(request, checkedInputs.Values);
     private readonly TerminalPlanner _terminalPlanner = new();
     private readonly HashSet<int> _readOnlySteps = [];
@@ -39,8 +40,8 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     /// <summary>Errors from resolving step hosts, by step number.</summary>
     public SortedDictionary<int, string> HostProblems => _hostPlanner.Problems;
 
-    /// <summary>The reason why steps cannot use their Kubernetes clusters, or null.</summary>
-    public Refusal? ClusterRefusal => _kubePlanner.Refusal;
+    /// <summary>The reason why steps cannot use their Kubernetes clusters or databases, or null.</summary>
+    public Refusal? TargetRefusal => _kubePlanner.Refusal ?? _databasePlanner.Refusal;
 
     /// <summary>Errors for template values that are not allowed at their position in a command, by step number.</summary>
     public Dictionary<int, string> ValueProblems { get; } = [];
@@ -76,6 +77,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
                 : template,
             Omitted = omitted,
         };
+        planned = _databasePlanner.AddDatabase(planned, step);
         planned = AddShellState(_kubePlanner.AddCluster(PlannedStepFields.CopyToPlannedStep(planned, step, _inputs), step), step);
         if (request is { CanDeferReadChecks: true, IsReadOnly: false })
             planned = DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy);

@@ -3,6 +3,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -25,8 +26,9 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
         ["purpose"] = ["reason", "expected_outcome", "security_effect"],
         ["hosts"] = [],
         ["cluster"] = [],
+        ["database"] = [],
         ["run"] = ["hosts", "blast_radius"],
-        ["step"] = ["number", "id", "connector", "reads", "changes", "as", "blast_radius", "destructive", "irreversible", "namespace"],
+        ["step"] = ["number", "id", "connector", "reads", "changes", "as", "blast_radius", "destructive", "irreversible", "namespace", "tables", "rows"],
         ["now"] = ["weekday", "hour", "minute", "day", "month", "year", "date", "time"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
@@ -111,10 +113,12 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
             };
         }
 
+        var effect = SqlEffect.ForStep(step);
         return new Dictionary<string, object?>(_sessionFacts, StringComparer.Ordinal)
         {
             ["hosts"] = hosts,
             ["cluster"] = BuildClusterFacts(step.Cluster),
+            ["database"] = BuildTargetFacts(step.Database?.Name ?? "", step.Database?.Labels ?? ImmutableSortedDictionary<string, string>.Empty),
             ["step"] = CreateFactMap(
                 ("number", (long)step.Number),
                 ("id", step.StepId ?? ""),
@@ -125,7 +129,9 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
                 ("blast_radius", step.BlastRadius.ToWireName()),
                 ("destructive", step.Destructive),
                 ("irreversible", step.Irreversible),
-                ("namespace", kubeNamespace)),
+                ("namespace", kubeNamespace),
+                ("tables", effect.Tables?.Cast<object?>().ToArray()),
+                ("rows", effect.Rows)),
         };
     }
 

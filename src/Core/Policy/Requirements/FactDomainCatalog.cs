@@ -24,6 +24,7 @@ internal static class FactDomainCatalog
         ["runbook.version"] = ValueDomain.CreateAtLeast(1),
         ["run.blast_radius"] = BlastRadii,
         ["step.number"] = ValueDomain.CreateAtLeast(1),
+        ["step.rows"] = ValueDomain.CreateAtLeast(0),
         ["step.connector"] = ValueDomain.CreateChoice(StepConnectorRegistry.Names.AsEnumerable()),
         ["step.blast_radius"] = BlastRadii,
         ["step.reads"] = ValueDomain.Boolean,
@@ -42,7 +43,7 @@ internal static class FactDomainCatalog
 
     private static readonly FrozenSet<string> TextFacts = FrozenSet.Create(
         StringComparer.Ordinal, "ticket", "requester.name", "requester.owner", "runbook.id", "runbook.owner", "step.id", "step.as",
-        "step.namespace", "cluster.name", "purpose.reason", "purpose.expected_outcome", "purpose.security_effect");
+        "step.namespace", "cluster.name", "database.name", "purpose.reason", "purpose.expected_outcome", "purpose.security_effect");
 
     /// <summary>Returns the possible values of a fact such as <c>now.weekday</c>, or null for a list or an unknown name.</summary>
     public static ValueDomain? FindDomain(string name) => TextFacts.Contains(name) ? ValueDomain.Text : Domains.GetValueOrDefault(name);

@@ -16,7 +16,7 @@ internal sealed partial class RequirementCondition
         (_expression, Text) = (expression, text);
         var names = ListFactReferences(expression).ToList();
         Facts = [.. names.Select(n => (n.Name, n.Member)).Distinct()];
-        DependsOnStep = names.Exists(n => n.Name is "hosts" or "step" or "cluster");
+        DependsOnStep = names.Exists(n => n.Name is "hosts" or "step" or "cluster" or "database");
         DependsOnChangeRecord = names.Exists(n => n.Name == "change");
         DependsOnTime = names.Exists(n => n.Name == "now");
         // `has(h.team)` tests whether a label exists, so missing labels must not be filled with defaults.

@@ -43,7 +43,9 @@ internal static class CommandRuleMatcher
     /// <summary>Returns whether the entry would allow the command if the step listed the hosts that the command connects to.</summary>
     public static bool IsAllowedIgnoringHosts(PolicyData data, AllowListEntry entry, PolicyQuestion question, AnalyzedCommand command) =>
         (entry.Profiles.IsEmpty || entry.Profiles.Contains(question.Profile))
-        && (NamesProgram(data, entry, command) || CoversPodRead(data, entry, question, command))
+        && (NamesProgram(data, entry, command) || CoversPodRead(data, entry, question, command)
+            // A database step starts no client, so the entry for psql stands for every engine.
+            || (question.Database is not null && entry.Programs.Contains("psql")))
         && (!entry.StepShell || command.Origin == CommandOrigin.StepShell)
         && (entry.Accounts.IsEmpty || RunsAsAnyAccount(entry.Accounts, command))
         && (!entry.IsReadOnly || (command.AppearsReadOnly && IsKubeconfigAllowed(data, question, command))

@@ -14,6 +14,8 @@ internal static class DeniedHostChecker
     public static IEnumerable<RuleHit> FindDenials(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
         var named = facts.Commands.SelectMany(command => command.Destinations).ToList();
+        if (question.Database is { } database)
+            named.Add(HostNameNormalizer.Normalize(database.ToHost().Address));
         if (named.Count == 0 && question.Network.IsEmpty)
             return [];
         var denied = data.DeniedHosts.Select(HostNameNormalizer.Normalize).ToHashSet(StringComparer.Ordinal);

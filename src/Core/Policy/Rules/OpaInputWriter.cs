@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Wire;
 
@@ -32,6 +33,8 @@ public static class OpaInputWriter
         WriteStringArray(json, "targets", question.Targets);
         if (question.Cluster is { } cluster)
             WriteCluster(json, cluster);
+        if (question.Database is { } database)
+            WriteDatabase(json, database);
         if (question.ToolDeclarations is { Preset: not null } policy)
             WriteSettings(json, policy.GetApprovalSettings(question.Profile));
         WriteFacts(json, question, question.AnalyzeCommand(question.ToolDeclarations));
@@ -52,10 +55,24 @@ public static class OpaInputWriter
         json.WriteString("name", cluster.Name);
         WriteStringArray(json, "namespaces", cluster.Namespaces);
         WriteStringArray(json, "write_namespaces", cluster.WriteNamespaces);
-        json.WriteStartObject("labels");
-        foreach (var (key, value) in cluster.Labels)
-            json.WriteString(key, value);
+        WriteLabels(json, cluster.Labels);
         json.WriteEndObject();
+    }
+
+    private static void WriteDatabase(Utf8JsonWriter json, PlannedDatabase database)
+    {
+        json.WriteStartObject("database");
+        json.WriteString("name", database.Name);
+        json.WriteBoolean("writes", database.CanWrite);
+        WriteLabels(json, database.Labels);
+        json.WriteEndObject();
+    }
+
+    private static void WriteLabels(Utf8JsonWriter json, ImmutableSortedDictionary<string, string> labels)
+    {
+        json.WriteStartObject("labels");
+        foreach (var (key, value) in labels)
+            json.WriteString(key, value);
         json.WriteEndObject();
     }
 
@@ -106,7 +123,8 @@ public static class OpaInputWriter
         if (question.IsEnforcedRead(command))
             json.WriteBoolean("enforced_read", true);
         if (question.ToolDeclarations is { } data
-            && data.AllowList.Any(entry => (entry.Tool is not null || !entry.Arguments.IsEmpty || (command.StartsPodRead && entry.IsForAllReads))
+            && data.AllowList.Any(entry => (entry.Tool is not null || question.Database is not null
+                || !entry.Arguments.IsEmpty || (command.StartsPodRead && entry.IsForAllReads))
                 && CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)))
             json.WriteBoolean("declared_tool", true);
         WriteStringArray(json, "hosts", command.Hosts);

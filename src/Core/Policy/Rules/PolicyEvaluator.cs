@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Policy.SensitiveReads;
@@ -48,6 +49,9 @@ public sealed record PolicyQuestion
     /// <summary>The step's Kubernetes cluster, or null.</summary>
     public PlannedKubeCluster? Cluster { get; init; }
 
+    /// <summary>The database that receives the command's SQL, or null.</summary>
+    public PlannedDatabase? Database { get; init; }
+
     /// <summary>Whether the worker restricts the step to reading.</summary>
     public bool EnforcesReadOnly { get; init; }
 
@@ -75,7 +79,7 @@ public sealed record PolicyQuestion
         // An undo starts no program of the user's. Rules about accounts and targets, and all requirements, still apply.
         Command = step.Undo is not null
             ? new() { Argv = ["true"] }
-            : StepConnectorRegistry.GetForStep(step).ToPolicyCommand(TerminalStepBinder.GetCommandWithState(step, isRollback: false)),
+            : StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become),
         BecomePrograms = GetBecomePrograms(step),
@@ -86,6 +90,7 @@ public sealed record PolicyQuestion
         Network = GetNetworkDestinations(step),
         Targets = step.Targets,
         Cluster = step.Cluster,
+        Database = step.Database,
         EnforcesReadOnly = step.EnforceReadOnly,
         IsDryRun = step.IsDryRun,
         WorkingDirectory = step.WorkingDirectory,
@@ -95,7 +100,7 @@ public sealed record PolicyQuestion
     public static PolicyQuestion? ForRollback(PlannedStep step, EnvironmentProfile profile) => step.Rollback?.Automatic != false ? null : new()
     {
         Profile = profile,
-        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(TerminalStepBinder.GetCommandWithState(step, isRollback: true)),
+        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, TerminalStepBinder.GetCommandWithState(step, isRollback: true)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Rollback?.Become),
         Credentials = DeclaredCredentials.ForStep(step, StepConnectorRegistry.GetForStep(step).RequiresHosts),
@@ -103,6 +108,7 @@ public sealed record PolicyQuestion
         Network = GetNetworkDestinations(step),
         Targets = step.Targets,
         Cluster = step.Cluster,
+        Database = step.Database,
         EnforcesReadOnly = step.EnforceReadOnly,
         WorkingDirectory = step.WorkingDirectory,
     };

@@ -26,6 +26,10 @@ internal static class SensitiveReadRule
         // reading_asks_nobody has always covered every proven read.
         if (!data.GetApprovalSettings(question.Profile).ShouldAutoApproveReads || data.ReadAutoApprovalProfiles.Contains(question.Profile))
             return null;
+        if (question.Database is { } database)
+            return database is { CanWrite: false, AutoApproveReads: false } && facts.Commands.Any(c => DatabaseClients.Contains(c.Program))
+                ? new RuleHit(DatabaseRuleId, $"Reading the database {database.Name} needs approval.")
+                : null;
         // On a host, no proxy masks the values. Such a command is never a proven read, but its approver should know what it prints.
         if (question.IsOnHosts && facts.Commands.Any(ContainerSecretDetector.ReadsKubernetesSecret))
             return new RuleHit(CredentialRuleId, "The command can reveal credentials, because it reads Kubernetes Secrets.");

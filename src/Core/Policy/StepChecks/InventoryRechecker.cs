@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Hosts;
@@ -9,7 +10,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Policy.StepChecks;
 
 /// <summary>
-/// Compares the hosts and the cluster that a plan has pinned with the current inventory. An approval covers the pinned copy, so a step cannot
+/// Compares the targets that a plan has pinned with the current inventory. An approval covers the pinned copy, so a step cannot
 /// follow a change. Labels are left to the requirements, which decide whether they matter.
 /// </summary>
 internal static class InventoryRechecker
@@ -18,6 +19,7 @@ internal static class InventoryRechecker
 
     private const string HostRuleId = "inventory.host-changed";
     private const string ClusterRuleId = "inventory.cluster-changed";
+    private const string DatabaseRuleId = "inventory.database-changed";
 
     /// <summary>Returns the first change that prevents the step or its rollback from running, or null.</summary>
     public static RuleHit? FindChange(StepCheckRequest request, PlannedStep step, bool isRollback)
@@ -26,6 +28,8 @@ internal static class InventoryRechecker
             return null;
         if (step.Cluster is { } cluster && DescribeCluster(cluster, inventory, request.Plan.Environment) is { } clusterChange)
             return new(ClusterRuleId, $"{ChangeIntro}: the Kubernetes cluster {cluster.Name} {clusterChange}.");
+        if (step.Database is { } database && DescribeDatabase(database, inventory, request.Plan.Environment) is { } databaseChange)
+            return new(DatabaseRuleId, $"{ChangeIntro}: the database {database.Name} {databaseChange}.");
         return ListHostChanges(request, inventory, step, isRollback).FirstOrDefault(change => change is not null) is { } hostChange
             ? new(HostRuleId, $"{ChangeIntro}: {hostChange}.")
             : null;
@@ -108,6 +112,28 @@ internal static class InventoryRechecker
         return setting is not null ? $"has a different {setting}"
             : planned.AllowHelmSecrets && !cluster.AllowHelmSecrets ? "no longer allows reading Helm's Secrets"
             : null;
+    }
+
+    private static string? DescribeDatabase(PlannedDatabase planned, CurrentInventory inventory, TargetEnvironment environment)
+    {
+        if (inventory.Databases.GetValueOrDefault(planned.Name) is not { } database)
+            return "was removed";
+        var hasSameLogin = planned.CanWrite
+            ? planned.Writer == new DatabaseLogin(database.WriteUser, database.WriteCredential ?? "")
+            : planned.Reader == new DatabaseLogin(database.ReadUser, database.ReadCredential ?? "");
+        return DescribeMove(database, environment) ?? planned switch
+        {
+            _ when planned.Url != database.Url => $"has a different URL, {database.Url}",
+            _ when planned.CertificateAuthority != database.CertificateAuthority => "has a different certificate authority",
+            _ when !hasSameLogin => "has a different user or credential",
+            _ when planned.Jump?.Name != database.JumpHost => "has a different jump host",
+            _ when !planned.Groups.All(database.Groups.Contains) => "no longer allows the same groups",
+            { CanWrite: false, AutoApproveReads: true } when !database.AutoApproveReads => "now requires approval for reads",
+            { CanWrite: true, AllowPreviews: true } when !database.AllowPreviews => "no longer allows previews",
+            { Jump: { } jump } when (DescribeMembership(jump.Name, inventory, environment)
+                ?? DescribeConnection(jump, inventory, switchesUser: false)) is { } change => $"has a different route, because {change}",
+            _ => null,
+        };
     }
 
     private static string? Compare(string setting, string? planned, string? current) =>

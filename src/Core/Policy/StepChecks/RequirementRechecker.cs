@@ -43,7 +43,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
         // `has` hides a missing fact, so the condition would seem to be decided without the lookup.
         if (!request.HasLookup && outdated.Find(r => r.When.TestsPresence && ReadsLookedUpFacts(r.When)) is { } undecided)
             yield return new(step.Number, new(undecided.RuleId, "")) { NeedsLookup = true };
-        foreach (var (requirement, demand) in Evaluator.ListDemands(outdated, WithCurrentClusterLabels(step), isReadOnly))
+        foreach (var (requirement, demand) in Evaluator.ListDemands(outdated, WithCurrentLabels(step), isReadOnly))
         {
             var rule = demand.Hit with { Reason = $"{demand.Hit.Reason} {DescribeCause(requirement.When, step)}" };
             // A denial that break-glass access overrides still needs an approval, as it does in a new plan.
@@ -63,7 +63,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
             yield break;
         var change = CurrentChange with { At = request.PlannedAt };
         var rules = EmergencyEvaluator.ListRulesForRequester(_policy, change);
-        var plan = request.Plan with { Steps = [.. request.Plan.Steps.Select(WithCurrentClusterLabels)] };
+        var plan = request.Plan with { Steps = [.. request.Plan.Steps.Select(WithCurrentLabels)] };
         _isEmergencyCovered ??= rules.Exists(rule =>
             (rule.When.DependsOnChangeRecord && hasChangedAnything.Value) || EmergencyEvaluator.CoversPlan(rule, _policy, plan, change, _budget));
         if (_isEmergencyCovered.Value)
@@ -90,7 +90,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
         condition.DependsOnChangeRecord || condition.Facts.Any(fact => fact is ("runbook", "owner" or null));
 
     private static bool ReadsLabels(RequirementCondition condition) =>
-        condition.Facts.Any(fact => fact is ("hosts" or "cluster", _) or ("run", "hosts" or null));
+        condition.Facts.Any(fact => fact is ("hosts" or "cluster" or "database", _) or ("run", "hosts" or null));
 
     /// <summary>Under the same policy, a requirement that applied when the run was planned is already part of the plan.</summary>
     private bool CanResultDiffer(PolicyRequirement requirement, PlannedStep step) =>
@@ -105,14 +105,18 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
         : ReadsLabels(condition) && DescribeLabelChange(step) is { Length: > 0 } change ? change
         : "This did not apply when the run was planned.";
 
-    private PlannedStep WithCurrentClusterLabels(PlannedStep step) =>
+    private PlannedStep WithCurrentLabels(PlannedStep step) =>
         step.Cluster is { } planned && request.Inventory?.Clusters.GetValueOrDefault(planned.Name) is { } cluster
             ? step with { Cluster = planned with { Labels = cluster.Labels } }
+            : step.Database is { } pinned && request.Inventory?.Databases.GetValueOrDefault(pinned.Name) is { } database
+            ? step with { Database = pinned with { Labels = database.Labels } }
             : step;
 
     private string DescribeLabelChange(PlannedStep step) =>
-        step.Cluster is { } planned && !planned.Labels.SequenceEqual(WithCurrentClusterLabels(step).Cluster!.Labels)
+        step.Cluster is { } planned && !planned.Labels.SequenceEqual(WithCurrentLabels(step).Cluster!.Labels)
             ? $"The labels of the Kubernetes cluster {planned.Name} changed after this run was planned."
+            : step.Database is { } pinned && !pinned.Labels.SequenceEqual(WithCurrentLabels(step).Database!.Labels)
+            ? $"The labels of the database {pinned.Name} changed after this run was planned."
             : HostLabelChange;
 
     private string DescribeHostLabelChange()

@@ -71,7 +71,7 @@ public static class StepChecker
     /// <summary>Spares the most common steps the analysis that finds a run's first change.</summary>
     private static bool CanPlanBeOutdated(StepCheckRequest request, PlannedStep step) =>
         request.HasPolicyChanged || request.Policy.HasRequirements || request.Policy.ReadsChangeRecords
-        || !step.Hosts.IsDefaultOrEmpty || step.Cluster is not null || !request.Plan.Rounds.IsDefaultOrEmpty;
+        || !step.Hosts.IsDefaultOrEmpty || step is not { Cluster: null, Database: null } || !request.Plan.Rounds.IsDefaultOrEmpty;
 
     private static StepCheckResult.Denied? FindDenial(StepCheckRequest request, PlannedStep step) =>
         FindInventoryDenial(request, step, "") ?? CommandRechecker.FindStepDenial(request, step);

@@ -25,7 +25,8 @@ public static partial class PageCommandReader
         var terminal = history.CreateTerminal("policy-suggestion", progress);
         return
         [
-            .. NotebookBuilder.Build(text, progress, history).Cells.Select(cell => cell.Block).OfType<CommandBlock>().Select(block =>
+            .. NotebookBuilder.Build(text, progress, history).Cells.Select(cell => cell.Block).OfType<CommandBlock>()
+                .Where(block => block.Shell != CommandBlock.SqlShell).Select(block =>
                 new AdHocCommand(block.Command)
                 {
                     Hosts = block.Hosts.IsEmpty && block.Cluster is null ? target.Hosts : block.Hosts,

@@ -6,5 +6,6 @@ public static class ValueSupplierExtensions
 {
     /// <summary>Returns the people who chose notebook values for the given steps, and who therefore cannot approve them.</summary>
     public static IEnumerable<ValueSupplier> GetValueSuppliers(this SessionPlan plan, IEnumerable<int> steps) =>
-        steps.SelectMany(number => plan.Steps[number - 1].Terminal is { Suppliers.IsDefault: false } terminal ? terminal.Suppliers : []);
+        steps.Select(number => plan.Steps[number - 1])
+            .SelectMany(step => (step.Terminal?.Suppliers ?? step.Database?.Suppliers) is { IsDefault: false } suppliers ? suppliers : []);
 }

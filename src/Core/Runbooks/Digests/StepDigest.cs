@@ -77,6 +77,8 @@ public static class StepDigest
         digest.WriteStrings(step.Writable).WriteStrings(step.Network).WriteStrings(step.Targets);
         digest.WriteNumber(step.ActionBudget?.PerSeconds).WriteNumber(step.ActionBudget?.Max);
         WriteConnector(digest, step);
+        if (step.Database is { } database)
+            WriteHost(digest, database.Jump);
         // Write nothing for a step without files, so its digest matches the one from earlier releases.
         if (!step.Files.IsDefaultOrEmpty)
             digest.WriteString("files")

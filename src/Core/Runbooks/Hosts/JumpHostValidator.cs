@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Wire;
 
@@ -33,5 +34,12 @@ public static class JumpHostValidator
         }
 
         return null;
+    }
+
+    /// <summary>Returns an error message if the database cannot be reached through its jump hosts, or null.</summary>
+    public static string? ValidateChain(InventoryDatabase database, IReadOnlyDictionary<string, InventoryHost> inventory)
+    {
+        var server = HostFieldDefinitions.Kind.CreateDefault($"the database {database.Name}");
+        return ValidateChain(server with { Environment = database.Environment, JumpHost = database.JumpHost }, inventory);
     }
 }

@@ -16,7 +16,7 @@ public static class AdHocRunbookBuilder
     private static readonly (string Step, string Request)[] RequestFieldMap =
     [
         ("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback"),
-        ("cluster", "cluster"), ("namespace", "namespace"),
+        ("cluster", "cluster"), ("namespace", "namespace"), ("database", "database"), ("max_rows", "max_rows"),
     ];
 
     /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
@@ -24,7 +24,7 @@ public static class AdHocRunbookBuilder
     {
         refusal = null;
         // Reject angle-bracket placeholders, which a shell would parse as two redirections.
-        var placeholder = command.Block is null
+        var placeholder = command.Database is not null ? null : command.Block is null
             ? MarkdownPlaceholderParser.FindSingleWord(string.Join('\n', command.GetAllCommands().Select(c => c.Text)))
             : NotebookPlaceholders.FindUnfilled(command.Text) ?? NotebookPlaceholders.FindUnfilled(command.Rollback ?? "");
         if (placeholder is not null)
@@ -70,9 +70,9 @@ public static class AdHocRunbookBuilder
 
     private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command)
     {
-        if (InputTemplateParser.HasTemplate(command.Text)) step = step with { Command = ToStepCommand(command.Text, command.Block) };
+        if (InputTemplateParser.HasTemplate(command.Text)) step = step with { Command = ToStepCommand(command.Text, command) };
         return command.Rollback is { } rollback && InputTemplateParser.HasTemplate(rollback)
-            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command.Block) } }
+            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command) } }
             : step;
     }
 
@@ -113,9 +113,11 @@ public static class AdHocRunbookBuilder
     }
 
     /// <summary>A notebook's block runs as it would in a terminal: in its own shell, and without stopping at the first failure.</summary>
-    private static StepCommand ToStepCommand(string text, NotebookBlockRef? block)
+    private static StepCommand ToStepCommand(string text, AdHocCommand source)
     {
-        if (block is null)
+        if (source.Database is not null)
+            return new() { Argv = [text] };
+        if (source.Block is not { } block)
             return ToStepCommand(text);
         if (MarkdownTerminalTracker.CreateCommand(text, block.Shell) is { Shell: false } plain)
             return plain;
@@ -131,6 +133,10 @@ public static class AdHocRunbookBuilder
         return line.Length <= MaxNameLength ? line : line[..(MaxNameLength - 4)] + " ...";
     }
 
+    // In SQL, a line break does not end a statement.
+    private static string GetTitleText(AdHocCommand command) =>
+        command.Database is null ? command.Text : string.Join(' ', command.Text.Split('\n', StringSplitOptions.TrimEntries));
+
     private static string BuildRunbookJson(AdHocCommand command)
     {
         using var buffer = new MemoryStream();
@@ -138,7 +144,7 @@ public static class AdHocRunbookBuilder
         {
             json.WriteStartObject();
             json.WriteString("runbook_id", "rb-" + AdHocCommand.RunbookId);
-            json.WriteString("title", FormatStepName(string.Join('\n', command.GetAllCommands().Select(c => c.Text))) is { Length: > 0 } title
+            json.WriteString("title", FormatStepName(string.Join('\n', command.GetAllCommands().Select(GetTitleText))) is { Length: > 0 } title
                 ? title
                 : "empty");
             json.WriteStartArray("steps");
@@ -154,9 +160,12 @@ public static class AdHocRunbookBuilder
     private static void WriteStep(Utf8JsonWriter json, AdHocCommand command)
     {
         json.WriteStartObject();
-        json.WriteString("name", FormatStepName(command.Text) is { Length: > 0 } line ? line : "empty");
-        WriteCommand(json, command.Text, command.Block);
-        WriteOptionalString(json, "terminal", command.Block is null ? null : "notebook");
+        json.WriteString("name", FormatStepName(GetTitleText(command)) is { Length: > 0 } line ? line : "empty");
+        WriteCommand(json, command.Text, command);
+        WriteOptionalString(json, "terminal", command is { Block: not null, Database: null } ? "notebook" : null);
+        WriteOptionalString(json, "database", command.Database);
+        if (command.MaxRows is { } maxRows)
+            json.WriteNumber("max_rows", maxRows);
         if (!command.Hosts.IsDefaultOrEmpty)
         {
             json.WriteStartArray("hosts");
@@ -176,7 +185,7 @@ public static class AdHocRunbookBuilder
         else if (command.Rollback is { } rollback)
         {
             json.WriteStartObject("rollback");
-            WriteCommand(json, rollback, command.Block);
+            WriteCommand(json, rollback, command);
             json.WriteEndObject();
         }
 
@@ -189,9 +198,15 @@ public static class AdHocRunbookBuilder
         json.WriteEndObject();
     }
 
-    private static void WriteCommand(Utf8JsonWriter json, string text, NotebookBlockRef? block)
+    private static void WriteCommand(Utf8JsonWriter json, string text, AdHocCommand source)
     {
-        var command = ToStepCommand(HideForeignTemplates(text), block);
+        if (source.Database is not null)
+        {
+            json.WriteString("sql", HideForeignTemplates(text));
+            return;
+        }
+
+        var command = ToStepCommand(HideForeignTemplates(text), source);
         if (command.Shell)
         {
             json.WriteString("command", command.Argv[0]);

@@ -61,6 +61,12 @@ public sealed record RunbookStep
     /// <summary>The step's namespace in its Kubernetes cluster, or null.</summary>
     public string? Namespace { get; internal set; }
 
+    /// <summary>The name of the database that receives the step's SQL, or null.</summary>
+    public string? Database { get; internal set; }
+
+    /// <summary>The number of rows that the step's SQL can change, or null for no limit.</summary>
+    public int? MaxRows { get; internal set; }
+
     /// <summary>The name under which steps share shell variables and a working directory, or null if the step shares none.</summary>
     public string? Terminal { get; internal set; }
 

@@ -15,6 +15,14 @@ internal sealed partial class RunbookValidator
 
     private void ValidateCommand(string path, StepCommand command, StepConnector? connector = null)
     {
+        if (connector is { RequiresDatabase: true })
+        {
+            ValidateTemplates(path + ".command", command.Argv, isScalar: true);
+            return;
+        }
+
+        if (FindNode(path + ".sql") is not null)
+            AddError(path + ".sql", "Only the rollback of a step with `sql` can have `sql`.");
         path += ".command";
         var node = FindNode(path);
         if (command.Shell)

@@ -68,7 +68,7 @@ internal static class ShortFormExpander
             return FormatTitle(id);
         if (step[StepWave.Field] is not null)
             return "Rolling update";
-        var text = step.GetText("ask") ?? string.Join(' ', new RawMapReader(step).GetStringOrList("command"));
+        var text = step.GetText("ask") ?? step.GetText("sql") ?? string.Join(' ', new RawMapReader(step).GetStringOrList("command"));
         var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         // Shebangs, comments and shell options look alike in every script.
         var content = step["ask"] is null ? Array.FindAll(lines, l => l[0] != '#' && !l.StartsWith("set -", StringComparison.Ordinal)) : lines;

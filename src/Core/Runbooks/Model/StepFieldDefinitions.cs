@@ -1,4 +1,5 @@
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -145,6 +146,9 @@ internal static class StepFieldDefinitions
             IsShared = true,
             MinFormatLevel = FormatLevel.Fourth,
         },
+        DatabaseStepFields.Sql,
+        DatabaseStepFields.Database,
+        DatabaseStepFields.MaxRows,
         StepField.CreateStringField("become", StepFieldSchemas.UserNameShape, s => s.Become, (s, v) => s.Become = v) with
         {
             IsShared = true,
@@ -255,6 +259,7 @@ internal static class StepFieldDefinitions
         if (!isOnHosts && !reader.HasField("become"))
             step.Become = null;
         KubeStepFields.RemoveInapplicableDefaults(step, reader);
+        DatabaseStepFields.RemoveInapplicableDefaults(step, reader);
         return step;
     }
 

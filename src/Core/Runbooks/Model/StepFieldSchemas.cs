@@ -1,4 +1,5 @@
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Rollouts;
@@ -57,7 +58,7 @@ internal static class StepFieldSchemas
         {
             Argv = reader.GetStringList("command") is { IsEmpty: false } argv
                 ? argv
-                : [reader.GetString("command") ?? ""],
+                : [reader.GetString("command") ?? reader.GetString("sql") ?? ""],
             Shell = reader.GetBoolean("shell")
         };
 
@@ -77,6 +78,10 @@ internal static class StepFieldSchemas
 
     private static readonly ValueShape RollbackCommandShape = new ObjectShape("How to roll back the step.",
         new FieldShape("command", CommandShape, true),
+        new FieldShape("sql", new TextShape("The SQL that rolls back a database step. Use instead of 'command'.", 32 * 1024, Multiline: true))
+        {
+            MinFormatLevel = FormatLevel.Eighth,
+        },
         new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
         new FieldShape("become", UserNameShape with { Description = "The user account that runs the rollback on the hosts. Default: the step's user." })
         {
@@ -100,7 +105,10 @@ internal static class StepFieldSchemas
     )
     {
         Substitutes =
-            [new("ask", "command", ExclusiveFields: ["by"], SharedFields: ["timeout", "conditions"], "A manual rollback does not run a command.")],
+        [
+            new("ask", "command", ExclusiveFields: ["by"], SharedFields: ["timeout", "conditions"], "A manual rollback does not run a command."),
+            new("sql", "command", ExclusiveFields: [], SharedFields: ["timeout", "conditions"], "The rollback uses the step's database."),
+        ],
     };
 
     public static readonly ValueShape RollbackShape = new UnionShape(
@@ -114,7 +122,7 @@ internal static class StepFieldSchemas
 
     private static RollbackCommand ReadRollbackCommand(RawMapReader step, RawMapReader reader) => new(
         reader.GetString("ask") is { } instructions ? StepQuestion.CreatePlaceholderCommand(instructions) : ReadCommand(reader),
-        reader.GetDuration("timeout") ?? RunbookStep.DefaultTimeout,
+        reader.GetDuration("timeout") ?? (reader.HasField("sql") ? DatabaseStepFields.DefaultTimeout : RunbookStep.DefaultTimeout),
         reader.GetStringList("conditions") is { IsEmpty: false } conditions ? conditions : ["failure"])
     {
         Become = reader.GetString("become") ?? step.GetString("become"),

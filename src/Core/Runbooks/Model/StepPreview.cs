@@ -167,6 +167,8 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Inventory = step.Inventory,
             Cluster = step.Cluster,
             Namespace = step.Namespace,
+            Database = step.Database,
+            MaxRows = step.MaxRows,
             Become = step.Become,
             Lock = step.Lock,
             Services = step.Services,

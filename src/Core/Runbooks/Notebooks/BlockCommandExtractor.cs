@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks.Notebooks;
 internal static partial class BlockCommandExtractor
 {
     private const string OutputNote = "Lines that look like sample output are left out of the command.";
-    private const string SqlNote = "SQL statements are left out of the command. To run one, edit the command to pass it to a database client.";
+    private const string SqlNote = "SQL statements are left out of the command. Run them with `cavra sql`.";
     private const string UnmarkedNote = "The document does not mark this block as a shell command. Check that it is a command before you run it.";
     private const string RootPromptNote = "The # at the start of a line is treated as a root prompt, not as a comment.";
     private const string CommentNote = "Lines that start with # are comments and do not run. If the # is a root prompt, edit the command to remove it.";

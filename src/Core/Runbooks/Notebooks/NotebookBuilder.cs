@@ -73,16 +73,20 @@ public sealed partial class NotebookBuilder
     private CommandBlock CompleteBlock(CommandBlock block)
     {
         var hosts = block.Hosts.Select(h => NotebookPlaceholders.Fill(h, _values)).ToImmutableArray();
-        var texts = block.Hosts.Prepend(block.Template).Concat(new[] { block.Rollback, block.Cluster, block.Namespace }.OfType<string>());
-        var placeholders = texts.SelectMany(NotebookPlaceholders.Find).Select(p => new BlockPlaceholder(p.Name, p.Text))
-            .Concat(FindUnsetVariables(block, isOnHosts: !hosts.IsEmpty || !_progress.Hosts.IsEmpty))
+        var texts = block.Hosts.Prepend(block.Template)
+            .Concat(new[] { block.Rollback, block.Cluster, block.Namespace, block.Database }.OfType<string>());
+        var isSql = block.Shell == CommandBlock.SqlShell;
+        var placeholders = texts.SelectMany(NotebookPlaceholders.Find).Where(p => !isSql || NotebookPlaceholders.IsUsableInSql(p))
+            .Select(p => new BlockPlaceholder(p.Name, p.Text))
+            .Concat(isSql ? [] : FindUnsetVariables(block, isOnHosts: !hosts.IsEmpty || !_progress.Hosts.IsEmpty))
             .DistinctBy(p => p.Name, StringComparer.Ordinal).Where(p => NotebookPlaceholders.IsValidName(p.Name));
         var run = _history.FindLatestRun(block.Id);
         var isSkipped = _progress.Skipped.Any(s => s.Id == block.Id && s.AfterSessionId >= (run?.Id.Value ?? 0));
         return block with
         {
-            Command = NotebookPlaceholders.Fill(block.Template, _values),
-            Rollback = FillOptional(block.Rollback),
+            Command = isSql ? NotebookPlaceholders.FillSql(block.Template, _values) : NotebookPlaceholders.Fill(block.Template, _values),
+            Rollback = isSql && block.Rollback is { } sql ? NotebookPlaceholders.FillSql(sql, _values) : FillOptional(block.Rollback),
+            Database = FillOptional(block.Database),
             Cluster = FillOptional(block.Cluster),
             Namespace = FillOptional(block.Namespace),
             Hosts = hosts,

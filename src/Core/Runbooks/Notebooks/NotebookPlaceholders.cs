@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Terminals;
@@ -79,6 +80,18 @@ public static partial class NotebookPlaceholders
             _ => null,
         });
     }
+
+    /// <summary>A word such as <c>TABLE_NAME</c> is a column in SQL, so only marked placeholders count.</summary>
+    internal static bool IsUsableInSql(MarkdownPlaceholder placeholder) => placeholder.Text is ['<', ..] or ['{', '{', ..];
+
+    /// <summary>Fills in the plain values, and escapes their quotes inside a string. SQL is visible to everyone, so secrets are left out.</summary>
+    internal static string FillSql(string sql, IReadOnlyDictionary<string, SavedValue> values) => Replace(sql, placeholder =>
+    {
+        if (!IsUsableInSql(placeholder) || values.GetValueOrDefault(placeholder.Name)?.Value is not { Length: > 0 } value)
+            return null;
+        var isInString = SqlTokenizer.Tokenize(sql[..placeholder.Index] + " x", SqlDialect.Postgres).Items is [.., { Kind: SqlTokenKind.String }];
+        return isInString ? value.Replace("'", "''", StringComparison.Ordinal) : value;
+    });
 
     // In `PGPASSWORD=<value>`, only the variable's name shows that the value is a secret.
     private static string ChooseName(string command, MarkdownPlaceholder placeholder) =>

@@ -32,7 +32,7 @@ internal static partial class NotebookReader
             var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(found.Command)))[..12];
             var id = string.Create(CultureInfo.InvariantCulture, $"{hash}-{occurrences[hash] = occurrences.GetValueOrDefault(hash) + 1}");
             var block = CreateBlock(found, id, index + 1, headings.FindLast(h => h.Line <= line)?.Text ?? "");
-            cells.Add(new(line, found.Source) { Block = definitions.AddDefinitions(block) });
+            cells.Add(new(line, found.Source) { Block = found.IsSql ? ToSqlBlock(block, found, page) : definitions.AddDefinitions(block) });
         }
 
         AddTextCell(cells, lines, nextLine, lines.Length);
@@ -58,6 +58,27 @@ internal static partial class NotebookReader
         Rollback = found.Rollback,
     };
 
+    private static CommandBlock ToSqlBlock(CommandBlock block, FoundCommand found, MarkdownPage page) => block with
+    {
+        Notes = [],
+        Hosts = [],
+        Timeout = GetField(found.Block, "timeout"),
+        Database = GetField(found.Block, "database") ?? page.Fields?.GetText("database"),
+        MaxRows = int.TryParse(GetField(found.Block, "max_rows"), CultureInfo.InvariantCulture, out var maxRows) ? maxRows : null,
+    };
+
+    /// <summary>Returns the block as SQL if it starts with a statement, whatever its language says.</summary>
+    private static MarkdownBlock? ReadAsSql(MarkdownBlock block)
+    {
+        if (block.Code is { IsSql: true })
+            return block;
+        List<string> lines = [.. block.Text.Split('\n')];
+        if (block.IsMarkedIgnore || block.Language is "output" or "log" || !ForeignCodeDetector.IsSql(lines, block.Language))
+            return null;
+        var code = MarkdownSqlReader.Parse(lines, block.Line);
+        return code.Script.Length == 0 || code.IsRollback ? null : block with { Code = code, Shell = code.Shell, Command = code.Script };
+    }
+
     private static string? GetField(MarkdownBlock? block, string name) =>
         (block?.Code?.Fields.FirstOrDefault(f => f.Name == name)?.Value as RawScalar)?.Text;
 
@@ -72,9 +93,9 @@ internal static partial class NotebookReader
             // An indented admonition is a code block to CommonMark. The reader also returns the fences inside it.
             if (index + 1 < blocks.Count && blocks[index + 1].CodeBlockLine <= end)
                 continue;
-            if (block.Kind == MarkdownBlockKind.Rollback)
+            if (block is { Kind: MarkdownBlockKind.Rollback } or { Code: { IsSql: true, IsRollback: true } })
             {
-                if (commands is [.., var previous] && block.Command is { Length: > 0 })
+                if (commands is [.., var previous] && block.Command is { Length: > 0 } && previous.IsSql == block.Code?.IsSql)
                 {
                     // The cell shows its rollback, so it also replaces a rollback block that follows it directly.
                     var isAdjacent = start > previous.LastLine && lines[previous.LastLine..(start - 1)].All(string.IsNullOrWhiteSpace);
@@ -85,8 +106,10 @@ internal static partial class NotebookReader
             }
 
             var label = lines.Take(start - 1).LastOrDefault(l => l.Trim(' ', '\t', '>').Length > 0) ?? "";
-            if (BlockCommandExtractor.Extract(block, info, label) is var (source, command, note))
+            if (block.Code is not { IsSql: true } && BlockCommandExtractor.Extract(block, info, label) is var (source, command, note))
                 commands.Add(new(start, end, source, command) { Block = block, Note = note });
+            else if (ReadAsSql(block) is { } sql)
+                commands.Add(new(start, end, block.Text, sql.Command!) { Block = sql });
         }
 
         return commands;
@@ -136,4 +159,6 @@ internal sealed record FoundCommand(int FirstLine, int LastLine, string Source, 
     public string? Rollback { get; init; }
 
     public bool IsInline => Block is null;
+
+    public bool IsSql => Block?.Code?.IsSql == true;
 }

@@ -17,6 +17,9 @@ internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool 
     {
         if (block.Kind == MarkdownBlockKind.Rollback)
             return block.Command is null ? ClassifyManualRollback(block, previous) : ClassifyRollback(block);
+        // The rollback of SQL that does not run must not be attached to earlier SQL that does.
+        if (block.Code is null && MarkdownSqlReader.IsSqlLanguage(block.Language) && _lastCommand is { Code.IsSql: true })
+            _lastCommand = block;
         if (block is not { Code: { IsMarkedShell: true } code })
             return block;
         if (block.Kind != MarkdownBlockKind.Ignored)
@@ -24,7 +27,8 @@ internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool 
         if (block.Kind != MarkdownBlockKind.Ignored)
         {
             block = ClassifyCommand(block, code, introduction, condition);
-            _ambiguities.TrackShellChanges(code.Script);
+            if (!code.IsSql)
+                _ambiguities.TrackShellChanges(code.Script);
         }
 
         return _lastCommand = block;
@@ -51,7 +55,7 @@ internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool 
         var manualReason = _ambiguities.IsInRemoteShell && MarkdownRunbookHeuristics.GetCommandLines(code.Script).All(l => l is "exit" or "logout")
             ? "it exits an interactive shell"
             : MarkdownRunbookHeuristics.GetManualOnlyReason(code.Script);
-        if (manualReason is not null)
+        if (manualReason is not null && !code.IsSql)
             return block with { Kind = MarkdownBlockKind.Manual, Reason = manualReason };
         if (code.IsMarkedRun || block.Kind == MarkdownBlockKind.Unclear)
             return block;
@@ -59,13 +63,15 @@ internal sealed class MarkdownBlockClassifier(List<MarkdownSection> named, bool 
             condition ??= new(new(block.Line, $"Run this command from \"{block.Section.Name}\"? {introduction}".Trim(), []) { IsFromParagraph = true });
         if (condition is not null && !block.Conditions.Contains(condition))
             block = block with { Conditions = block.Conditions.Add(condition) };
-        return _ambiguities.FindAmbiguity(block, code, introduction) is { } ambiguity
+        return !code.IsSql && _ambiguities.FindAmbiguity(block, code, introduction) is { } ambiguity
             ? block with { Kind = MarkdownBlockKind.Unclear, Reason = ambiguity }
             : block;
     }
 
     private MarkdownBlock ClassifyRollback(MarkdownBlock block)
     {
+        if (block.Code is { IsSql: true } && _lastCommand is not { Code.IsSql: true })
+            return Ignore(block, "it is the rollback for SQL that does not run");
         if (_lastCommand is { Kind: MarkdownBlockKind.Ignored } ignored)
             return Ignore(block, $"it is the rollback for an ignored block (line {ignored.Line})");
         return _lastCommand is not null && FindNamedSection(_lastCommand) != FindNamedSection(block)

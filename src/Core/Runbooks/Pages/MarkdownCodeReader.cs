@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Databases;
 using Markdig.Syntax;
 
 namespace Cavra.Actors.Runbooks.Pages;
@@ -18,7 +19,8 @@ internal static partial class MarkdownCodeReader
 
     /// <summary>Returns the code blocks in a Markdown block: the block itself, and any shell fences that CommonMark treats as its text.</summary>
     /// <param name="label">The paragraph directly before the block, or an empty string.</param>
-    public static List<MarkdownBlock> Read(LeafBlock block, List<string> lines, string label, bool isQuoted)
+    /// <param name="hasDatabase">Whether the front matter names a database for SQL blocks.</param>
+    public static List<MarkdownBlock> Read(LeafBlock block, List<string> lines, string label, bool isQuoted, bool hasDatabase)
     {
         var start = MarkdownText.GetStartLine(block);
         var fence = block as FencedCodeBlock;
@@ -26,6 +28,8 @@ internal static partial class MarkdownCodeReader
         if (block is CodeBlock || lines.Exists(l => l.Contains("<pre", StringComparison.OrdinalIgnoreCase)))
         {
             var code = ReadCode(lines, start, fence is null ? start : start + 1, fence is null ? null : $"{fence.Info} {fence.Arguments}", label);
+            if (MarkdownSqlReader.IsSqlLanguage(code.Language) && !code.IsMarkedIgnore)
+                code = ReadSql(code, lines, hasDatabase, isMarkedRun: fence?.Arguments?.Split(' ').Contains("run") == true);
             blocks.Add(fence is { ClosingFencedCharCount: 0 } && code.Kind == MarkdownBlockKind.Command
                 ? Reclassify(code, MarkdownBlockKind.Unclear, "the code block has no closing fence; add one, with the same indentation")
                 : code);
@@ -36,6 +40,23 @@ internal static partial class MarkdownCodeReader
             blocks.AddRange(ReadEmbeddedFences(lines, fence is null ? start : start + 1));
         // Drafts quote the comments of an investigation, so nothing in a quote may run, even if it is marked `run`.
         return isQuoted ? blocks.ConvertAll(IgnoreQuotedBlock) : blocks;
+    }
+
+    private static MarkdownBlock ReadSql(MarkdownBlock block, List<string> lines, bool hasDatabase, bool isMarkedRun)
+    {
+        var code = MarkdownSqlReader.Parse(lines, block.Line) with { IsMarkedRun = isMarkedRun };
+        if (!hasDatabase && !code.IsRollback && code.Fields.All(field => field.Name != DatabaseStepFields.DatabaseField))
+            return block with { Reason = "it is SQL without a database; to run it, set `database` in the front matter, or add `-- database: NAME`" };
+        return block with
+        {
+            Kind = code.IsRollback ? MarkdownBlockKind.Rollback : MarkdownBlockKind.Command,
+            Reason = null,
+            Line = code.Mark.Line,
+            Shell = code.Shell,
+            Code = code,
+            Command = code.Script,
+            Placeholders = [.. MarkdownPlaceholderParser.FindBracketed(code.Script)],
+        };
     }
 
     private static MarkdownBlock IgnoreQuotedBlock(MarkdownBlock block) => block with

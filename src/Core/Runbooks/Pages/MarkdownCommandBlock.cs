@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 
@@ -12,7 +13,7 @@ internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string 
     private const string RollbackMarker = "rollback";
 
     // Step fields that cannot be set in a comment, because Markdown runbooks express them in another way.
-    private static readonly string[] ExcludedFields = ["command", "shell", "ask", "answers", "by", "id", "outputs", "use", "with", "steps",
+    private static readonly string[] ExcludedFields = ["command", "sql", "shell", "ask", "answers", "by", "id", "outputs", "use", "with", "steps",
         "open_points", "terminal"];
 
     private static readonly string[] AllowedFields = [.. RunbookSchemaDefinition.Step.Fields.Select(f => f.Name).Except(ExcludedFields)];
@@ -28,6 +29,8 @@ internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string 
 
     /// <summary>The shell that runs the block: <c>sh</c>, <c>bash</c> or <c>zsh</c>. A block whose fence names no shell runs in bash.</summary>
     public string Shell { get; init; } = "bash";
+
+    public bool IsSql => Shell == CommandBlock.SqlShell;
 
     /// <summary>The errors in the step fields. They matter only if the block becomes a step.</summary>
     public required IReadOnlyList<RunbookProblem> Problems { get; init; }

@@ -29,7 +29,7 @@ public sealed partial class MarkdownPageReader
     private MarkdownPageReader(string text, MarkdownDocument document, RawMap? runbook, RunbookProblemCollector problems)
     {
         (_text, _lines) = (text, text.Split('\n'));
-        ReadCodeBlocks(document, isQuoted: false);
+        ReadCodeBlocks(document, isQuoted: false, hasDatabase: runbook?["database"] is not null);
         _outline = new(text, document, HasCommands);
         _section = _outline.Sections[0];
         _entryPoints = MarkdownEntryPointReader.Read(runbook, _outline.Sections, problems);
@@ -55,15 +55,16 @@ public sealed partial class MarkdownPageReader
         return new([.. reader._blocks], reader._entryPoints) { Fields = runbook };
     }
 
-    private void ReadCodeBlocks(ContainerBlock container, bool isQuoted)
+    private void ReadCodeBlocks(ContainerBlock container, bool isQuoted, bool hasDatabase)
     {
         var label = "";
         foreach (var block in container)
         {
             if (block is ContainerBlock nested)
-                ReadCodeBlocks(nested, isQuoted || block is QuoteBlock);
+                ReadCodeBlocks(nested, isQuoted || block is QuoteBlock, hasDatabase);
             else if (block is CodeBlock or HtmlBlock)
-                _codeBlocks[block] = MarkdownCodeReader.Read((LeafBlock)block, MarkdownText.GetLines(_lines, (LeafBlock)block), label, isQuoted);
+                _codeBlocks[block] = MarkdownCodeReader.Read(
+                    (LeafBlock)block, MarkdownText.GetLines(_lines, (LeafBlock)block), label, isQuoted, hasDatabase);
             label = block is ParagraphBlock ? GetLabel(block) : "";
         }
     }

@@ -126,7 +126,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
         }
         else
         {
-            if (block.Kind != MarkdownBlockKind.Manual)
+            if (block.Kind != MarkdownBlockKind.Manual && !code.IsSql)
                 AddManualDirectoryChanges(code);
             ApplyConditions(block);
             if (block.Kind == MarkdownBlockKind.Manual)
@@ -206,7 +206,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
         if (_values.FindUnresolvedPlaceholders([block.Script], CurrentCondition) is { Count: > 0 } missing)
             Steps.Add(_values.CreatePromptStep(block.Mark, missing, CurrentCondition));
         var id = string.Create(CultureInfo.InvariantCulture, $"block{++_idCounter}");
-        var command = MarkdownTerminalTracker.CreateCommand(_values.ConvertScript(block.Script), block.Shell);
+        var command = CreateCommand(block);
         var when = CurrentCondition;
         Steps.Add(RawNodeFactory.CreateMap(
             block.Mark,
@@ -214,21 +214,23 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
                 ("name", RawNodeFactory.CreateString(block.Mark, MakeUniqueStepName(name))),
                 ("id", RawNodeFactory.CreateString(block.Mark, id)),
                 ("description", _prose.Count == 0 ? null : RawNodeFactory.CreateString(block.Mark, MarkdownText.Truncate(string.Join("\n\n", _prose), 2000))),
-                .. CreateCommandFields(block.Mark, command),
-                ("terminal", _terminal.AddCommand(block, command) is { } terminal ? RawNodeFactory.CreateString(block.Mark, terminal) : null),
+                .. CreateCommandFields(block, command),
+                ("terminal", !block.IsSql && _terminal.AddCommand(block, command) is { } terminal
+                    ? RawNodeFactory.CreateString(block.Mark, terminal) : null),
                 ("when", when.Length == 0 ? null : RawNodeFactory.CreateString(block.Mark, when)),
                 .. block.Fields.Select(f => (f.Name, (RawNode?)(f.Value is RawScalar value
                     ? value with { Text = _values.ConvertPlaceholders(value.Text) }
                     : f.Value))),
             ]));
-        _values.RecordVariables(block.Script);
+        if (!block.IsSql)
+            _values.RecordVariables(block.Script);
         _prose.Clear();
     }
 
     private void AddRollbackCommand(MarkdownCommandBlock block)
     {
         ReportUnsetVariable(block);
-        if (Steps.Count == 0 || Steps[^1]["command"] is null || Steps[^1]["rollback"] is not null)
+        if (Steps.Count == 0 || Steps[^1][block.IsSql ? "sql" : "command"] is null || Steps[^1]["rollback"] is not null)
         {
             problems.Add(block.Mark, "steps", "This block is marked as a rollback, but there is no previous block to roll back.");
             return;
@@ -245,20 +247,27 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
             return;
         }
 
-        var command = MarkdownTerminalTracker.CreateCommand(_values.ConvertScript(block.Script), block.Shell);
-        var rollback = RawNodeFactory.CreateMap(block.Mark, CreateCommandFields(block.Mark, command));
+        var command = CreateCommand(block);
+        var rollback = RawNodeFactory.CreateMap(block.Mark, CreateCommandFields(block, command));
         AddFieldToLastStep(lastStep, "rollback", rollback);
     }
 
     private void ReportUnsetVariable(MarkdownCommandBlock block)
     {
         var assignments = MarkdownValueResolver.GetCredentialVariables(runbook, block).Select(name => $"{name}=\n");
-        if (_values.FindUnsetVariable(string.Concat(assignments) + block.Script) is { } unset)
+        if (!block.IsSql && _values.FindUnsetVariable(string.Concat(assignments) + block.Script) is { } unset)
             problems.Add(block.Mark, "steps",
                 $"${unset} is not set before this block. Set it in an earlier block, or write <{unset.ToLowerInvariant()}> to prompt for it.");
     }
 
-    private static IEnumerable<(string Name, RawNode? Value)> CreateCommandFields(SourcePosition mark, StepCommand command) => command.Shell
+    private StepCommand CreateCommand(MarkdownCommandBlock block) => block.IsSql
+        ? new() { Argv = [_values.ConvertPlaceholders(block.Script)] }
+        : MarkdownTerminalTracker.CreateCommand(_values.ConvertScript(block.Script), block.Shell);
+
+    private static IEnumerable<(string Name, RawNode? Value)> CreateCommandFields(MarkdownCommandBlock block, StepCommand command) =>
+        block.IsSql ? [("sql", RawNodeFactory.CreateString(block.Mark, command.Argv[0]))] : CreateShellFields(block.Mark, command);
+
+    private static IEnumerable<(string Name, RawNode? Value)> CreateShellFields(SourcePosition mark, StepCommand command) => command.Shell
         ? [("command", RawNodeFactory.CreateString(mark, command.Argv[0])), ("shell", RawNodeFactory.CreateTrue(mark))]
         : [("command", RawNodeFactory.CreateList(mark, command.Argv.Select(w => RawNodeFactory.CreateString(mark, w))))];
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -103,6 +104,7 @@ internal static class RunbookSchemaDefinition
                 "A step that includes a runbook takes its other settings from the included runbook."),
             new(StepWave.Field, "command", ExclusiveFields: [], SharedFields: ["name", "when", "hosts", "rollout", "lock", ImportOpenPoints.Field],
                 "In a rolling update, set all other fields on the nested steps."),
+            DatabaseStepFields.Substitute,
         ],
     };
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
 
@@ -14,7 +15,8 @@ internal static class ConnectorFieldValidator
         var problems = connector.ValidateStep(step)
             .Concat(connector.RequiresHosts ? ValidateHostStepFields(step, connector) : ValidateWorkerStepFields(step, connector))
             .Concat(ValidateFolderField(step, connector))
-            .Concat(KubeStepFields.ValidateStep(step));
+            .Concat(KubeStepFields.ValidateStep(step))
+            .Concat(DatabaseStepFields.ValidateStep(step));
         return step.Inventory.IsEmpty || connector.HandlesMultipleHosts ? problems
             : problems.Append(("inventory", "The inventory field requires connector: ansible."));
     }

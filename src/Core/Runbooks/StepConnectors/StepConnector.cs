@@ -42,6 +42,9 @@ public abstract class StepConnector
     /// <summary>Whether the step can have a Kubernetes cluster.</summary>
     internal virtual bool SupportsCluster => false;
 
+    /// <summary>Whether the command is SQL for a database in the inventory.</summary>
+    internal virtual bool RequiresDatabase => false;
+
     /// <summary>Whether the command can save artifacts that the step does not list under <c>keep</c>.</summary>
     public virtual bool SavesUndeclaredArtifacts => false;
 
@@ -98,6 +101,9 @@ public abstract class StepConnector
 
     /// <summary>Returns the equivalent command line for policy evaluation, such as a <c>curl</c> call for an HTTP step.</summary>
     public virtual StepCommand ToPolicyCommand(StepCommand command) => command;
+
+    /// <summary>Does the same for a planned step, whose target can determine the program.</summary>
+    public virtual StepCommand ToPolicyCommand(PlannedStep step, StepCommand command) => ToPolicyCommand(command);
 
     /// <summary>Returns the command as users see it.</summary>
     internal virtual StepCommand ToDisplayCommand(StepCommand command) => command;

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Runbooks.StepConnectors.Command;
+using Cavra.Actors.Runbooks.StepConnectors.Database;
 using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.Runbooks.StepConnectors.Http;
 using Cavra.Actors.Runbooks.StepConnectors.Mcp;
@@ -23,6 +24,7 @@ public static class StepConnectorRegistry
     [
         new CommandConnector(), new HostConnector(), new SshConnector(), new SqlConnector(), new HttpConnector(), new McpConnector(),
         new AnsibleConnector(),
+        new DatabaseConnector(),
     ];
 
     private static readonly FrozenDictionary<string, StepConnector> ConnectorsByName = All.ToFrozenDictionary(c => c.Name, StringComparer.Ordinal);

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Terminals;
@@ -13,6 +14,9 @@ internal static class SharedTerminalBinder
     {
         if (shared is null)
             return step;
+        // SQL uses no shell state.
+        if (DatabaseStepFields.HasSql(step))
+            return step with { Database = step.Database is { } database ? database with { Suppliers = shared.Suppliers } : null };
         var block = ShellBlock.Analyze(step.Command);
         ShellBlock[] readers = step.Rollback is { } rollback ? [block, ShellBlock.Analyze(rollback.Command)] : [block];
         var machines = ShellStates.GetMachines(step).Select(m => (Name: m, Variables: SelectVariables(shared, m, readers))).ToList();

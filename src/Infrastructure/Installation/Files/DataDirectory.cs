@@ -93,6 +93,9 @@ public sealed record DataDirectory(string Root)
     /// <summary>The directory of the demo Kubernetes cluster (<c>cavra demo kube</c>).</summary>
     public string DemoKubeDirectory => GetPath("demo-kube");
 
+    /// <summary>A link to the demo database's folder, which PostgreSQL's own user must be able to reach.</summary>
+    public string DemoDatabaseLink => GetPath("demo-db");
+
     /// <summary>The directory of a local cluster's Redis server.</summary>
     public string RedisDirectory => GetPath("redis");
 

@@ -5,37 +5,40 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.ReversibleChanges;
 
-/// <inheritdoc/>
-internal sealed class SavedObjectStore(DatabaseExecutor database) : ISavedObjectStore
+/// <summary>Stores saved objects or SQL results, whose tables have the same columns.</summary>
+internal sealed class SavedObjectStore(DatabaseExecutor database, string table) : ISqlResultStore
 {
+    internal const string ObjectsTable = "saved_objects";
+    internal const string ResultsTable = "sql_results";
+
     /// <summary>Deletes up to $1 objects of runs that ended before $2. Such a run can no longer be undone.</summary>
-    internal const string DeleteEndedSql = """
-        DELETE FROM saved_objects WHERE ctid = ANY (ARRAY(
-            SELECT o.ctid FROM saved_objects o
+    internal static string GetDeleteEndedSql(string table) => $"""
+        DELETE FROM {table} WHERE ctid = ANY (ARRAY(
+            SELECT o.ctid FROM {table} o
             WHERE NOT EXISTS (SELECT FROM execution_sessions s WHERE s.session_id = o.session_id AND (s.live OR s.completed_at >= $2)) LIMIT $1))
         """;
 
     // Serializes the saves of a run, so that concurrent requests cannot claim the same remaining space.
-    private const string LockRunSql = "SELECT pg_advisory_xact_lock(hashtextextended('saved_objects', $1))";
+    private string LockRunSql => $"SELECT pg_advisory_xact_lock(hashtextextended('{table}', $1))";
 
-    private const string SaveSql = """
+    private string SaveSql => $"""
         WITH used AS (
             SELECT count(*) AS objects, coalesce(sum(octet_length(content)), 0) AS bytes
-            FROM saved_objects WHERE session_id = $2 AND NOT (step_number = $3 AND position = $4)
+            FROM {table} WHERE session_id = $2 AND NOT (step_number = $3 AND position = $4)
         )
-        INSERT INTO saved_objects AS o (tenant_id, session_id, step_number, position, worker_id, content)
+        INSERT INTO {table} AS o (tenant_id, session_id, step_number, position, worker_id, content)
         SELECT $1, $2, $3, $4, $5, $6 FROM used WHERE objects < $7 AND bytes + octet_length($6) <= $8
         ON CONFLICT (session_id, step_number, position) DO UPDATE SET content = excluded.content
             WHERE o.tenant_id = excluded.tenant_id AND o.worker_id = excluded.worker_id
         RETURNING position
         """;
 
-    private const string FindPreviousSql = """
-        SELECT position, content FROM saved_objects
+    private string FindPreviousSql => $"""
+        SELECT position, content FROM {table}
         WHERE tenant_id = $1 AND session_id = $2 AND step_number = $3 AND position < $4 ORDER BY position DESC LIMIT 1
         """;
 
-    private const string RemoveSql = "DELETE FROM saved_objects WHERE tenant_id = $1 AND session_id = $2 AND step_number = $3 AND position = $4";
+    private string RemoveSql => $"DELETE FROM {table} WHERE tenant_id = $1 AND session_id = $2 AND step_number = $3 AND position = $4";
 
     public Task<bool> TrySaveAsync(SavedObjectId id, WorkerId worker, byte[] content) => database.ExecuteOnceAsync(
         DatabaseExecutor.CreateCommand(LockRunSql, id.Session.Value),

@@ -6,7 +6,8 @@ using MySqlConnector;
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
 /// <summary>A SQL session with a MySQL or MariaDB server.</summary>
-internal sealed class MySqlSession(SqlStepRequest call) : SqlSession(CreateConnection(call))
+internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connection = null)
+    : SqlSession(connection ?? new MySqlConnection(CreateSettings(call).ConnectionString))
 {
     /// <summary>
     /// A savepoint set at the start of the transaction. It disappears on any commit, so it reveals the implicit commits that many
@@ -176,8 +177,8 @@ internal sealed class MySqlSession(SqlStepRequest call) : SqlSession(CreateConne
     private static string FormatFractionalSeconds(int microseconds) =>
         microseconds == 0 ? "" : "." + microseconds.ToString("000000", CultureInfo.InvariantCulture).TrimEnd('0');
 
-    private static MySqlConnection CreateConnection(SqlStepRequest call) =>
-        new(new MySqlConnectionStringBuilder
+    internal static MySqlConnectionStringBuilder CreateSettings(SqlStepRequest call) =>
+        new()
         {
             Server = call.DatabaseUrl.Host,
             Port = (uint)call.Port,
@@ -202,5 +203,5 @@ internal sealed class MySqlSession(SqlStepRequest call) : SqlSession(CreateConne
             AllowZeroDateTime = true,
             TreatTinyAsBoolean = false,
             GuidFormat = MySqlGuidFormat.None,
-        }.ConnectionString);
+        };
 }

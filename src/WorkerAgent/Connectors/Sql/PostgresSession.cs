@@ -8,7 +8,8 @@ using NpgsqlTypes;
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
 /// <summary>A SQL session with a PostgreSQL server.</summary>
-internal sealed partial class PostgresSession(SqlStepRequest call) : SqlSession(CreateConnection(call))
+internal sealed partial class PostgresSession(SqlStepRequest call, NpgsqlConnection? connection = null)
+    : SqlSession(connection ?? new NpgsqlConnection(CreateSettings(call).ConnectionString))
 {
     /// <summary>
     /// Lowers a session setting but never raises it. The setting is skipped when the backend PID differs from the announced one, which
@@ -194,10 +195,10 @@ internal sealed partial class PostgresSession(SqlStepRequest call) : SqlSession(
         return [title + text[start..].Split('\n')[0].TrimEnd('\r'), new string(' ', title.Length + before.Length - start) + "^"];
     }
 
-    private static NpgsqlConnection CreateConnection(SqlStepRequest call)
+    internal static NpgsqlConnectionStringBuilder CreateSettings(SqlStepRequest call)
     {
         var database = GetDatabaseName(call);
-        return new NpgsqlConnection(new NpgsqlConnectionStringBuilder
+        return new()
         {
             Host = call.DatabaseUrl.Host,
             Port = call.Port,
@@ -219,7 +220,7 @@ internal sealed partial class PostgresSession(SqlStepRequest call) : SqlSession(
             Pooling = false,
             ApplicationName = call.Options.ApplicationName,
             IncludeErrorDetail = true,
-        }.ConnectionString);
+        };
     }
 
     [GeneratedRegex(@"(?:^|;|\*/|\n)[ \t\r]*(?:COMMIT|END|ROLLBACK|ABORT|PREPARE\s+TRANSACTION)\b", RegexOptions.IgnoreCase, 1000)]

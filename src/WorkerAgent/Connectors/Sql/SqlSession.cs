@@ -8,11 +8,14 @@ namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
 {
     /// <summary>How long to wait for the server to confirm that it canceled a statement before the connection is abandoned.</summary>
-    protected const int CancelTimeoutSeconds = 5;
+    internal const int CancelTimeoutSeconds = 5;
     private const string PasswordVariable = "DB_PASSWORD";
     private const string UserVariable = "DB_USER";
 
     protected DbConnection Connection => connection;
+
+    /// <summary>Receives each line of the server's notices and warnings.</summary>
+    internal Action<string> WriteNotice { get; init; } = line => Console.Error.WriteLine(line);
 
     internal bool IsOpen => connection.State == ConnectionState.Open;
 
@@ -22,7 +25,7 @@ internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
 
     protected static string? Password => Environment.GetEnvironmentVariable(PasswordVariable)?.TrimEnd('\r', '\n');
 
-    protected static string GetDatabaseName(SqlStepRequest call) => Uri.UnescapeDataString(call.DatabaseUrl.AbsolutePath.TrimStart('/'));
+    internal static string GetDatabaseName(SqlStepRequest call) => Uri.UnescapeDataString(call.DatabaseUrl.AbsolutePath.TrimStart('/'));
 
     internal static SqlSession Create(SqlStepRequest call) => call.IsPostgres ? new PostgresSession(call) : new MySqlSession(call);
 
@@ -85,15 +88,15 @@ internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
         : File.Exists(path) ? path
         : throw new FileNotFoundException($"the CA file {path} is not accessible to the step");
 
-    /// <summary>Prints server notices and warnings to standard error as they arrive.</summary>
-    protected static void PrintNotices(IEnumerable<string> lines)
+    /// <summary>Prints server notices and warnings as they arrive.</summary>
+    protected void PrintNotices(IEnumerable<string> lines)
     {
         foreach (var line in lines)
-            Console.Error.WriteLine(line);
+            WriteNotice(line);
     }
 
     /// <summary>Tells the operator that the server itself will not stop a statement that outlives the step.</summary>
-    protected static void WarnAboutRejectedSetting(string name, string reason) =>
+    protected void WarnAboutRejectedSetting(string name, string reason) =>
         PrintNotices([$"WARNING:  The server rejected the setting {name}, so a statement may keep running if the connection is lost: {reason}"]);
 
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using System.Net;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -85,6 +86,20 @@ internal sealed class CommandStarter(
         var network = await targets.ResolveTargetsAsync([.. step.Network, .. launch.Network], cancellationToken);
         var process = await StartRemoteCommandAsync(requests.CreateRequest(step, launch, network), launch.Connection!, step, cancellationToken);
         return new(step, process, launch, call.Host, connector, call);
+    }
+
+    /// <summary>Returns the means to connect to a TCP server through its jump hosts. Their logins run in sandboxes.</summary>
+    internal async Task<PinnedNetworkTarget> CreateTunneledTargetAsync(
+        CommandInvocation invocation, PlannedHost server, CancellationToken cancellationToken)
+    {
+        var call = new ConnectorCall(invocation.Step.Planned!, new() { Argv = ["true"] }, server, ConnectorCallFactory.CreateNonce());
+        var launch = StepConnectorRegistry.GetForStep(call.Step).CreateLaunch(call);
+        var network = await targets.ResolveTargetsAsync(launch.Network, cancellationToken);
+        var (certified, request) = await PrepareSandboxAsync(invocation, launch, call, network, cancellationToken);
+        return new(server.Address, IPAddress.None, server.Port)
+        {
+            OpenTunnel = token => connections.OpenTunnelAsync(request, certified.Connection!.Hops, _ => { }, token),
+        };
     }
 
     /// <summary>Reports a reused login before the command runs, so that the login audit lists the command even if the worker dies.</summary>

@@ -108,7 +108,8 @@ internal sealed class EgressProxy : IAsyncDisposable
         try
         {
             using var inside = new SocketProxyConnection(accepted);
-            accepted.NoDelay = true;
+            if (accepted.AddressFamily != AddressFamily.Unix)
+                accepted.NoDelay = true;
             using var outside = await ConnectToTargetAsync(target);
             await RelayTrafficAsync(inside, outside, target);
         }

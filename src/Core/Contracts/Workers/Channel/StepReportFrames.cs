@@ -112,6 +112,10 @@ public sealed record StepResultFrame : SessionFrame
     /// </summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ProcessesStopped { get; init; }
 
+    /// <summary>Used when a database step has failed. True if its transaction was rolled back, so that there is nothing to undo.</summary>
+    [Id(130), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnchanged { get; init; }
+
     /// <summary>The shell variables that the step changed and that later steps need. Secret values are encrypted.</summary>
     [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<ShellState> ShellChanges { get; init; }
 }

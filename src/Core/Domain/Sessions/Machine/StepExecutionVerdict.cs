@@ -23,6 +23,8 @@ internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Rea
             StepOutcome.Succeeded => new(StepOutcome.Succeeded, null),
             StepOutcome.Unknown => new(StepOutcome.Unknown, IsCausedByWorkerLoss(frame.Reason) ? StepReason.WorkerLost : frame.Reason),
             StepOutcome.NotRun => new(StepOutcome.NotRun, frame.Reason ?? StepReason.SandboxError),
+            // A rollback such as `SET balance = balance - 10` must not follow a transaction that was not committed.
+            _ when frame.IsUnchanged && step.Database is not null => new(StepOutcome.NotRun, frame.Reason ?? StepReason.ExitCode),
             _ when !step.Hosts.IsDefaultOrEmpty => new(
                 isRollback || progress.Hosts.Values.Any(h => h.MayHaveActed) ? StepOutcome.Failed : StepOutcome.NotRun,
                 frame.Reason ?? StepReason.ExitCode

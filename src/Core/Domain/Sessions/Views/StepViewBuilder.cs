@@ -55,6 +55,7 @@ public static class StepViewBuilder
         Rollout = RepeatedStepMerger.GetDisplayedRollout(planned),
         Files = planned.Files,
         Undo = planned.Undo,
+        Database = planned.Database,
         Fields = PlannedStepFields.GetDisplayValues(planned),
     };
 }

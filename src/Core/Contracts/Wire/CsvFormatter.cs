@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Application.Evidence;
+namespace Cavra.Actors.Wire;
 
 /// <summary>Writes CSV for spreadsheets (RFC 4180).</summary>
 public static class CsvFormatter
@@ -13,7 +13,7 @@ public static class CsvFormatter
         builder.AppendJoin(',', cells.Select(EscapeCell)).Append("\r\n");
 
     // Prevent formula injection: spreadsheets evaluate a cell that starts like a formula, and a leading apostrophe makes it text.
-    private static string EscapeCell(string? value)
+    public static string EscapeCell(string? value)
     {
         if (string.IsNullOrEmpty(value)) return "";
         var trimmed = value.TrimStart();

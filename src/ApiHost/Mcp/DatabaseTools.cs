@@ -1,0 +1,76 @@
+using System.ComponentModel;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Wire;
+using ModelContextProtocol.Protocol;
+using ModelContextProtocol.Server;
+
+namespace Cavra.Actors.ApiHost.Mcp;
+
+/// <summary>MCP tools for the databases in the inventory. They read results through the API, with the caller's own access.</summary>
+[McpServerToolType]
+internal sealed class DatabaseTools(InProcessApiClient api, McpSessionWaiter waiter)
+{
+    private const int MaxResultLength = 32 * 1024;
+
+    [McpServerTool(Name = "list_databases", Title = "List databases", ReadOnly = true, OpenWorld = false)]
+    [Description("Lists the databases for run_sql, and the groups that can query them.")]
+    public async Task<CallToolResult> ListDatabasesAsync([Description("The next_cursor value from the previous page.")] string? cursor = null) =>
+        ToolResultFactory.FromPage(
+            await api.GetAsync("/api/v1/databases", ("limit", "200"), ("cursor", cursor)), "name", "environment", "engine", "groups", "labels");
+
+    [McpServerTool(Name = "run_sql", Title = "Run SQL", Destructive = true, Idempotent = true, OpenWorld = true)]
+    [Description("Runs SQL in a database, waits for any approval, and returns the rows. If the wait ends first, call get_run and get_sql_result.")]
+    public async Task<CallToolResult> RunSqlAsync(
+        RequestContext<CallToolRequestParams> call,
+        [Description("A name from list_databases.")] string database,
+        [Description(@"The SQL. \dt lists the tables, and \d TABLE their columns.")] string sql,
+        [Description("One or two sentences for the approvers.")] string reason,
+        [Description("The ticket ID, e.g. INC-1234. Reads need none.")] string? ticket_id = null,
+        [Description("The SQL that undoes a change.")] string? rollback = null,
+        [Description("Why a change cannot be undone.")] string? no_rollback = null,
+        [Description("Commit nothing if more rows change.")] long? max_rows = null,
+        [Description("An idempotency key that you choose.")] string? request_id = null,
+        [Description("How many seconds to wait.")] long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress)
+    {
+        var body = new CommandToRun { Command = sql, Rollback = rollback, NoRollback = no_rollback }.ToJson();
+        body["database"] = database;
+        body["reason"] = reason;
+        if (max_rows is not null) body["max_rows"] = max_rows;
+        if (!string.IsNullOrEmpty(ticket_id)) body["ticket_id"] = ticket_id;
+        if (!string.IsNullOrEmpty(request_id)) body["idempotency_key"] = request_id;
+        var started = await api.PostAsync("/api/v1/commands", body);
+        if (!started.IsSuccess) return ToolResultFactory.FromErrorResponse(started);
+        var run = started.Json["session_id"]!.GetValue<long>();
+        var status = await waiter.WaitForStatusAsync(run, wait_seconds, waitThroughApprovals: true, call);
+        foreach (var step in Enumerable.Range(1, started.Json["steps"]!.AsArray().Count))
+        {
+            if (await GetSqlResultAsync(run, step) is { IsError: not true } result)
+                status.Content = [.. status.Content, .. result.Content];
+        }
+
+        return status;
+    }
+
+    [McpServerTool(Name = "get_sql_result", Title = "Get a SQL result", ReadOnly = true, OpenWorld = false)]
+    [Description("Returns the rows and error messages that a database returned to a step.")]
+    public async Task<CallToolResult> GetSqlResultAsync([Description("The run ID.")] long run, [Description("The step number.")] long step = 1)
+    {
+        var response = await api.GetAsync(
+            "/api/v1/executions/{id}/steps/{step}/result",
+            ("id", run.ToString(CultureInfo.InvariantCulture)),
+            ("step", step.ToString(CultureInfo.InvariantCulture)));
+        if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+        var page = JsonSerializer.Deserialize<SqlResultPage>(response.Utf8Body.Span, WireJson.Options)!;
+        var text = string.Join('\n', page.Messages.Concat(page.Tables.SelectMany(FormatTable)));
+        var isCut = page.HasMore || text.Length > MaxResultLength || page.Tables.Any(table => table.Truncated);
+        return ToolResultFactory.FromProgramOutput(
+            $"The result of step {step} of run {run}, with the column names before each table's rows."
+                + (isCut ? " It is cut off. Select fewer rows or columns." : ""),
+            text.Length > MaxResultLength ? text[..Math.Max(0, text.LastIndexOf('\n', MaxResultLength))] : text);
+    }
+
+    private static IEnumerable<string> FormatTable(SqlResultTable table) => table.Rows.Prepend([.. table.Columns.Select(column => column.Name)])
+        .Select(row => new JsonArray([.. row.Select(cell => JsonValue.Create(cell))]).ToJsonString(ToolResultFactory.ReadableJsonOptions))
+        .Prepend(table.Title).OfType<string>();
+}

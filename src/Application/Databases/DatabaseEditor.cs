@@ -1,0 +1,45 @@
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Targets;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Databases;
+
+/// <summary>Adds, updates and removes databases in the inventory.</summary>
+public sealed class DatabaseEditor(
+    IRegistryStore<InventoryDatabase> store,
+    IRegistryDirectory<InventoryDatabase> directory,
+    IRegistryDirectory<ImmutableArray<Credential>> credentials,
+    IRegistryDirectory<InventoryHost> hosts,
+    TimeProvider time,
+    IClusterFormat? format = null)
+    : TargetEditor<InventoryDatabase>(DatabaseFieldDefinitions.Kind, "database", Messages, store, directory, credentials, time, format)
+{
+    /// <summary>A server of an earlier release would run SQL as a shell command, and would pass a database's credentials to steps.</summary>
+    public static readonly Refusal UpgradeRefusal = Refusal.Create(
+        ApiError.ClusterUpgrading, "Databases are unavailable until all servers and workers are upgraded. Some still run an earlier release.");
+
+    private static readonly RegistryMessages Messages = new(
+        "a database",
+        "Database",
+        InventoryDatabase.MaxDatabasesPerTenant,
+        (ApiError.DatabasesFull, $"The inventory has reached the limit of {InventoryDatabase.MaxDatabasesPerTenant} databases."),
+        "Another request is changing the databases. Reload them");
+
+    protected override Refusal? ValidateSave(InventoryDatabase target, Registry<InventoryDatabase> inventory)
+    {
+        if (SharedFormatLevel < FormatLevel.Eighth)
+            return UpgradeRefusal;
+        var problem = JumpHostValidator.ValidateChain(target, hosts.GetItems(inventory.Tenant));
+        return problem is null ? null : Refusal.Create(ApiError.JumpHostInvalid, problem);
+    }
+
+    protected override Task RefreshReferencedItemsAsync() =>
+        Task.WhenAll(base.RefreshReferencedItemsAsync(), hosts.RefreshAsync(CancellationToken.None));
+}

@@ -1,0 +1,45 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Databases;
+
+/// <summary>Implements <c>cavra run result</c>.</summary>
+internal static class RunResultCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var id = RunCommands.CreateIdArgument();
+        var step = new Option<int?>("--step", "-s") { Description = "Step number (default: every database step)", HelpName = "N" };
+        var rollback = new Option<bool>("--rollback") { Description = "Print the result of the step's rollback" };
+        var command = new Command(
+            "result", "Print the rows and messages that a database returned\nOnly the database's groups, the run's approvers and auditors can see them.")
+        {
+            id, step, rollback, SqlResultPrinter.CreateCsvOption(),
+        };
+        return command.WithApiHandler(context, "operator", async call =>
+        {
+            var run = await call.Client.Executions[call.GetValue(id)].GetAsync(call.CancellationToken);
+            var steps = run.Steps.Where(s => HasRunSql(s) && (call.GetValue(step) ?? s.StepNumber) == s.StepNumber).ToList();
+            var hasResult = false;
+            foreach (var selected in steps)
+            {
+                if (steps.Count > 1)
+                    call.Printer.PrintStatus($"--- step {selected.StepNumber}: {selected.Name}");
+                hasResult |= await new SqlResultPrinter(call).TryPrintAsync(run.SessionId, selected.StepNumber, call.GetValue(rollback));
+            }
+
+            return hasResult ? ExitCodes.Ok
+                : throw CliFailureException.WithCode(ApiError.NoResult, "No database has returned rows or messages, or the result has expired.");
+        });
+    }
+
+    /// <summary>Returns the line that leads from a run's row counts to its rows, or null if it has not used a database.</summary>
+    internal static string? FormatHint(SessionView run) =>
+        run.Steps.Any(HasRunSql) ? $"rows and database messages: {CliExecutable.Name} run result {run.SessionId}" : null;
+
+    private static bool HasRunSql(StepView step) => step is { Connector: "database", Outcome.Length: > 0 };
+}

@@ -1,0 +1,102 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks;
+
+namespace Cavra.Actors.Cli.Databases;
+
+/// <summary>Implements <c>cavra sql</c>, which runs SQL in a database of the inventory and prints the rows.</summary>
+internal sealed class SqlCommand
+{
+    private readonly Argument<string> _database = DatabaseCommands.Resource.CreateNameArgument();
+    private readonly Argument<string?> _sql = new("SQL") { Description = "Statements to run (default: standard input)", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Option<string?> _text = new("-c") { Hidden = true };
+    private readonly Option<string?> _file = new("--file", "-f") { Description = "File with the statements to run", HelpName = "FILE" };
+    private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason to show to approvers", HelpName = "TEXT" };
+    private readonly Option<string?> _timeout = new("--timeout") { Description = "Timeout, such as 5m (default: 30s)", HelpName = "TIME" };
+    private readonly Option<string?> _rollback = new("--rollback") { Description = "SQL that undoes the change", HelpName = "SQL" };
+    private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the change has no rollback", HelpName = "TEXT" };
+    private readonly Option<int?> _maxRows = new("--max-rows") { Description = "Commit nothing if more rows than this change", HelpName = "N" };
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption("that of the database");
+
+    private readonly Option<string?> _ticket = new("--ticket", "-t")
+    {
+        Description = $"Ticket whose investigation records the SQL (default: {InvestigationResolver.TicketVariableName}, the investigation that you have joined, or none)",
+        HelpName = "ID",
+    };
+
+    internal static Command Create(CliContext context)
+    {
+        var sql = new SqlCommand();
+        var command = new Command("sql", "Query or change a database\nRows go to standard output. Ctrl-C stops the statement on the server.")
+        {
+            sql._database, sql._sql, sql._text, sql._file, sql._ticket, sql._environment, sql._reason, sql._timeout, sql._rollback, sql._noRollback,
+            sql._maxRows, SqlResultPrinter.CreateCsvOption(),
+        };
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(sql._sql) is { Tokens: [{ Value: ['-', _, ..] word }] } && !word.Any(char.IsWhiteSpace))
+                result.AddError($"Unknown option {word}.");
+        });
+        return command.WithApiHandler(context, "operator", sql.ExecuteAsync);
+    }
+
+    private async Task<int> ExecuteAsync(ApiCommandContext call)
+    {
+        var request = new CommandRequest
+        {
+            Database = call.GetValue(_database),
+            Command = await ReadSqlAsync(call),
+            TicketId = call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName) ?? await FindTicketAsync(call),
+            Environment = call.GetValue(_environment),
+            Reason = call.GetValue(_reason),
+            Timeout = call.GetValue(_timeout),
+            Rollback = call.GetValue(_rollback),
+            NoRollback = call.GetValue(_noRollback),
+            MaxRows = call.GetValue(_maxRows),
+        };
+        // Most queries end within the wait, which saves opening an event stream.
+        var start = new ApiCall(HttpMethod.Post, call.Client.Commands.Path)
+        {
+            Body = request.ToContent(),
+            IdempotencyKey = Guid.NewGuid().ToString("N"),
+            Prefer = "wait=1",
+        };
+        // After Ctrl-C, the response is still needed to cancel the run.
+        using var abandon = new CancellationTokenSource();
+        await using var registration = call.CancellationToken.Register(() => abandon.CancelAfter(SqlRunWatcher.CancelTimeout));
+        return await SqlRunWatcher.WatchAsync(call, await call.Api.SendAsync<SessionView>(start, abandon.Token));
+    }
+
+    private async Task<string> ReadSqlAsync(ApiCommandContext call)
+    {
+        var text = call.GetValue(_sql) ?? call.GetValue(_text);
+        var path = call.GetValue(_file);
+        if (new[] { call.GetValue(_sql), call.GetValue(_text), path }.Count(source => source is not null) > 1)
+            throw new CliFailureException("specify the SQL only once: as an argument, or with --file.", ExitCodes.Usage);
+        if (text == "-" || path is not null || (text is null && !call.Context.CanPrompt))
+        {
+            path ??= "-";
+            var bytes = await UserTextFileReader.ReadBytesAsync(call.Context, path, AdHocCommand.MaxTextLength, "32 KiB", call.CancellationToken);
+            text = Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(path, bytes)).Replace("\r\n", "\n", StringComparison.Ordinal);
+        }
+
+        return !string.IsNullOrWhiteSpace(text) ? text : throw new CliFailureException(
+            $"specify the SQL as an argument, with --file or on standard input. To list the tables: {CliExecutable.Name} sql {call.GetValue(_database)} '\\dt'",
+            ExitCodes.Usage);
+    }
+
+    /// <summary>Returns the ticket of the investigation that the user has joined in the database's environment, if any.</summary>
+    private async Task<string?> FindTicketAsync(ApiCommandContext call)
+    {
+        if ((await call.Client.Investigations.GetAsync(new() { State = "open", Limit = 1 }, call.CancellationToken)).Items.Count == 0)
+            return null;
+        var database = await call.Client.Databases.ListAsync(call.CancellationToken)
+            .FirstOrDefaultAsync(candidate => candidate.Name == call.GetValue(_database), call.CancellationToken);
+        return database is null ? null : (await InvestigationResolver.FindOpenInvestigationAsync(call, null, database.Environment))?.TicketId;
+    }
+}

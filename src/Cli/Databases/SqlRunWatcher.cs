@@ -1,0 +1,77 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs.Watching;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Domain.Sessions.Events;
+
+namespace Cavra.Actors.Cli.Databases;
+
+/// <summary>Waits for a run of ad hoc SQL and prints its result. Standard output gets only the rows.</summary>
+internal static class SqlRunWatcher
+{
+    internal static readonly TimeSpan CancelTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns the exit code.</summary>
+    internal static async Task<int> WatchAsync(ApiCommandContext call, SessionView session)
+    {
+        var run = new WatchedSession(session, session.State is "completed" or "failed" ? session.LastEventSeq : 0);
+        var resource = call.Client.Executions[run.Id];
+        if (!run.HasEnded)
+        {
+            try
+            {
+                await using var view = new WaitingView(call, run);
+                await new SessionEventWatcher(call, run, view, stopWhenPaused: true).WatchAsync();
+                session = await resource.GetAsync(call.CancellationToken);
+            }
+            catch (OperationCanceledException) when (call.CancellationToken.IsCancellationRequested)
+            {
+                using var timeout = new CancellationTokenSource(CancelTimeout, call.Context.Time);
+                await resource.Cancel.PostAsync(new CancelRequest { Reason = "interrupted in the terminal" }, timeout.Token);
+                call.Printer.PrintStatus($"cancelling run {run.Id}; for its outcome: {CliExecutable.Name} run show {run.Id}");
+                return ExitCodes.Failed;
+            }
+        }
+
+        var step = session.Steps.LastOrDefault(candidate => candidate.Outcome.Length > 0);
+        if (step is not null)
+            await PrintStepAsync(call, run.Id, step);
+        if (run.State != "completed" && (run.State != "failed" || step is null))
+            run.PrintSummary(call.Printer.PrintStatus);
+        if (session.UndoableUntil is not null)
+            call.Printer.PrintStatus($"to undo it: {CliExecutable.Name} run undo {run.Id}");
+        return ExitCodes.FromSessionState(run.State);
+    }
+
+    private static async Task PrintStepAsync(ApiCommandContext call, long run, StepView step)
+    {
+        var printer = new SqlResultPrinter(call);
+        await printer.TryPrintAsync(run, step.StepNumber, isRollback: false);
+        if (step.Detail.Length > 0)
+            call.Printer.PrintStatus($"run {run}: {step.Detail}");
+        if (printer.HasTables && !step.Command.Text.TrimEnd(';').Contains(';', StringComparison.Ordinal))
+            return;
+        var counts = await call.Client.Executions[run].Steps[step.StepNumber].Output.GetAsync(new() { Stream = "stdout" }, call.CancellationToken);
+        foreach (var line in Encoding.UTF8.GetString(counts).Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (!printer.HasTables || line.EndsWith(" changed", StringComparison.Ordinal))
+                call.Printer.PrintStatus(line);
+        }
+    }
+
+    /// <summary>Shows the row counts of a preview, and what the run waits for.</summary>
+    private sealed class WaitingView(ApiCommandContext call, WatchedSession run) : SessionWatchView
+    {
+        internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
+
+        internal override void PrintEvent(SessionEvent envelope)
+        {
+            if (envelope.Event == "approval.requested")
+                PrintStatus($"waiting for approval ({envelope.Payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
+            if (envelope.Event != "execution.step.output" || envelope.StepNumber == run.StepCount)
+                return;
+            foreach (var line in envelope.Payload.Data.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+                PrintStatus("preview: " + line);
+        }
+    }
+}

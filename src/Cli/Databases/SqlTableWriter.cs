@@ -1,0 +1,134 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Databases;
+
+/// <summary>Writes one table of a SQL result in the selected format. No value can control the terminal or become a formula.</summary>
+internal abstract partial class SqlTableWriter
+{
+    /// <summary>Writes the headings.</summary>
+    /// <param name="sample">The rows that determine the widths of the columns.</param>
+    internal static SqlTableWriter Start(ApiCommandContext call, SqlResultTable table, string?[][] sample)
+    {
+        SqlTableWriter writer = call.Printer.IsJson ? new JsonWriter(call, table.Columns)
+            : call.Printer.IsCsv ? new CsvWriter(call.Context, table.Columns)
+            : new AlignedWriter(call, table, sample);
+        writer.WriteHeadings();
+        return writer;
+    }
+
+    internal abstract void WriteRows(string?[][] rows);
+
+    internal virtual void Complete()
+    {
+    }
+
+    protected virtual void WriteHeadings()
+    {
+    }
+
+    private static bool IsNumber(SqlResultColumn column, string value) => column.Type == "number" && NumberRegex().IsMatch(value);
+
+    [GeneratedRegex(@"\A-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?\z", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex NumberRegex();
+
+    private sealed class AlignedWriter(ApiCommandContext call, SqlResultTable table, string?[][] sample) : SqlTableWriter
+    {
+        private const int MaxPaddedWidth = 60;
+
+        private readonly int[] _widths =
+        [
+            .. table.Columns.Select((column, i) =>
+                Math.Min(MaxPaddedWidth, sample.Select(row => row[i]).Append(column.Name).Max(value => FormatCell(value).Length))),
+        ];
+
+        private long _count;
+
+        internal override void WriteRows(string?[][] rows)
+        {
+            _count += rows.Length;
+            call.Context.Out.Write(string.Concat(rows.Select(FormatRow)));
+        }
+
+        internal override void Complete()
+        {
+            if (table.Title.Length == 0)
+                call.Printer.PrintStatus($"({_count} {(_count == 1 ? "row" : "rows")})");
+        }
+
+        protected override void WriteHeadings()
+        {
+            if (table.Title.Length > 0)
+                call.Printer.PrintLine(table.Title);
+            call.Context.Out.Write(FormatRow(table.Columns.Select(column => column.Name)));
+        }
+
+        private static string FormatCell(string? value) => value is null ? "NULL" : TerminalTextEscaper.EscapeLine(value);
+
+        private string FormatRow(IEnumerable<string?> row) =>
+            string.Join("  ", row.Select((value, i) => FormatCell(value).PadRight(i == _widths.Length - 1 ? 0 : _widths[i]))) + "\n";
+    }
+
+    private sealed class CsvWriter(CliContext context, IReadOnlyList<SqlResultColumn> columns) : SqlTableWriter
+    {
+        internal override void WriteRows(string?[][] rows)
+        {
+            var text = string.Concat(rows.Select(row => string.Join(',', row.Zip(columns, FormatCell)) + "\n"));
+            context.Out.Write(context.IsTerminal ? TerminalTextEscaper.EscapeMultiline(text) : text);
+        }
+
+        protected override void WriteHeadings() => WriteRows([[.. columns.Select(column => column.Name)]]);
+
+        // As in PostgreSQL's COPY, quotes distinguish an empty string from NULL.
+        private static string FormatCell(string? value, SqlResultColumn column) =>
+            value is null ? "" : value.Length == 0 ? "\"\"" : IsNumber(column, value) ? value : CsvFormatter.EscapeCell(value);
+    }
+
+    private sealed class JsonWriter(ApiCommandContext call, IReadOnlyList<SqlResultColumn> columns) : SqlTableWriter
+    {
+        private readonly string[] _names = CreateUniqueNames(columns);
+        private readonly StringBuilder _pending = new("[");
+        private string _separator = "\n";
+
+        // jq and YAML need the whole document.
+        private bool IsStreamed => call.Printer is { IsYaml: false, Filter: null };
+
+        internal override void WriteRows(string?[][] rows)
+        {
+            foreach (var row in rows)
+            {
+                var properties = row.Select((value, i) => $"{_names[i]}: {FormatValue(columns[i], value)}");
+                _pending.Append(_separator).Append("  {").AppendJoin(", ", properties).Append('}');
+                _separator = ",\n";
+            }
+
+            if (!IsStreamed)
+                return;
+            call.Context.Out.Write(_pending);
+            _pending.Clear();
+        }
+
+        internal override void Complete()
+        {
+            if (IsStreamed)
+                call.Context.Out.WriteLine(_separator == "\n" ? "]" : "\n]");
+            else
+                call.Printer.PrintJson(ApiValue.Parse(_pending.Append(']').ToString()));
+        }
+
+        private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
+
+        private static string FormatValue(SqlResultColumn column, string? value) =>
+            value is null ? "null" : IsNumber(column, value) || (column.Type == "boolean" && value is "true" or "false") ? value : Quote(value);
+
+        private static string[] CreateUniqueNames(IEnumerable<SqlResultColumn> columns)
+        {
+            var used = new HashSet<string>(StringComparer.Ordinal);
+            return [.. columns.Select(c => Quote(Enumerable.InfiniteSequence(2, 1).Select(n => $"{c.Name}_{n}").Prepend(c.Name).First(used.Add)))];
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using System.Text.Json.Serialization;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Databases;
+
+/// <summary>A database, captured when the plan was created so that the step connects to exactly the database that was approved.</summary>
+[GenerateSerializer, Alias("cavra.planned-database"), Immutable]
+public sealed record PlannedDatabase
+{
+    /// <summary>The capability of a worker that can run steps against a database in the inventory.</summary>
+    public const string Capability = "database-steps";
+
+    public const string ConnectorName = "database";
+
+    /// <summary>The text of the step that checks both users' connections and privileges. It reads no rows.</summary>
+    public const string CheckCommand = @"\conninfo";
+
+    /// <summary>The database's name in the inventory.</summary>
+    [Id(0)]
+    public required string Name { get; init; }
+
+    /// <summary>The database's URL with its connection options.</summary>
+    [Id(1)]
+    public required string Url { get; init; }
+
+    /// <summary>The PEM certificates of the CAs that can sign the server's certificate. Null means the worker's trusted CAs.</summary>
+    [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CertificateAuthority { get; init; }
+
+    /// <summary>The host through which the worker connects, or null.</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedHost? Jump { get; init; }
+
+    /// <summary>The login for reads.</summary>
+    [Id(4)]
+    public required DatabaseLogin Reader { get; init; }
+
+    /// <summary>The login for changes, or null.</summary>
+    [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DatabaseLogin? Writer { get; init; }
+
+    /// <summary>Whether the step uses the login for changes. Otherwise its statements run in read-only transactions.</summary>
+    [Id(6)]
+    public bool CanWrite { get; init; }
+
+    /// <summary>The groups that can see the results.</summary>
+    [Id(7)]
+    public required ImmutableArray<string> Groups { get; init; }
+
+    /// <summary>The database's labels.</summary>
+    [Id(8)]
+    public required ImmutableSortedDictionary<string, string> Labels { get; init; }
+
+    /// <summary>Whether reads need no approval under a policy that approves other reads automatically.</summary>
+    [Id(9)]
+    public bool AutoApproveReads { get; init; }
+
+    /// <summary>Whether the step can preview and roll back row changes automatically.</summary>
+    [Id(10)]
+    public bool AllowPreviews { get; init; }
+
+    /// <summary>The number of rows after which a statement's result is cut off.</summary>
+    [Id(11)]
+    public required int MaxResultRows { get; init; }
+
+    /// <summary>The number of rows that the step can change at most. Null means no limit.</summary>
+    [Id(12), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? MaxRows { get; init; }
+
+    /// <summary>The people who chose notebook values in the step's SQL, and who therefore cannot approve it.</summary>
+    [Id(13), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<ValueSupplier> Suppliers { get; init; }
+
+    [JsonIgnore]
+    public bool IsPostgres => Url.StartsWith("postgres", StringComparison.Ordinal);
+
+    /// <summary>The server as <c>host:port</c>.</summary>
+    [JsonIgnore]
+    public string Endpoint => string.Create(CultureInfo.InvariantCulture, $"{new Uri(Url).Host}:{ToHost().Port}");
+
+    /// <summary>Returns the server as the last hop of an SSH route. Nothing logs in to it.</summary>
+    public PlannedHost ToHost() => new()
+    {
+        Name = Name + ".database",
+        Address = new Uri(Url).IdnHost,
+        Port = new Uri(Url).Port is > 0 and var port ? port : IsPostgres ? 5432 : 3306,
+        User = "none",
+        KeyCredential = "",
+        HostKeys = [],
+        Jump = Jump,
+    };
+}
+
+/// <summary>A database user.</summary>
+/// <param name="User">The user's name, unless Vault creates a user for the credential.</param>
+/// <param name="Credential">The ID of the credential that contains the password.</param>
+[GenerateSerializer, Alias("cavra.database-login"), Immutable]
+public sealed record DatabaseLogin(string User, string Credential);

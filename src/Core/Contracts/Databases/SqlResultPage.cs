@@ -1,0 +1,29 @@
+namespace Cavra.Actors.Databases;
+
+/// <summary>One page of the rows and messages that a database returned to a step.</summary>
+/// <param name="Page">The page's number, counted from 1.</param>
+/// <param name="HasMore">Whether another page follows.</param>
+/// <param name="Tables">The rows, with one table for each statement that returned any.</param>
+/// <param name="Messages">The server's notices and errors. They are on the last page.</param>
+public sealed record SqlResultPage(int Page, bool HasMore, ImmutableArray<SqlResultTable> Tables, ImmutableArray<string> Messages)
+{
+    /// <summary>The stored pages of a rollback follow this position, and those of the step itself precede it.</summary>
+    public const long RollbackOffset = 1_000_000_000_000;
+
+    /// <summary>Omits the values.</summary>
+    public override string ToString() => $"{nameof(SqlResultPage)} {Page}";
+}
+
+/// <summary>Rows with the same columns.</summary>
+/// <param name="Title">What the rows are. Null for the result of a query.</param>
+/// <param name="Columns">The columns. Names can repeat.</param>
+/// <param name="Rows">The values in the server's text format, with null for SQL NULL.</param>
+/// <param name="Continues">Whether the rows continue the last table of the previous page.</param>
+/// <param name="Truncated">Whether rows or parts of values were left out because of a limit.</param>
+public sealed record SqlResultTable(
+    string? Title, ImmutableArray<SqlResultColumn> Columns, ImmutableArray<string?[]> Rows, bool Continues, bool Truncated);
+
+/// <summary>A column of a result.</summary>
+/// <param name="Name">The column's name.</param>
+/// <param name="Type"><c>text</c>, <c>number</c>, <c>boolean</c> or <c>binary</c>.</param>
+public sealed record SqlResultColumn(string Name, string Type);

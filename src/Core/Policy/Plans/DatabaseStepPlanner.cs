@@ -1,0 +1,125 @@
+using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Pins a step's database in the plan, and gives the step either the read or the write credential.</summary>
+internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+{
+    private const int MaxListedDatabases = 10;
+
+    private readonly TargetEnvironment _environment = EnvironmentProfileCatalog.GetRules(request.Profile).Environment;
+    private readonly SortedDictionary<int, string> _problems = [];
+
+    /// <summary>A refusal that lists each step that cannot use its database, or null if there is no such step.</summary>
+    public Refusal? Refusal => _problems.Count == 0 ? null
+        : Refusal.Create(ApiError.DatabaseInvalid, $"Step {_problems.First().Key}: {_problems.First().Value}") with
+        {
+            Errors = _problems.ToImmutableSortedDictionary(
+                p => $"steps.{p.Key}.database", p => ImmutableArray.Create(p.Value), StringComparer.Ordinal),
+        };
+
+    public PlannedStep AddDatabase(PlannedStep planned, RunbookStep step)
+    {
+        if (planned.Omitted is not null)
+            return planned;
+        var problem = step.Credentials.Select(ValidateCredential).FirstOrDefault(found => found is not null);
+        if (step.Database is { } name && Resolve(InputSubstitution.SubstituteInputs(name, inputs), ref problem) is { } database)
+        {
+            database = database with { CanWrite = NeedsWriter(planned, step, database.IsPostgres), MaxRows = step.MaxRows };
+            problem ??= ValidateStep(planned, database);
+            planned = planned with { Database = database, Credentials = ListCredentials(planned, database) };
+        }
+
+        if (problem is not null)
+            _problems[planned.Number] = problem;
+        return planned;
+    }
+
+    /// <summary>A query that calls an unknown function stays a read, unless its author treats it as a change.</summary>
+    private static bool NeedsWriter(PlannedStep planned, RunbookStep step, bool isPostgres)
+    {
+        var statements = SqlScript.Parse(planned.Command, isPostgres, out _);
+        if (step is { Rollback: null, Irreversible: false, Destructive: false })
+            return !statements.All(statement => SqlScript.LooksLikeQuery(statement, isPostgres));
+        var rollback = planned.Rollback is { Automatic: false } written ? SqlScript.Parse(written.Command, isPostgres, out _) : [];
+        return !statements.Concat(rollback).All(statement => ReadOnlySqlParser.IsReadOnly(statement.Text, SqlScript.GetDialect(isPostgres)));
+    }
+
+    private static string? ValidateStep(PlannedStep planned, PlannedDatabase database)
+    {
+        if (SqlScript.IsCheck(planned.Command))
+            return planned is { Rollback: null, Preview: null } ? null : "A connection check cannot have a rollback or a preview.";
+        var statements = SqlScript.Parse(planned.Command, database.IsPostgres, out var problem);
+        if (problem is null && planned.Rollback is { Automatic: false } rollback)
+            SqlScript.Parse(rollback.Command, database.IsPostgres, out problem);
+        if (database is { CanWrite: true, Writer: null })
+            problem ??= $"The SQL is not a query, and the database {database.Name} has no write credential. "
+                + $"An admin can add one with `cavra db edit {database.Name} --write-password-file FILE`.";
+        if (database is { CanWrite: true, MaxRows: not null } && !statements.All(s => SqlScript.HasRowCount(s, database.IsPostgres)))
+            problem ??= "max_rows works only with statements that start with INSERT, UPDATE, DELETE, MERGE or REPLACE, and on MariaDB without RETURNING.";
+        return problem;
+    }
+
+    private static ImmutableArray<CredentialUse> ListCredentials(PlannedStep planned, PlannedDatabase database)
+    {
+        DatabaseLogin?[] logins = SqlScript.IsCheck(planned.Command) ? [database.Reader, database.Writer]
+            : [database.CanWrite ? database.Writer : database.Reader];
+        var ids = logins.OfType<DatabaseLogin>().Select(login => login.Credential)
+            .Union((database.Jump?.ConnectionChain ?? []).Where(host => !host.Certificate).Select(host => host.KeyCredential));
+        return [.. ids.Select(id => new CredentialUse(id, null, (int)StepCredential.MaxTtl.TotalSeconds))];
+    }
+
+    /// <summary>A step that received the credential itself could print rows where everyone sees them.</summary>
+    private string? ValidateCredential(StepCredential credential) => request.Databases.Values
+        .Where(d => d.Environment == _environment && (d.ReadCredential == credential.Id || d.WriteCredential == credential.Id))
+        .Select(d => $"The credential {credential.Id} belongs to the database {d.Name} and is never passed to commands. "
+            + $"Use `database: {d.Name}` with `sql`, or give the step a credential of its own.")
+        .FirstOrDefault();
+
+    private PlannedDatabase? Resolve(string name, ref string? problem)
+    {
+        var database = request.Databases.GetValueOrDefault(name);
+        if (database is null || database.Environment != _environment)
+        {
+            problem = database is null
+                ? $"The database '{HostSelector.SanitizeForMessage(name)}' is not in the inventory. {ListDatabases()}"
+                : $"The database {name} belongs to {database.Environment.ToWireName()}, but this run is in {_environment.ToWireName()}.";
+            return null;
+        }
+
+        problem ??= JumpHostValidator.ValidateChain(database, request.Hosts);
+        return new PlannedDatabase
+        {
+            Name = name,
+            Url = database.Url,
+            CertificateAuthority = database.CertificateAuthority,
+            Jump = problem is null && database.JumpHost is { } jump
+                ? new StepHostResolver(request.Hosts, _environment).ToPlannedHost(request.Hosts[jump], ref problem)
+                : null,
+            Reader = new(database.ReadUser, database.ReadCredential!),
+            Writer = database.WriteCredential is { } id ? new(database.WriteUser, id) : null,
+            Groups = database.Groups,
+            Labels = database.Labels,
+            AutoApproveReads = database.AutoApproveReads,
+            AllowPreviews = database.AllowPreviews,
+            MaxResultRows = database.MaxResultRows,
+        };
+    }
+
+    private string ListDatabases()
+    {
+        var names = request.Databases.Values.Where(d => d.Environment == _environment).Select(d => d.Name).Order(StringComparer.Ordinal).ToList();
+        return names.Count == 0
+            ? "An admin can add it with `cavra db add`."
+            : $"Databases in {_environment.ToWireName()}: {string.Join(", ", names.Take(MaxListedDatabases))}.";
+    }
+}

@@ -1,0 +1,47 @@
+using Cavra.Actors.Databases;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>Writes the SQL that creates a database's read and write users.</summary>
+public static class DatabaseGrantWriter
+{
+    public static string WriteScript(InventoryDatabase database)
+    {
+        var name = Uri.UnescapeDataString(new Uri(database.Url).AbsolutePath[1..]);
+        return database.IsPostgres
+            ? WritePostgresScript(Quote(name, '"'), Quote(database.ReadUser, '"'), Quote(database.WriteUser, '"'))
+            : WriteMySqlScript(Quote(name.Replace("_", @"\_"), '`'), Quote(database.ReadUser, '`'), Quote(database.WriteUser, '`'));
+    }
+
+    private static string Quote(string name, char quote) => quote + name.Replace(quote.ToString(), new string(quote, 2)) + quote;
+
+    private static string WritePostgresScript(string database, string reader, string writer) => $"""
+        -- Run this with psql in the database, as the role that creates its tables. Repeat the grants for other schemas.
+        CREATE ROLE {reader} LOGIN;
+        CREATE ROLE {writer} LOGIN;
+        GRANT CONNECT ON DATABASE {database} TO {reader}, {writer};
+        GRANT USAGE ON SCHEMA public TO {reader}, {writer};
+        GRANT SELECT ON ALL TABLES IN SCHEMA public TO {reader};
+        GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {writer};
+        GRANT USAGE ON ALL SEQUENCES IN SCHEMA public TO {writer};
+        ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO {reader};
+        ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO {writer};
+        ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT USAGE ON SEQUENCES TO {writer};
+        -- Shows other sessions' queries in pg_stat_activity, including the values in them.
+        GRANT pg_monitor TO {reader};
+        \password {reader}
+        \password {writer}
+
+        """;
+
+    private static string WriteMySqlScript(string database, string reader, string writer) => $"""
+        -- Replace each <password> with a quoted password, and % with your workers' addresses.
+        CREATE USER {reader}@'%' IDENTIFIED BY <password>;
+        CREATE USER {writer}@'%' IDENTIFIED BY <password>;
+        GRANT SELECT, SHOW VIEW ON {database}.* TO {reader}@'%';
+        GRANT SELECT, INSERT, UPDATE, DELETE ON {database}.* TO {writer}@'%';
+        -- Shows other sessions' queries in SHOW PROCESSLIST, including the values in them.
+        GRANT PROCESS ON *.* TO {reader}@'%';
+
+        """;
+}

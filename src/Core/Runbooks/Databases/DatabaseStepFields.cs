@@ -1,0 +1,106 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>Defines and validates the step fields <c>sql</c>, <c>database</c> and <c>max_rows</c>.</summary>
+internal static class DatabaseStepFields
+{
+    public const string SqlField = "sql";
+
+    public const string DatabaseField = "database";
+
+    public const string MaxRowsField = "max_rows";
+
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
+
+    // Canonical JSON stores the text as the step's command.
+    public static readonly StepField Sql = new(
+        SqlField,
+        new TextShape("The SQL to run in the step's database, instead of 'command'. Inputs become parameters.", 32 * 1024, Multiline: true),
+        ReadSqlStep,
+        (_, _) => { })
+    {
+        MinFormatLevel = FormatLevel.Eighth,
+    };
+
+    public static readonly StepField Database = StepField.CreateStringField(
+        DatabaseField,
+        new TextShape("The name of the database that receives 'sql'. The database must be in the inventory.", 200),
+        s => s.Database,
+        (s, v) => s.Database = v) with
+    {
+        IsShared = true,
+        MinFormatLevel = FormatLevel.Eighth,
+        EffectDescription = "the database",
+        GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Database?.Name),
+        GetDigestValues = FormatForDigest,
+        Capability = PlannedDatabase.Capability,
+    };
+
+    public static readonly StepField MaxRows = new(
+        MaxRowsField,
+        new IntegerShape("The number of rows that 'sql' can change. If it changes more, nothing is committed.", 0, int.MaxValue),
+        (s, read) => s.MaxRows = read.GetInt32(MaxRowsField),
+        (json, s) => json.WriteInteger(MaxRowsField, s.MaxRows))
+    {
+        MinFormatLevel = FormatLevel.Eighth,
+        GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Database?.MaxRows?.ToString(CultureInfo.InvariantCulture)),
+    };
+
+    public static readonly SubstituteField Substitute = new(
+        SqlField,
+        "command",
+        ExclusiveFields: [MaxRowsField],
+        SharedFields:
+        [
+            "name", "description", "id", "when", DatabaseField, "timeout", "blast_radius", "critical", "destructive", "idempotent", "irreversible",
+            "confidence_score", "auto_approve_threshold", "requires_rollback", "rollback", "preview", "retry", "expect", "outputs", "on_failure",
+            "approval", "targets", "action_budget", ImportOpenPoints.Field,
+        ],
+        "The address and the credentials come from the inventory.");
+
+    /// <summary>Removes the runbook's database from a step without SQL.</summary>
+    public static void RemoveInapplicableDefaults(RunbookStep step, RawMapReader reader)
+    {
+        if (!HasSql(step))
+            step.Database = reader.GetString(DatabaseField);
+    }
+
+    public static bool HasSql(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { RequiresDatabase: true };
+
+    public static bool HasSql(PlannedStep step) => StepConnectorRegistry.FindForStep(step) is { RequiresDatabase: true };
+
+    public static IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)
+    {
+        if (step.Database is not null && !HasSql(step))
+            yield return (DatabaseField, "A step with a database takes `sql` instead of `command`.");
+    }
+
+    private static void ReadSqlStep(RunbookStep step, RawMapReader reader)
+    {
+        if (!reader.HasField(SqlField))
+            return;
+        step.Connector = PlannedDatabase.ConnectorName;
+        step.Timeout = reader.GetDuration("timeout") ?? DefaultTimeout;
+        // These runbook-level defaults apply only to commands.
+        step.Hosts = [];
+        step.Credentials = [];
+        step.Network = [];
+        step.Folder = null;
+    }
+
+    private static ImmutableArray<string> FormatForDigest(PlannedStep step) => step.Database is not { } database ? [] :
+    [
+        database.Name, database.Url, database.CertificateAuthority ?? "", database.Reader.User, database.Reader.Credential,
+        database.Writer?.User ?? "", database.Writer?.Credential ?? "", database.CanWrite ? "write" : "read",
+        database.AutoApproveReads ? "automatic-reads" : "", database.AllowPreviews ? "previews" : "", string.Join('\n', database.Groups),
+        string.Create(CultureInfo.InvariantCulture, $"{database.MaxResultRows}/{database.MaxRows}"),
+        .. database.Labels.SelectMany(label => new[] { label.Key, label.Value }),
+    ];
+}

@@ -1,0 +1,78 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Investigations;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Notebooks;
+
+namespace Cavra.Actors.Runbooks.Pages;
+
+/// <summary>Reads a code block of SQL, without the prompts and results of a client's transcript.</summary>
+internal static partial class MarkdownSqlReader
+{
+    private static readonly string[] Languages = ["sql", "psql", "pgsql", "postgres", "postgresql", "mysql", "mariadb"];
+
+    public static bool IsSqlLanguage(string language) => Languages.Contains(language);
+
+    /// <summary>Returns whether the SQL only reads. A plan decides this again for the database's dialect.</summary>
+    public static bool IsQuery(string sql) => MarkdownPlaceholderParser.Replace(sql, _ => "1") is var filled
+        && (ReadOnlySqlParser.IsReadOnly(filled, SqlDialect.Postgres) || ReadOnlySqlParser.IsReadOnly(filled, SqlDialect.MySql));
+
+    /// <summary>Returns the statements, and the step fields from comments such as <c>-- database: shop</c> at the top.</summary>
+    public static MarkdownCommandBlock Parse(List<string> lines, int firstLine)
+    {
+        var fields = lines.TakeWhile(IsFieldComment).Select(line => "#" + line[2..]).ToList();
+        var body = lines[fields.Count..];
+        var statements = body.Sum(line => line.Length + 1) > AdHocCommand.MaxTextLength ? body : RemoveTranscript(body);
+        return MarkdownCommandBlock.Parse(fields, firstLine) with
+        {
+            Script = string.Join('\n', statements).Trim(),
+            Shell = CommandBlock.SqlShell,
+            IsMarkedShell = true,
+        };
+    }
+
+    private static bool IsFieldComment(string line) => line.TrimEnd() == "-- rollback"
+        || (line.Split(": ") is [['-', '-', ' ', .. var name], _, ..] && name is not ("sql" or "id" or "outputs" or "name" or "description")
+            && DatabaseStepFields.Substitute.AllowsField(name));
+
+    /// <summary>Only lines between statements are removed. A part of a statement, without its WHERE clause, could change more rows.</summary>
+    private static List<string> RemoveTranscript(List<string> lines)
+    {
+        var kept = new List<string>();
+        var pending = "";
+        var hasPrompts = lines.Exists(ForeignCodeDetector.HasSqlPrompt);
+        var isInResult = false;
+        foreach (var (index, line) in lines.Index())
+        {
+            var prompt = hasPrompts ? PromptRegex().Match(line).Value : "";
+            var text = line[prompt.Length..];
+            var next = lines.ElementAtOrDefault(index + 1) ?? "";
+            if (pending.Length == 0)
+            {
+                isInResult = hasPrompts ? prompt.Trim() is "" or "->"
+                    : ResultRuleRegex().IsMatch(line) || (line.Contains(" | ", StringComparison.Ordinal) && ResultRuleRegex().IsMatch(next)
+                        && !ForeignCodeDetector.StartsWithSql(line)) || (isInResult && line.Trim().Length > 0);
+                if (isInResult || DisplayCommandRegex().IsMatch(text))
+                    continue;
+            }
+
+            kept.Add(text);
+            pending += text + "\n";
+            if (SqlTokenizer.Tokenize(pending, SqlDialect.Postgres).Items
+                is [] or [.., { Kind: SqlTokenKind.ClientCommand } or { Kind: SqlTokenKind.Symbol, Text: ";" }])
+                pending = "";
+        }
+
+        return kept;
+    }
+
+    [GeneratedRegex(@"^\s*((mysql|(MariaDB|MySQL) \[[\w()-]+\]|-)>|[\w-]*=[*!]?[#>]|\w+[('$-][*!]?[#>])( |$)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex PromptRegex();
+
+    // Matches the rule under psql's headings, the frame of a MySQL table, and the start of an expanded row.
+    [GeneratedRegex(@"^\s*(-{2,}\+-[-+]*\s*$|\+--|-\[ RECORD |\*{9,} \d+\. row)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ResultRuleRegex();
+
+    [GeneratedRegex(@"^\s*\\(x|q|timing|pset)( +\w+){0,2};?\s*$", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex DisplayCommandRegex();
+}

@@ -1,0 +1,97 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.StepConnectors.Database;
+
+/// <summary>Sends a step's <c>sql</c> to a database in the inventory. The worker itself is the client.</summary>
+public sealed class DatabaseConnector : StepConnector
+{
+    /// <inheritdoc/>
+    public override string Name => PlannedDatabase.ConnectorName;
+
+    /// <inheritdoc/>
+    internal override bool RequiresDatabase => true;
+
+    /// <inheritdoc/>
+    internal override bool SupportsArtifacts => false;
+
+    /// <inheritdoc/>
+    internal override bool HasFileAccess => false;
+
+    /// <inheritdoc/>
+    internal override bool AllowsListsInArgument(string argument, Func<string, bool> isList) => true;
+
+    /// <inheritdoc/>
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) =>
+        step.Database?.Jump is { } jump ? new SshConnector().GetRequiredCapabilities(step with { Hosts = [jump] }) : [];
+
+    /// <inheritdoc/>
+    public override StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> inputs) =>
+        SqlParameterBinder.Bind(command.Argv[0], name => InputSubstitution.SubstituteInputs([InputTemplateParser.FormatTemplate(name)], inputs));
+
+    /// <inheritdoc/>
+    public override string? ValidateInputValues(StepCommand template, IReadOnlyDictionary<string, string> inputs) => null;
+
+    /// <inheritdoc/>
+    public override StepCommand ToPolicyCommand(StepCommand command) => ToClientCommand(command, isPostgres: true);
+
+    /// <inheritdoc/>
+    public override StepCommand ToPolicyCommand(PlannedStep step, StepCommand command) => ToClientCommand(command, step.Database?.IsPostgres ?? true);
+
+    /// <inheritdoc/>
+    internal override StepCommand ToDisplayCommand(StepCommand command)
+    {
+        var values = command.Argv.Skip(1).Select((value, i) => $"\n-- ${i + 1} = '{value.ReplaceLineEndings("\n--   ")}'");
+        return new() { Argv = [command.Argv[0] + string.Concat(values)], Shell = true };
+    }
+
+    /// <summary>Leaves the command unchanged, because the plan selects the read user.</summary>
+    internal override StepCommand RestrictToReadOnly(StepCommand command) => command;
+
+    /// <inheritdoc/>
+    internal override string DescribeFinishedWork(string location) => "the database has finished the statement";
+
+    /// <summary>Describes the logins to the database's jump hosts, which are the step's only processes.</summary>
+    public override ConnectorLaunch CreateLaunch(ConnectorCall call) => new SshConnector().CreateLaunch(call);
+
+    /// <inheritdoc/>
+    internal override IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)
+    {
+        if (step.Database is null)
+            yield return ("sql", "A step with `sql` needs a database. Set `database` on the step or on the runbook.");
+        if (!step.Credentials.IsEmpty || !step.Network.IsEmpty || !step.Writable.IsEmpty)
+            yield return ("sql", "A database step takes its address and credentials from the inventory.");
+        if (step.Preview is { IsAuto: false })
+            yield return ("preview", "A database step supports only `preview: auto`. To show rows to approvers, add a query before it.");
+        if (step.Outputs.Any(output => output is not { Pattern: not null, File: null, Json: null }))
+            yield return ("outputs", "Everyone who can view the run sees outputs, so they cannot contain row values. To get the row count, use pattern: '^(\\d+) row'.");
+        if (ValidateSql(step.Command) is { } problem)
+            yield return ("sql", problem);
+        if (step.Rollback is { IsAutomatic: false, Ask: null } rollback && ValidateSql(rollback.Command) is { } rollbackProblem)
+            yield return ("rollback", rollbackProblem);
+    }
+
+    // The dialect is known only when a run is planned, which checks the SQL again.
+    private static string? ValidateSql(StepCommand command)
+    {
+        if (command is not { Argv: [var sql], Shell: false })
+            return "A database step and its rollback take `sql` instead of `command`.";
+        var bound = SqlParameterBinder.Bind(sql, _ => [""]);
+        SqlScript.Parse(bound, isPostgres: true, out var problem);
+        return SqlScript.IsCheck(bound) || !SqlScript.Parse(bound, isPostgres: false, out _).IsEmpty ? null : problem;
+    }
+
+    private static StepCommand ToClientCommand(StepCommand command, bool isPostgres)
+    {
+        if (SqlScript.IsCheck(command))
+            return new() { Argv = ["pg_isready"] };
+        var statements = SqlScript.Parse(command, isPostgres, out _);
+        // The line break ends a trailing comment.
+        var sql = statements.IsEmpty ? command.Argv[0] : string.Join("\n;", statements.Select(statement => statement.Text));
+        return new() { Argv = isPostgres ? ["psql", "-c", sql] : ["mysql", "-e", sql] };
+    }
+}

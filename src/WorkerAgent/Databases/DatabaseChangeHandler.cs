@@ -1,0 +1,96 @@
+using System.Data.Common;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Journal;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.WorkerAgent.Sandbox.Egress;
+
+namespace Cavra.Actors.WorkerAgent.Databases;
+
+/// <summary>
+/// Runs the steps that have a database. They start no program, so the worker is the client, and the credentials stay out of every sandbox.
+/// </summary>
+internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkTargetResolver targets, TimeProvider time) : IChangeHandler
+{
+    private delegate Task<StepExecutionResult> DatabaseWork(DatabaseStepContext context, CancellationToken cancellationToken);
+
+    public bool CanHandle(StepExecution step) => step.Planned?.Database is not null;
+
+    public Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        throw new StepStartException(StepReason.SandboxError, "this worker cannot preview a change to a database");
+
+    public Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        RunAsync(invocation, SqlScript.IsCheck(invocation.Step.Command) ? DatabaseChecker.CheckAsync : SqlScriptRunner.RunAsync, cancellationToken);
+
+    public Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        throw new StepStartException(StepReason.SandboxError, "this worker cannot undo a change to a database");
+
+    private async Task<StepExecutionResult> RunAsync(CommandInvocation invocation, DatabaseWork work, CancellationToken cancellationToken)
+    {
+        var step = invocation.Step;
+        var database = step.Planned!.Database!;
+        await using var route = await StartAsync(invocation, database, cancellationToken);
+        await using var connections = new DatabaseConnectionFactory(step, database.CanWrite ? database.Writer! : database.Reader, route);
+        using var deadline = new CancellationTokenSource(step.Timeout, time);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var started = time.GetTimestamp();
+        var results = new SqlResultWriter(step.SaveResultPage!);
+        StepExecutionResult result;
+        try
+        {
+            result = await work(new(invocation, route, connections, results), stop.Token);
+        }
+        catch (Exception error) when (error is DbException or OperationCanceledException or OrchestratorClientException)
+        {
+            result = SqlErrorReporter.Report(error, results);
+        }
+
+        if (result.Reason == StepReason.Cancelled && !cancellationToken.IsCancellationRequested)
+            result = result with { Reason = StepReason.Timeout, Detail = $"timed out after {step.Timeout.TotalSeconds:0} s; {result.Detail}" };
+        return await SaveResultAsync(invocation, results, result with { ExecutionMs = (long)time.GetElapsedTime(started).TotalMilliseconds });
+    }
+
+    /// <summary>A change that was committed has succeeded even if its result is lost.</summary>
+    private static async Task<StepExecutionResult> SaveResultAsync(CommandInvocation invocation, SqlResultWriter results, StepExecutionResult result)
+    {
+        try
+        {
+            await results.CompleteAsync();
+            return result;
+        }
+        catch (OrchestratorClientException error)
+        {
+            var failure = SqlErrorReporter.Report(error, results);
+            await invocation.Pump.WriteStatusAsync(failure.Detail + "\n");
+            return result.Outcome != StepOutcome.Succeeded || invocation.Step.Planned is { Database.CanWrite: true, IsDryRun: false }
+                ? result
+                : failure;
+        }
+    }
+
+    private async Task<DatabaseRoute> StartAsync(CommandInvocation invocation, PlannedDatabase database, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await invocation.RecordStart();
+            await invocation.EnsureLease();
+            cancellationToken.ThrowIfCancellationRequested();
+            return database.Jump is null
+                ? await DatabaseRoute.ForDirectConnectionAsync(database.Endpoint, targets, cancellationToken)
+                : DatabaseRoute.ForTunnel(await commands.CreateTunneledTargetAsync(invocation, database.ToHost(), cancellationToken));
+        }
+        catch (OperationCanceledException)
+        {
+            throw new StepStartException(StepReason.Cancelled, "the step was stopped before it ran");
+        }
+        catch (Exception error) when (error is SandboxException or StepJournalException or OrchestratorClientException or IOException)
+        {
+            throw new StepStartException(error is OrchestratorClientException ? StepReason.CredentialError : StepReason.SandboxError, error.Message);
+        }
+    }
+}

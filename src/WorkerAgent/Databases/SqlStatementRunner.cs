@@ -1,0 +1,120 @@
+using System.Buffers;
+using System.Data;
+using System.Data.Common;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Connectors.Sql;
+
+namespace Cavra.Actors.WorkerAgent.Databases;
+
+/// <summary>Runs single statements on a session, and streams their rows to the step's result.</summary>
+internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession session)
+{
+    private readonly PlannedDatabase _database = context.Database;
+    private readonly SqlResultWriter _results = context.Results;
+
+    internal long ChangedRows { get; private set; }
+
+    /// <summary>Returns the line for the step's output, such as <c>3 rows</c>.</summary>
+    internal async Task<string> RunAsync(SqlStatement statement, DbTransaction? transaction, CancellationToken cancellationToken)
+    {
+        await using var command = session.CreateCommand(statement, transaction);
+        // Otherwise the MySQL driver would write the values into the text.
+        if (!_database.IsPostgres && !statement.Values.IsEmpty)
+            await command.PrepareAsync(cancellationToken);
+        await using var reader = await command.ExecuteReaderAsync(CommandBehavior.SequentialAccess, cancellationToken);
+        var summary = "done";
+        try
+        {
+            do
+            {
+                if (reader.FieldCount == 0)
+                    continue;
+                var (count, isCut) = await CopyRowsAsync(reader, cancellationToken);
+                summary = FormatRows(count) + (isCut ? " (cut off at the limit)" : "");
+                if (isCut && !_database.CanWrite)
+                {
+                    await AbandonAsync(command, reader);
+                    return summary;
+                }
+            }
+            while (await reader.NextResultAsync(cancellationToken));
+        }
+        catch (Exception error) when (error is OperationCanceledException or OrchestratorClientException)
+        {
+            await AbandonAsync(command, reader);
+            throw;
+        }
+
+        // MySQL's SLEEP() and BENCHMARK() return normally when they are interrupted.
+        if (transaction is not null)
+            cancellationToken.ThrowIfCancellationRequested();
+        ChangedRows += Math.Max(0, reader.RecordsAffected);
+        return _database.CanWrite && reader.RecordsAffected >= 0 ? FormatRows(reader.RecordsAffected) + " changed" : summary;
+    }
+
+    private static string FormatRows(long count) => string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? "row" : "rows")}");
+
+    /// <summary>Stops the query on the server. Closing the reader alone would receive all remaining rows.</summary>
+    private static async Task AbandonAsync(DbCommand command, DbDataReader reader)
+    {
+        try
+        {
+            await Task.Run(command.Cancel);
+            await reader.DisposeAsync();
+        }
+        catch (Exception error) when (error is DbException or OperationCanceledException)
+        {
+            // The server confirms the cancellation with an error.
+        }
+    }
+
+    private async Task<(int Count, bool IsCut)> CopyRowsAsync(DbDataReader reader, CancellationToken cancellationToken)
+    {
+        var kinds = Enumerable.Range(0, reader.FieldCount).Select(column => session.GetColumnKind(reader, column)).ToArray();
+        _results.StartTable(null, kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToString().ToLowerInvariant())));
+        var count = 0;
+        for (; await reader.ReadAsync(cancellationToken); count++)
+        {
+            if (count < _database.MaxResultRows && await _results.TryAddRowAsync(await ReadRowAsync(reader, kinds, cancellationToken)))
+                continue;
+            _results.MarkTruncated();
+            return (count, true);
+        }
+
+        return (count, false);
+    }
+
+    private async ValueTask<string?[]> ReadRowAsync(DbDataReader reader, ColumnKind[] kinds, CancellationToken cancellationToken)
+    {
+        var row = new string?[kinds.Length];
+        var remaining = SqlResultWriter.MaxPageLength;
+        for (var column = 0; column < row.Length; column++)
+        {
+            if (await reader.IsDBNullAsync(column, cancellationToken))
+                continue;
+            var text = _database.IsPostgres && kinds[column] is ColumnKind.Text or ColumnKind.Binary
+                ? await ReadTextAsync(reader, column, Math.Max(remaining, SqlResultWriter.MaxPageLength / row.Length), cancellationToken)
+                : session.FormatValue(reader, column, kinds[column]);
+            row[column] = kinds[column] == ColumnKind.Boolean ? text.ToLowerInvariant() : text;
+            remaining -= text.Length;
+        }
+
+        return row;
+    }
+
+    /// <summary>Reads only the start of a long value, which can have a gigabyte.</summary>
+    private async ValueTask<string> ReadTextAsync(DbDataReader reader, int column, int maxBytes, CancellationToken cancellationToken)
+    {
+        await using var value = reader.GetStream(column);
+        var length = (int)Math.Min(value.Length, maxBytes);
+        using var buffer = MemoryPool<byte>.Shared.Rent(length);
+        await value.ReadExactlyAsync(buffer.Memory[..length], cancellationToken);
+        var text = Encoding.UTF8.GetString(buffer.Memory.Span[..length]);
+        if (length == value.Length)
+            return text;
+        _results.MarkTruncated();
+        return text + "...";
+    }
+}

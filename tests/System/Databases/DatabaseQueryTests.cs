@@ -1,0 +1,117 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.SystemTests.Investigations;
+
+namespace Cavra.Actors.SystemTests.Databases;
+
+[Collection(DatabaseInstallationFixture.Name)]
+public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
+{
+    [Fact]
+    public async Task Query_SeveralPagesAsJson_EqualsTheServersOwnJson()
+    {
+        const string Sql = "SELECT *, id % 2 = 0 AS even, nullif(status, 'new') || E'\\n\"é😀' AS note, '' AS empty FROM orders ORDER BY id";
+
+        var printed = await fixture.RunAsync("sql", "shop", Sql, "-o", "json");
+
+        var expected = await fixture.QueryAsync($"SELECT json_agg(q) FROM ({Sql}) q");
+        JsonNode.DeepEquals(JsonNode.Parse(printed), JsonNode.Parse(expected!)).ShouldBeTrue(printed[..300]);
+    }
+
+    [Fact]
+    public async Task Query_FormulaAndEscapeSequence_StayText()
+    {
+        (await fixture.RunAsync("sql", "shop", "SELECT '=1+1' a, -5 b, NULL c, '' d, 'x,y' e", "--csv")).ShouldBe("a,b,c,d,e\n'=1+1,-5,,\"\",\"x,y\"\n");
+        (await fixture.RunAsync("sql", "shop", "SELECT chr(27) || '[2J'")).ShouldNotContain('\e');
+    }
+
+    [Theory]
+    [InlineData("SELECT 1 = 2 = 3", "syntax error at or near \"=\"")]
+    [InlineData("SELECT * FROM pg_authid", "permission denied for table pg_authid")]
+    [InlineData("SELECT 1 / (1500 - id) FROM orders", "division by zero")]
+    [InlineData("SELECT count(*) FROM orders a, orders b, orders c", "time")]
+    [InlineData("SELECT 1; COMMIT; SELECT 2", "one transaction")]
+    public async Task Query_Fails_PrintsTheReason(string sql, string expected) =>
+        (await fixture.RunFailingAsync("sql", "shop", sql, "--timeout", "2s")).ShouldContain(expected);
+
+    [Theory]
+    [InlineData("SELECT a.id FROM orders a, orders b, orders c")]
+    [InlineData("SELECT string_agg(a.status, 'é') FROM orders a, customers b")]
+    public async Task Query_AboveLimit_IsCutOffAndStoppedOnServer(string sql)
+    {
+        var output = await fixture.RunAsync("sql", "shop", sql);
+
+        output.ShouldContain("the result is incomplete");
+        output.Length.ShouldBeLessThan(300_000);
+        await fixture.WaitForSessionsAsync(0);
+    }
+
+    [Fact]
+    public async Task Query_Cancelled_StopsOnServer()
+    {
+        using var response = await fixture.Client.SendWithoutRetryAsync(
+            HttpMethod.Post, "/api/v1/commands", new() { ["database"] = "shop", ["command"] = "SELECT count(*) FROM orders a, orders b, orders c, orders d", ["timeout"] = "5m" });
+        await fixture.WaitForSessionsAsync(1, "query LIKE '%orders d'");
+
+        await fixture.Client.CancelSessionAsync((long)JsonNode.Parse(await response.Content.ReadAsStringAsync())!["session_id"]!);
+
+        await fixture.WaitForSessionsAsync(0);
+    }
+
+    [Fact]
+    public async Task ReadUser_CanWrite_IsReportedAndStillCannotWrite()
+    {
+        await fixture.QueryAsync("""
+            CREATE TABLE visits (n int);
+            CREATE FUNCTION visit() RETURNS int LANGUAGE sql AS 'INSERT INTO visits VALUES (1) RETURNING n';
+            CREATE VIEW counted AS SELECT visit()
+            """);
+        await fixture.AddDatabaseAsync("loose", fixture.Url, "dev", "--auto-approve-reads");
+        (await fixture.RunAsync("db", "check", "loose")).ShouldNotContain("Warning: the read user");
+
+        await fixture.RunAsync("db", "edit", "loose", "--read-user", "writer");
+
+        (await fixture.RunAsync("db", "check", "loose")).ShouldContain("Warning: the read user writer can write");
+        (await fixture.RunFailingAsync("sql", "loose", "SELECT * FROM counted")).ShouldContain("cannot execute INSERT in a read-only transaction");
+        await fixture.RunAsync("db", "remove", "loose");
+        (await fixture.RunAsync("credential", "list")).ShouldNotContain("db-loose");
+    }
+
+    [Fact]
+    public async Task MarkdownRunbook_InputWithQuotes_IsSentAsParameter()
+    {
+        await File.WriteAllTextAsync(Path.Combine(fixture.Installation.Data.Root, "rb-echo.md"), """
+            ---
+            runbook:
+              database: shop
+              inputs: [{name: word, pattern: ".*"}]
+            ---
+            # Echo
+
+            ```sql
+            shop=> SELECT '{{inputs.word}}'::text AS word;
+             word
+            ------
+             one
+            ```
+            """);
+        await fixture.RunAsync("runbook", "apply", "rb-echo.md");
+
+        var run = await fixture.Client.StartSessionAsync("ECHO-1", "rb-echo", "dev-flex", new() { ["word"] = "O'Brien'; SELECT 2 --" });
+
+        await fixture.Client.WaitForEventAsync(run, "session.completed");
+        (await fixture.RunAsync("run", "result", $"{run}", "--csv")).ShouldBe("word\nO'Brien'; SELECT 2 --\n");
+    }
+
+    [Fact]
+    public async Task GuidedMode_SqlBlock_RunsInTheDatabase()
+    {
+        var page = Path.Combine(fixture.Installation.Data.Root, "wiki.md");
+        await File.WriteAllTextAsync(page, "# Find\n\n```sql\n-- database: shop\nSELECT email FROM customers WHERE id = 7;\n```\n");
+        using var cli = new GuidedCliProcess(fixture.Installation, false, "investigate", "WIKI-1", "-e", "dev", "--with", page, "--guided");
+
+        await cli.PipeAsync("r\n");
+
+        (await cli.WaitForExitAsync()).ShouldBe(0, cli.Output);
+        cli.Output.ShouldContain("customer7@example.com");
+    }
+}
