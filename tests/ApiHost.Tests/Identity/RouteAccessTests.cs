@@ -43,6 +43,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["POST /api/v1/executions/{id}/commands"] = """{"command":"uptime"}""",
         ["POST /api/v1/executions/{id}/commands/preview"] = """{"command":"uptime"}""",
         ["POST /api/v1/commands"] = """{"command":"uptime"}""",
+        ["POST /api/v1/commands/preview"] = """{"command":"uptime"}""",
         ["GET /api/v1/investigations"] = null,
         ["POST /api/v1/investigations"] = """{"ticket_id":"INC-D01","environment_profile":"dev-flex"}""",
         ["GET /api/v1/investigations/{id}"] = null,

@@ -31,6 +31,21 @@ public sealed class ImplicitInvestigationTests(ApiFixture fixture)
     }
 
     [Theory]
+    [InlineData("uptime", true)]
+    [InlineData("touch /srv/ready", false)]
+    public async Task Preview_WithoutSetup_SaysWhetherTheCommandReadsAndOpensNothing(string command, bool isReadOnly)
+    {
+        var tenant = await CreateTenantAsync();
+        string[] hosts = ["web-1"];
+
+        var plan = await tenant.Operator.PostAsync($"{Commands}/preview", new { command, hosts, become = "root" });
+
+        plan["environment"].GetString().ShouldBe("prod");
+        plan["steps"].EnumerateArray().Last().TryGetProperty("read_only", out _).ShouldBe(isReadOnly);
+        (await tenant.Operator.GetAsync($"{Investigations}?implicit=true"))["items"].GetArrayLength().ShouldBe(0);
+    }
+
+    [Theory]
     [InlineData("closed")]
     [InlineData("old")]
     public async Task Read_InvestigationClosedOrOld_ContinuesInOneNewInvestigation(string state)

@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
@@ -46,39 +47,39 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
     /// <summary>Builds the plan for a parsed request and writes the preview response.</summary>
     public async Task WritePreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
     {
+        var result = await BuildPreviewAsync(context, request, requireReadOnly);
+        if (result.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);
+        else await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, result.Body!);
+    }
+
+    /// <summary>Builds the plan for a parsed request and returns its preview.</summary>
+    public async Task<ApiResult<PreviewSheet>> BuildPreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
+    {
         var actor = request.Actor;
         var reply = await grains.PlanSessionAsync(accountLimits.LimitInference(request), format);
         if (reply.Plan is not null) request = request.WithTicketFor(reply.Plan.Environment);
-        if (accountLimits.CheckScope(request, reply.Plan) is { } refusal)
-        {
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-            return;
-        }
+        if (accountLimits.CheckScope(request, reply.Plan) is { } refusal) return refusal;
 
         var breakGlassId = await SessionStarter.FindBreakGlassOverrideAsync(grains, request, reply);
         if (breakGlassId is not null) reply = reply with { Problems = [] };
         if (requireReadOnly && reply.Plan is { } requestedPlan && SessionStarter.RefuseIfMutating(requestedPlan) is { } mutationRefusal)
             reply = reply with { Problems = [mutationRefusal, .. reply.Problems] };
-        if (reply.Plan is not { } plan)
-            await ProblemResponseWriter.WriteAsync(context, reply.Problems[0]);
-        else
-        {
-            var budgets = await ActionBudgetCalculator.LoadForPlanAsync(plan, actor.Tenant, targetActions, time.GetUtcNow(), context.RequestAborted);
-            var capabilityWarnings = await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
-                grains, actor.Tenant, plan.Requirements.Capabilities, plan.Environment);
-            var warnings = capabilityWarnings.AddRange(await vaultPreflight.GetWarningsAsync(actor.Tenant, plan, context.RequestAborted));
-            if (!reply.Warnings.IsDefault) warnings = warnings.AddRange(reply.Warnings);
-            if (request.Draft is { } draft)
-                warnings = warnings.AddRange(MarkdownPlanReviewer.FindWarnings(draft).Select(warning => warning.Message));
-            if (request is { Draft: null, Command: null }
-                && await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(plan.RunbookId, plan.RunbookVersion) is { } stored)
-                warnings = warnings.AddRange(MarkdownRunbookWarnings.ForStoredRunbook(stored))
-                    .AddRange(MarkdownPlanReviewer.FindWarnings(stored.Source).Select(warning => warning.Message));
-            warnings = warnings.AddRange(await PlaybookWarningFinder.FindAsync(context, files, plan));
-            if (!reply.Problems.Any(problem => problem.Code == ApiError.KubeClusterInvalid))
-                warnings = warnings.AddRange(MissingClusterDetector.GetWarnings(plan));
-            var sheet = PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings);
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, await workerAcceptance.ApplyAsync(sheet, plan, actor.Tenant));
-        }
+        if (reply.Plan is not { } plan) return reply.Problems[0];
+        var budgets = await ActionBudgetCalculator.LoadForPlanAsync(plan, actor.Tenant, targetActions, time.GetUtcNow(), context.RequestAborted);
+        var capabilityWarnings = await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
+            grains, actor.Tenant, plan.Requirements.Capabilities, plan.Environment);
+        var warnings = capabilityWarnings.AddRange(await vaultPreflight.GetWarningsAsync(actor.Tenant, plan, context.RequestAborted));
+        if (!reply.Warnings.IsDefault) warnings = warnings.AddRange(reply.Warnings);
+        if (request.Draft is { } draft)
+            warnings = warnings.AddRange(MarkdownPlanReviewer.FindWarnings(draft).Select(warning => warning.Message));
+        if (request is { Draft: null, Command: null }
+            && await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(plan.RunbookId, plan.RunbookVersion) is { } stored)
+            warnings = warnings.AddRange(MarkdownRunbookWarnings.ForStoredRunbook(stored))
+                .AddRange(MarkdownPlanReviewer.FindWarnings(stored.Source).Select(warning => warning.Message));
+        warnings = warnings.AddRange(await PlaybookWarningFinder.FindAsync(context, files, plan));
+        if (!reply.Problems.Any(problem => problem.Code == ApiError.KubeClusterInvalid))
+            warnings = warnings.AddRange(MissingClusterDetector.GetWarnings(plan));
+        var sheet = PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings);
+        return await workerAcceptance.ApplyAsync(sheet, plan, actor.Tenant);
     }
 }

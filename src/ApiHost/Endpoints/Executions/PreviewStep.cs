@@ -37,7 +37,7 @@ internal sealed record PreviewStep : ApprovalStep
         Rollout = step.Rollout;
         ActionBudget = budget;
         Rollback = step.Rollback is { } rollback
-            ? new(rollback.ForDisplay.Command, rollback.Become, rollback.Conditions, step.RollbackDecision?.Verdict)
+            ? new(rollback.ForDisplay.Command, rollback.Become, rollback.Conditions, step.RollbackDecision?.Verdict, rollback.Automatic)
             : null;
         Digest = step.Digest;
     }
@@ -95,4 +95,5 @@ internal sealed record PreviewRollback(
     StepCommand Command,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Become,
     ImmutableArray<string> Conditions,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Verdict? Verdict);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Verdict? Verdict,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Automatic);

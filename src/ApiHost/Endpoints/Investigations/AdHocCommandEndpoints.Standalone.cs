@@ -31,6 +31,16 @@ internal sealed partial class AdHocCommandEndpoints
             ErrorCodes = [.. StartErrorCodes, ApiError.EnvironmentProfileNotDerivable],
             SupportsIdempotencyKey = true,
         }).RequireAuthorization(AccessPolicies.Operator);
+        routes.MapTypedPost("/api/v1/commands/preview", PreviewStandaloneAsync, new RouteDoc("Preview a command without opening an investigation")
+        {
+            Body = new("CommandPreview", static body => ReadStandaloneRequest(body)),
+            BodyExample = ExampleBody,
+            ErrorCodes =
+            [
+                ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand, ApiError.ClusterUpgrading, ApiError.HostsInvalid,
+                ApiError.EnvironmentProfileNotDerivable, ApiError.DatabaseForbidden, ApiError.DatabaseInvalid,
+            ],
+        }).RequireAuthorization(AccessPolicies.Operator);
     }
 
     private static StandaloneRequest ReadStandaloneRequest(JsonBody body)
@@ -62,6 +72,20 @@ internal sealed partial class AdHocCommandEndpoints
             OpenInvestigation = plan => OpenInvestigationAsync(author, request, open, plan.Environment, context.RequestAborted),
         };
         await createEndpoints.StartSessionAsync(context, startRequest, key is null ? null : new(key, body.ComputeDigest(), "POST /api/v1/commands"));
+    }
+
+    private async Task<ApiResult<PreviewSheet>> PreviewStandaloneAsync(HttpContext context)
+    {
+        var actor = NamedResourceHelper.GetAuthor(context).Actor;
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return ApiResult<PreviewSheet>.ProblemWritten;
+        var request = ReadStandaloneRequest(body);
+        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body))
+            return ApiResult<PreviewSheet>.ProblemWritten;
+        var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(actor.Tenant, request.Ticket, context.RequestAborted);
+        var planRequest = open is null ? CreateStandalonePlanRequest(actor, request) : await JoinOrWriteProblemAsync(context, actor, open, request);
+        if (planRequest is null) return ApiResult<PreviewSheet>.ProblemWritten;
+        return await previewEndpoints.BuildPreviewAsync(context, planRequest, requireReadOnly: false);
     }
 
     private static PlanRequest CreateStandalonePlanRequest(Actor actor, StandaloneRequest request)

@@ -62,6 +62,10 @@ public record ApprovalStep
     [Id(14), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Logins { get; init; }
 
+    /// <summary>Whether the step is known to change nothing (additive). Default: false.</summary>
+    [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReadOnly { get; init; }
+
     /// <summary>Creates the approver's view of a planned step.</summary>
     /// <param name="fields">The step's other runbook fields.</param>
     public static ApprovalStep FromPlannedStep(PlannedStep step, ImmutableArray<NamedValue> fields) => new()
@@ -80,5 +84,6 @@ public record ApprovalStep
         Rollout = step.Rollout,
         Files = step.Files,
         Fields = fields,
+        ReadOnly = step.IsProvenReadOnly,
     };
 }

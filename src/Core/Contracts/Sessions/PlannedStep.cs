@@ -204,6 +204,9 @@ public sealed record PlannedStep
     [Id(60), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ReadAssumption ReadAssumption { get; init; }
 
+    /// <summary>Whether policy proved that the step only reads. It informs approvers and decides nothing. Default: false.</summary>
+    [Id(150), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsProvenReadOnly { get; init; }
+
     /// <summary>The shell variables and working directory that the step shares with other steps. Null if it shares none.</summary>
     [Id(61), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedTerminal? Terminal { get; init; }

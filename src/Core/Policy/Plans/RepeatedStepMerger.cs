@@ -63,6 +63,7 @@ public static class RepeatedStepMerger
         {
             Name = step.Name[..step.Name.LastIndexOf(" (", StringComparison.Ordinal)],
             Hosts = targetHosts.IsEmpty ? default : targetHosts,
+            IsProvenReadOnly = repetitions.All(s => s.IsProvenReadOnly),
             Rollout = step.Rollout is null ? null : ReconstructRollout(repetitions, targetHosts.Length),
             Targets = CollectDistinctValues(repetitions, s => s.Targets),
             Network = CollectDistinctValues(repetitions, s => s.Network),

@@ -285,6 +285,8 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         return planned with
         {
             Destructive = destructive,
+            IsProvenReadOnly = _readOnlySteps.Contains(planned.Number) || (planned is { Rollback: null, Ask: null }
+                && ReadOnlyStepAnalyzer.HasNoSideEffects(planned with { Become = null }, request.Profile, request.Policy)),
             EnforceReadOnly = planned.EnforceReadOnly
                 || (_readOnlySteps.Contains(planned.Number) && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
             Decision = HideShellValues(planned, _changePlanner.ApplyToDecision(decision, planned.Number)),
