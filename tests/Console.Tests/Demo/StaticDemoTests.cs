@@ -20,7 +20,7 @@ public sealed class StaticDemoTests(ChromiumFixture browser)
         ("/runbooks", "Free up disk space"), ("/runbooks/rb-disk-pressure", "Delete rotated logs"),
         ("/runbooks/rb-disk-pressure?tab=runs", "Execution time"), ("/runbooks/rb-disk-pressure?tab=versions", "From version"),
         ("/executions/new?runbook=rb-disk-pressure&ticket=INC-1", "Delete rotated logs"), ("/hosts", "web-1"), ("/schedules", "nightly-health"),
-        ("/hooks", "alertmanager"), ("/accounts", "deploy-pipeline"), ("/audit", "session.create"), ("/audit?tab=report", "All records are intact"),
+        ("/hooks", "alertmanager"), ("/accounts", "deploy-pipeline"), ("/audit", "Run: create"), ("/audit?tab=report", "All records are intact"),
         ("/operations", "worker_orchestration"), ("/break-glass", "Break-glass"), ("/policy", "2 from payments"),
         ("/policy?tab=source", "trusted_folders"), ("/credentials", "Stored in"), ("/notifications", "hooks.slack.com"), ("/on-call", "payments"),
         ("/retention", "365 days"),
@@ -58,7 +58,7 @@ public sealed class StaticDemoTests(ChromiumFixture browser)
         await using var site = await StaticDemoServer.StartAsync();
         await using var person = await browser.OpenContextAsync(site.Address);
         var page = person.Page;
-        await page.GotoAsync($"{site.Address}#/executions/3");
+        await page.GotoAsync($"{site.Address}#/executions/3?tab=timeline");
         await person.WaitForStateAsync("Completed");
         var slider = page.GetByRole(AriaRole.Slider, new() { Name = "Run history position" });
 
@@ -66,6 +66,7 @@ public sealed class StaticDemoTests(ChromiumFixture browser)
 
         await person.WaitForStateAsync("Queued");
         await page.Locator(".step[data-step='1'][data-state=pending]").WaitForAsync();
+        await page.GetByRole(AriaRole.Tab, new() { Name = "Output" }).ClickAsync();
         await person.WaitForOutputAsync([]);
         await slider.PressAsync("End");
         await person.WaitForStateAsync("Completed");

@@ -30,7 +30,7 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
         """;
 
     [SshHostsFact]
-    public async Task Approval_StepGroupWithPreviews_ShowsCommandsOnceAboveChanges()
+    public async Task Approval_StepGroupWithPreviews_ShowsChangesAndEachCommandOnce()
     {
         using var admin = fixture.Installation.CreateClient("admin");
         await ConsoleTestRunbooks.SaveRunbookAsync(admin, "rb-preview-group", Runbook);
@@ -60,12 +60,16 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
         await plannedChanges.GetByText("+welcome").First.WaitForAsync();
         foreach (var host in new[] { "+host-1", "+host-2", "+host-3" }) (await plannedChanges.GetByText(host).CountAsync()).ShouldBe(1, host);
         (await approvalPanel.GetByText("echo welcome >/tmp/greeting").CountAsync()).ShouldBe(1);
-        (await plannedChanges.BoundingBoxAsync())!.Y.ShouldBeGreaterThan((await approvalPanel.GetByText("Prepare").First.BoundingBoxAsync())!.Y);
+        await approvalPanel.GetByText("Cannot be fully undone").WaitForAsync();
 
+        await approvalPanel.GetByText("Details", new() { Exact = true }).ClickAsync();
         (await approvalPanel.GetByText("3 hosts over SSH (no sandbox)").First.InnerTextAsync()).ShouldContain("host-1 (");
 
         // The preview is generated again just before the step runs, at a later time, and must still match.
         await approvalPanel.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
         await person.WaitForStateAsync("Completed");
+        await Assertions.Expect(person.Page.Locator(".host-grid tbody tr")).ToHaveCountAsync(3);
+        await Assertions.Expect(person.Page.Locator(".host-grid thead th"))
+            .ToHaveTextAsync(["Hosts: 3 succeeded", "Prepare", "Write the greeting", "Write the name"]);
     }
 }

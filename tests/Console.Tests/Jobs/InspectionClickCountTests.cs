@@ -20,10 +20,7 @@ public sealed class InspectionClickCountTests(ConsoleFixture fixture)
 
         var step = person.Page.Locator(".step[data-step='2']");
         await step.GetByText("Allowed by", new() { Exact = true }).WaitForAsync();
-        await step.GetByText("auto.confidence").WaitForAsync();
-        await step.GetByText("is a number from 0 to 1 that the runbook’s author sets").WaitForAsync();
-        // The output pane still shows the output of all steps.
-        await person.OutputRows.GetByText("always the same").WaitForAsync();
+        await step.GetByTitle("auto.confidence").WaitForAsync();
         (await clicks.GetCountAsync()).ShouldBe(1);
         await step.GetByRole(AriaRole.Button, new() { Expanded = true }).ClickAsync();
         await step.GetByText("Allowed by", new() { Exact = true }).WaitForAsync(new() { State = WaitForSelectorState.Detached });
@@ -64,7 +61,7 @@ public sealed class InspectionClickCountTests(ConsoleFixture fixture)
     /// The clicks are the run and a position on the history slider. The slider updates the whole page and also works with the keyboard.
     /// </summary>
     [Fact]
-    public async Task ViewEarlierState_FromHome_TakesTwoClicks()
+    public async Task ViewEarlierState_FromHome_TakesThreeClicks()
     {
         await using var person = await SignInAfterFailedSessionAsync("viewer", "INC-8102", "/srv/now");
         var clicks = await ClickCounter.StartAtHomePageAsync(person);
@@ -73,12 +70,14 @@ public sealed class InspectionClickCountTests(ConsoleFixture fixture)
         await clicks.ClickLatestRunAsync("INC-8102");
         await person.WaitForStateAsync("Failed");
         await page.GetByText("no space left on /srv/now").First.WaitForAsync();
+        await page.GetByRole(AriaRole.Tab, new() { Name = "Timeline" }).ClickAsync();
         var slider = page.GetByRole(AriaRole.Slider, new() { Name = "Run history position" });
         var box = (await slider.BoundingBoxAsync())!;
         await page.Mouse.ClickAsync(box.X + box.Width / 2, box.Y + box.Height / 2);
 
         await page.GetByText("Viewing the run as of event").WaitForAsync();
-        (await clicks.GetCountAsync()).ShouldBe(2);
+        (await clicks.GetCountAsync()).ShouldBe(3);
+        await page.GetByRole(AriaRole.Tab, new() { Name = "Output" }).ClickAsync();
         await slider.PressAsync("Home");
         await person.WaitForStateAsync("Queued");
         await page.Locator(".step[data-step='2'][data-state=pending]").WaitForAsync();
@@ -119,6 +118,23 @@ public sealed class InspectionClickCountTests(ConsoleFixture fixture)
     }
 
     /// <summary>Creates a failed run as the operator, then signs in as the given user.</summary>
+    [Fact]
+    public async Task Output_FailedRun_OpensOnlyTheFailingStep()
+    {
+        await using var person = await SignInAfterFailedSessionAsync("viewer", "INC-8106", "/srv/fold");
+        var clicks = await ClickCounter.StartAtHomePageAsync(person);
+        var log = person.Page.GetByRole(AriaRole.Log);
+
+        await clicks.ClickLatestRunAsync("INC-8106");
+
+        await log.GetByText("no space left on /srv/fold").WaitForAsync();
+        (await log.InnerTextAsync()).ShouldNotMatch("always the same|started");
+        await log.GetByRole(AriaRole.Button, new() { Name = "Step 1", Expanded = false }).ClickAsync();
+        await log.GetByText("always the same").WaitForAsync();
+        await person.Page.GetByLabel("Output stream").SelectOptionAsync("lifecycle");
+        await log.GetByText("Step 2 started").WaitForAsync();
+    }
+
     private async Task<BrowserUser> SignInAfterFailedSessionAsync(string subject, string ticket, string volume)
     {
         await VolumeRunbook.SaveAsync(fixture);

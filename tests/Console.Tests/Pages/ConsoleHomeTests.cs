@@ -115,4 +115,25 @@ public sealed class ConsoleHomeTests(ConsoleFixture fixture)
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "INC-8201", Exact = true }).WaitForAsync();
         person.Page.Url.ShouldContain($"when=range&from={DateTime.UtcNow:yyyy-MM-dd}");
     }
+
+    [Fact]
+    public async Task SetupChecklist_NewTenant_OpensFormsAndTracksProgress()
+    {
+        await using var admin = await fixture.SignInWithTokenAsync(fixture.CreateTenantToken("setup", "sam", "admin", "operator", "auditor"));
+        var checklist = admin.Page.GetByRole(AriaRole.Region, new() { Name = "Set up Cavra" });
+        var preset = checklist.GetByRole(AriaRole.Button, new() { Name = "Choose a policy preset" });
+        (await preset.InnerTextAsync()).ShouldNotContain("Done");
+        (await admin.Page.Locator(".navigation li a").CountAsync()).ShouldBe(8);
+        (await PageQualityChecker.FindProblemsAsync(admin, "console-setup")).ShouldBeEmpty();
+
+        await preset.ClickAsync();
+        await admin.Page.GetByRole(AriaRole.Button, new() { Name = "Use team" }).ClickAsync();
+        await admin.Page.GetByRole(AriaRole.Button, new() { Name = "Use preset" }).ClickAsync();
+
+        await preset.GetByText("Done").WaitForAsync();
+        await admin.Page.ReloadAsync();
+        await checklist.GetByRole(AriaRole.Button, new() { Name = "Add a target" }).ClickAsync();
+        await admin.Page.GetByRole(AriaRole.Button, new() { Name = "Add host" }).ClickAsync();
+        await admin.Page.GetByRole(AriaRole.Dialog, new() { Name = "Add host" }).WaitForAsync();
+    }
 }

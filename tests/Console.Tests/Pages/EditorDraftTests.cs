@@ -29,10 +29,10 @@ public sealed class EditorDraftTests(ConsoleFixture fixture)
         var stored = await source.GetEditorTextAsync();
         await source.SetEditorTextAsync(stored + "# half done\n");
 
-        await page.GetByRole(AriaRole.Link, new() { Name = "Workers", Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Schedules", Exact = true }).ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog, new() { Name = "Leave without saving?" });
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Leave", Exact = true }).ClickAsync();
-        await page.Locator("[data-worker]").First.WaitForAsync();
+        await page.GetByRole(AriaRole.Heading, new() { Name = "Schedules", Exact = true }).WaitForAsync();
 
         await page.GotoAsync("/runbooks/rb-lines?edit=1");
         await page.GetByRole(AriaRole.Button, new() { Name = "Discard draft" }).WaitForAsync();

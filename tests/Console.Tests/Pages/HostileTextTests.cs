@@ -19,7 +19,7 @@ public sealed class HostileTextTests(ConsoleFixture fixture)
             page.Dialog += (_, dialog) => throw new InvalidOperationException("a script ran: " + dialog.Message);
         var session = await operators.StartSessionAsync("rb-hostile", Ticket);
         await operators.WaitForStateAsync("Waiting for approval");
-        (await operators.Page.Locator(".workspace-header .ticket").InnerTextAsync()).ShouldBe(Ticket);
+        (await operators.Page.Locator(".workspace-header .ticket-link").InnerTextAsync()).ShouldBe(Ticket);
 
         await approver.Page.GotoAsync("/approvals");
         var item = approver.Page.Locator("article", new() { HasText = Ticket });

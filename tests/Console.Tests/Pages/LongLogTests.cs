@@ -21,7 +21,7 @@ public sealed class LongLogTests(ConsoleFixture fixture, ITestOutputHelper outpu
         var page = person.Page;
         await person.StartSessionAsync("rb-long", "INC-4001");
         await person.WaitForStateAsync("Failed");
-        await page.Locator(".output-foot").GetByText("200,003 lines").WaitForAsync();
+        await page.Locator(".output-foot").GetByText("200,001 lines").WaitForAsync();
 
         await MeasureAndLogAsync("scrolled to the middle", async () =>
         {
@@ -74,7 +74,7 @@ public sealed class LongLogTests(ConsoleFixture fixture, ITestOutputHelper outpu
         await using var person = await fixture.SignInAsync("operator2", height: 560);
         await person.Page.GotoAsync($"/executions/{session}?step=1&line=25");
         await person.Page.Locator(".log-row.marked", new() { HasText = "line 25" }).WaitForAsync();
-        await person.Page.Locator(".output-foot").GetByText("62 lines").WaitForAsync();
+        await person.Page.Locator(".output-foot").GetByText("60 lines").WaitForAsync();
         await Assertions.Expect(person.Page.Locator(".log-row.marked")).ToBeInViewportAsync();
     }
 }

@@ -19,7 +19,7 @@ public sealed class ScreenshotTests(ConsoleFixture fixture)
             var approve = person.Page.GetByRole(AriaRole.Button, new() { Name = "Approve", Exact = true });
             await approve.WaitForAsync();
             await person.Page.GetByText("largest: debug.dump, 41 GiB").WaitForAsync();
-            (await approve.BoundingBoxAsync())!.Y.ShouldBeLessThan(400);
+            await Assertions.Expect(approve).ToBeInViewportAsync(new() { Ratio = 1 });
             await person.Page.Locator(".toasts").EvaluateAsync("e => e.hidden = true");
             await PageQualityChecker.SaveScreenshotAsync(person.Page, scheme == ColorScheme.Light ? "console-approval" : "console-approval-dark");
         }

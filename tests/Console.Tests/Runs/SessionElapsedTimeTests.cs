@@ -10,27 +10,30 @@ public sealed class SessionElapsedTimeTests(ConsoleFixture fixture)
     public async Task SessionPage_InProgress_ShowsStepAndTimeVersusUsualDuration()
     {
         using var operators = fixture.Installation.CreateClient("operator");
+        using var admin = fixture.Installation.CreateClient("admin");
+        await ConsoleTestRunbooks.SaveRunbookAsync(admin, "rb-pace", """
+            runbook_id: rb-pace
+            title: Look, then act
+            steps:
+              - {name: Look, command: [date]}
+              - {name: Act, ask: Switch the cable.}
+            """);
         await using var person = await fixture.SignInAsync("operator");
         foreach (var ticket in new[] { "INC-7501", "INC-7502" })
         {
-            await person.StartSessionAsync("rb-undo", ticket);
-            await ApproveAndWaitForCompletionAsync(person);
+            await person.StartSessionAsync("rb-pace", ticket);
+            await AnswerAndWaitForCompletionAsync(person);
         }
 
-        await person.StartSessionAsync("rb-undo", "INC-7503");
+        await person.StartSessionAsync("rb-pace", "INC-7503");
 
         await person.Page.GetByText("Step 2 of 2: Act").WaitForAsync();
         await person.Page.GetByRole(AriaRole.Meter, new() { Name = "Elapsed time compared with the usual duration" }).WaitForAsync();
     }
 
-    private async Task ApproveAndWaitForCompletionAsync(BrowserUser person)
+    private static async Task AnswerAndWaitForCompletionAsync(BrowserUser person)
     {
-        await person.WaitForStateAsync("Waiting for approval");
-        var id = new Uri(person.Page.Url).AbsolutePath.Split('/')[^1];
-        using var approver = fixture.Installation.CreateClient("approver");
-        using var body = new StringContent("""{"step_number":2,"approved":true}""", null, "application/json");
-        using var response = await approver.PostAsync(new Uri($"/api/v1/executions/{id}/approve", UriKind.Relative), body);
-        response.IsSuccessStatusCode.ShouldBeTrue(await response.Content.ReadAsStringAsync());
+        await person.Page.GetByRole(AriaRole.Button, new() { Name = "done", Exact = true }).ClickAsync();
         await person.WaitForStateAsync("Completed");
     }
 }

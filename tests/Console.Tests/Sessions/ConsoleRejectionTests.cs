@@ -26,7 +26,7 @@ public sealed class ConsoleRejectionTests(ConsoleFixture fixture)
 
         await operators.WaitForStateAsync("Paused");
         await operators.Page.GetByRole(AriaRole.Button, new() { Name = "More actions" }).ClickAsync();
-        await operators.Page.GetByRole(AriaRole.Button, new() { Name = "Roll back" }).ClickAsync();
+        await operators.Page.GetByRole(AriaRole.Menuitem, new() { Name = "Roll back" }).ClickAsync();
         var dialog = operators.Page.GetByRole(AriaRole.Dialog);
         (await dialog.GetByRole(AriaRole.Button, new() { Name = "Roll back" }).IsDisabledAsync()).ShouldBeTrue("nothing is done without a reason");
         await operators.Page.Keyboard.TypeAsync("rejected: the replica is behind");

@@ -19,6 +19,7 @@ internal sealed partial class ConsoleAssetStore
         [".css"] = "text/css; charset=utf-8",
         [".svg"] = "image/svg+xml",
         [".png"] = "image/png",
+        [".woff2"] = "font/woff2",
         [".json"] = "application/json",
     }.ToFrozenDictionary();
 

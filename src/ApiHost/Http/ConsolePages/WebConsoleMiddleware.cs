@@ -14,7 +14,7 @@ internal sealed class WebConsoleMiddleware(RequestDelegate next, ConsoleAssetSto
     /// so scripts cannot create markup from strings.
     /// </summary>
     public const string ContentSecurityPolicy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; manifest-src 'self'; " +
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; connect-src 'self'; manifest-src 'self'; " +
         "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
     private const string NotBuiltMessage =
@@ -30,7 +30,7 @@ internal sealed class WebConsoleMiddleware(RequestDelegate next, ConsoleAssetSto
         "workers",
         "runbooks",
         "hosts",
-        "clusters",
+        "clusters", "databases",
         "credentials",
         "notifications",
         "on-call",

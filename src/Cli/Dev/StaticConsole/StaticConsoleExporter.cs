@@ -11,7 +11,7 @@ internal static class StaticConsoleExporter
 
     // The page can load only its own files and cannot make API requests.
     private const string CspMetaTag = """
-        <meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'" />
+        <meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; base-uri 'none'; form-action 'none'" />
         """;
 
     /// <summary>Copies the console to the target directory and enables demo mode.</summary>

@@ -74,13 +74,13 @@ export const useAskedSteps = (session: number, approval: string) =>
     refetchInterval: ({ state }) => (state.data === null && state.dataUpdateCount < 60 ? 500 : false),
   })
 
-/** All hosts of one step of an approval. */
-export const useApprovalHosts = (session: number, approval: string, step: number) =>
+/** The steps of an approval with all of their hosts. */
+export const useApprovalHosts = (session: number, approval: string) =>
   useQuery({
-    queryKey: ['approval-hosts', approval, step],
+    queryKey: ['approval-hosts', approval],
     queryFn: async () => {
       const page = await get('/api/v1/approvals', { params: { query: { state: 'all', session_id: session, limit: 200 } } })
-      return page.items.find((i) => i.approval_id === approval)?.steps.find((s) => s.step_number === step) ?? {}
+      return page.items.find((i) => i.approval_id === approval)?.steps ?? []
     },
     staleTime: Infinity,
   })

@@ -64,7 +64,8 @@ export interface PreviewStep {
   files?: InputFile[] | null
   fields?: { name: string; value: string }[] | null
   when?: string | null
-  rollback: { command: CommandText; conditions: string[] } | null
+  rollback: { command: CommandText; conditions: string[]; automatic?: boolean } | null
+  read_only?: boolean
   irreversible: boolean
   digest: string
 }

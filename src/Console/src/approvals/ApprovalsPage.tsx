@@ -4,7 +4,6 @@ import { Empty } from '../design/Mark'
 import { count } from '../design/text'
 import { PageProblem } from '../shell/PageProblem'
 import { ApprovalCard } from './ApprovalCard'
-import { glassFor, useBreakGlass } from './glass'
 import './approvals.css'
 
 const route = getRouteApi('/approvals')
@@ -14,13 +13,12 @@ export function ApprovalsPage() {
   const decided = route.useSearch().show === 'decided'
   const navigate = route.useNavigate()
   const approvals = useApprovalCards(decided ? 'decided' : 'open')
-  const glass = useBreakGlass().data?.items
   const items = approvals.data?.items ?? []
   const mine = decided ? [] : items.filter((i) => i.eligible)
   const others = decided ? items : items.filter((i) => !i.eligible)
   if (approvals.error && !approvals.data) return <PageProblem error={approvals.error} reset={() => void approvals.refetch()} />
   return (
-    <div className="page narrow-page">
+    <div className="page">
       <div className="page-title">
         <h1>Approvals</h1>
         <div className="row" role="group" aria-label="Approval status">
@@ -42,11 +40,11 @@ export function ApprovalsPage() {
       )}
       {mine.length > 0 && <h2>{count(mine.length, 'approval')} waiting for you</h2>}
       {mine.map((i) => (
-        <ApprovalCard key={i.approval_id} item={i} open glass={glassFor(glass, i.ticket_id)} />
+        <ApprovalCard key={i.approval_id} item={i} isOpen />
       ))}
       {mine.length > 0 && others.length > 0 && <h2>Waiting for other approvers</h2>}
       {others.map((i) => (
-        <ApprovalCard key={i.approval_id} item={i} open={!decided} glass={decided ? undefined : glassFor(glass, i.ticket_id)} />
+        <ApprovalCard key={i.approval_id} item={i} isOpen={!decided} />
       ))}
     </div>
   )

@@ -15,6 +15,7 @@ import { useSaving } from '../shell/save'
 import { UserText } from '../workspace/UserText'
 import { Day } from './Day'
 import { dayStart, stamp, zone } from './entries'
+import { describeAction } from './actions'
 
 const route = getRouteApi('/audit')
 
@@ -123,7 +124,7 @@ const columns: Column<AuditEntry>[] = [
     ),
   },
   { name: 'Actor', cell: (e) => <UserText>{e.actor}</UserText> },
-  { name: 'Action', look: 'mono', cell: (e) => e.action },
+  { name: 'Action', cell: (e) => <span title={e.action}>{describeAction(e.action)}</span> },
   {
     name: 'Object',
     look: 'mono',

@@ -1,32 +1,33 @@
+import * as DropdownMenu from '@radix-ui/react-dropdown-menu'
+import { useRef, type ReactNode } from 'react'
 import { Icon } from './Icon'
-import { Popup } from './Popup'
 
-interface Item {
+interface MenuItem {
   word: string
   danger?: boolean | undefined
   run: () => void
 }
 
-/** A button that opens a few more. */
-export const Menu = ({ label, items }: { label: string; items: readonly Item[] }) => (
-  <Popup
-    label={label}
-    content={(close) =>
-      items.map((item) => (
-        <button
-          key={item.word}
-          type="button"
-          className={item.danger ? 'menu-item tone-bad' : 'menu-item'}
-          onClick={() => {
-            close()
-            item.run()
-          }}
-        >
-          {item.word}
-        </button>
-      ))
-    }
-  >
-    <Icon name="more" size={14} />
-  </Popup>
-)
+/** A menu of actions. It is not modal, because locking the page needs inline styles, which the Content Security Policy forbids. */
+export function Menu({ label, items }: { label: string; items: readonly MenuItem[] }): ReactNode {
+  const trigger = useRef<HTMLButtonElement>(null)
+  const select = (item: MenuItem) => {
+    // A dialog that the item opens returns the focus to this button.
+    trigger.current?.focus()
+    item.run()
+  }
+  return (
+    <DropdownMenu.Root modal={false}>
+      <DropdownMenu.Trigger ref={trigger} className="button small">
+        {label} <Icon name="down" size={14} />
+      </DropdownMenu.Trigger>
+      <DropdownMenu.Content className="popup" align="end" sideOffset={4} collisionPadding={12}>
+        {items.map((item) => (
+          <DropdownMenu.Item key={item.word} className={item.danger ? 'menu-item tone-bad' : 'menu-item'} onSelect={() => select(item)}>
+            {item.word}
+          </DropdownMenu.Item>
+        ))}
+      </DropdownMenu.Content>
+    </DropdownMenu.Root>
+  )
+}

@@ -43,10 +43,10 @@ export const otherTargets = (targets: readonly string[], hosts: readonly string[
 
 const places: Record<string, string> = { command: 'the worker, in a sandbox', host: 'the worker’s machine', ssh: 'hosts over SSH', sql: 'a database', http: 'an HTTP service' }
 
-const placeText = (connector: string | null | undefined): string => places[connector ?? 'command'] ?? connector!
+export const placeText = (connector: string | null | undefined): string => places[connector ?? 'command'] ?? connector!
 
 /** All of them can be read: who approves must be able to see each. As one text, a thousand names cost nothing. */
-function HostNames({ hosts, number, all }: { hosts: readonly string[]; number: number; all?: (() => React.ReactNode) | undefined }) {
+export function HostNames({ hosts, number, all }: { hosts: readonly string[]; number: number; all?: (() => React.ReactNode) | undefined }) {
   const [open, setOpen] = useState(false)
   if (number <= shownNames)
     return (

@@ -25,7 +25,7 @@ export const sessionLooks: Record<string, StateLook> = {
 export const stepLooks: Record<string, StateLook> = {
   pending: { word: 'Pending', icon: 'pending', tone: 'calm' },
   awaiting_approval: { word: 'Waiting for approval', icon: 'waiting', tone: 'wait' },
-  approved: { word: 'Ready', icon: 'approved', tone: 'run' },
+  approved: { word: 'Ready', icon: 'pending', tone: 'calm' },
   running: { word: 'Running', icon: 'running', tone: 'run', turns: true },
   succeeded: { word: 'Succeeded', icon: 'completed', tone: 'ok' },
   failed: { word: 'Failed', icon: 'failed', tone: 'bad' },

@@ -19,11 +19,10 @@ export function Follow({ session }: { session: Session }) {
       type="button"
       className="button quiet small"
       aria-pressed={on}
-      aria-label={on ? 'You will be notified' : 'Notify me'}
       title={`${on ? 'You will be notified' : 'Notify me'} when this run needs attention, fails or finishes`}
       onClick={toggle}
     >
-      <Icon name="bell" size={15} />
+      <Icon name="bell" size={15} /> {on ? 'You will be notified' : 'Notify me'}
     </button>
   )
 }

@@ -159,7 +159,7 @@ function GlassLine({ glass }: { glass: BreakGlass }) {
 /** A change of policy that another admin proposed. */
 const PolicyLine = ({ proposal }: { proposal: PolicyProposal }) => (
   <li className="line">
-    <Chip tone="wait" icon="approvals">
+    <Chip tone="wait" icon="policy">
       policy
     </Chip>
     <Link to="/policy" data-row className="line-name clip">

@@ -74,13 +74,7 @@ export function FirstSteps() {
           title="Write your own runbook"
           text="A runbook is a YAML file that lists commands, each with its rollback and permissions. The editor validates the file as you type."
         >
-          {me.can('admin') ? (
-            <Link to="/runbooks/$id" params={{ id: 'rb-new' }} search={{ edit: '1' }} className="button small">
-              New runbook
-            </Link>
-          ) : (
-            <span className="small muted">You need the admin role to save runbooks.</span>
-          )}
+          <span className="small muted">You need the admin role to save runbooks.</span>
         </Step>
       </ol>
     </section>

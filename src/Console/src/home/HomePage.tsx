@@ -8,6 +8,8 @@ import { LatestRuns } from './LatestRuns'
 import { QuickStart } from './QuickStart'
 import { RunsADay } from './RunsADay'
 import { WeekNumbers } from './WeekNumbers'
+import { CommandBox } from '../commands/CommandBox'
+import { SetupChecklist } from './SetupChecklist'
 import './home.css'
 
 /** Where one arrives: what asks for somebody, then how things go, and the way to the next run. */
@@ -19,13 +21,21 @@ export function HomePage() {
     <div className="page home">
       <div className="page-title">
         <h1>Home</h1>
+        <Link to="/investigations" className="button quiet small">
+          Investigations
+        </Link>
         {me.can('operator') && (
           <Link to="/executions/new" className="button small">
             <Icon name="plus" size={14} /> Start a run
           </Link>
         )}
       </div>
-      <FirstSteps />
+      {me.can('admin') ? <SetupChecklist /> : <FirstSteps />}
+      {me.can('operator') && (
+        <section aria-label="Run a command">
+          <CommandBox />
+        </section>
+      )}
       <Board />
       <div className="home-columns">
         <div className="home-column">

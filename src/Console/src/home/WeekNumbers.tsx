@@ -54,7 +54,7 @@ export function WeekNumbers() {
           <dd title={week && `${week.completed} completed, ${week.failed} failed`}>
             {week ? (week.success === null ? '–' : `${week.success}%`) : '…'}
             {!!week?.failed && (
-              <Link to="/executions" search={{ state: 'failed' }} className="small">
+              <Link to="/executions" search={{ state: 'failed' }} className="small tone-bad">
                 {week.failed.toLocaleString('en')} failed
               </Link>
             )}
@@ -65,10 +65,12 @@ export function WeekNumbers() {
           <dd title={`Based on the last ${sampled} completed runs, excluding time in the queue`}>{median == null ? '–' : duration(median)}</dd>
         </div>
         <div>
-          <dt>Free worker slots</dt>
+          <dt>
+            <Link to="/workers">Workers</Link>
+          </dt>
           <dd className={workers && free === 0 ? 'tone-bad' : ''}>
-            {workers ? <Link to="/workers">{all === 0 ? 'no workers' : free}</Link> : '…'}
-            {all > 0 && <span className="small muted">of {all}</span>}
+            {workers ? (all === 0 ? 'none' : free) : '…'}
+            {all > 0 && <span className="small muted">of {all} slots free</span>}
           </dd>
         </div>
       </dl>

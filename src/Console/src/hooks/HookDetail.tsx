@@ -20,6 +20,7 @@ import { SecretDialog } from './SecretDialog'
 import { TryDelivery } from './TryDelivery'
 import { Waiting } from './Waiting'
 import { conditionText, kinds } from './words'
+import { formatProfile } from '../executions/profiles'
 
 /** One hook: where it is, its rules, what came, and what a delivery would do. */
 export function HookDetail({ name }: { name: string }) {
@@ -153,7 +154,7 @@ function Rule({ rule }: { rule: HookRule }) {
         <dt>Runbook</dt>
         <dd className={rule.runbook ? 'mono' : 'muted'}>
           <Visible>{rule.runbook ?? 'the runbook that matches the ticket ID'}</Visible>
-          {rule.environment_profile && <Visible>{`, ${rule.environment_profile}`}</Visible>} <Unstartable why={whyOf(rule.runbook)} />
+          {rule.environment_profile && <Visible>{`, ${formatProfile(rule.environment_profile)}`}</Visible>} <Unstartable why={whyOf(rule.runbook)} />
         </dd>
         {inputs.length > 0 && (
           <>

@@ -7,6 +7,7 @@ import { Mark } from '../design/Mark'
 import { lookOf } from '../design/states'
 import { UserText } from '../workspace/UserText'
 import { outcomes } from './words'
+import { formatProfile } from '../executions/profiles'
 
 /** Says what a delivery would do; nothing is started. */
 export function TryDelivery({ name, body }: { name: string; body: string }) {
@@ -76,7 +77,7 @@ function described(alert: TriedAlert): string {
     alert.rule && `rule ${alert.rule}`,
     alert.ticket_id && `ticket ${alert.ticket_id}`,
     alert.runbook_id,
-    alert.environment_profile,
+    alert.environment_profile && formatProfile(alert.environment_profile),
     inputs.join(', '),
     alert.approvals > 0 && (alert.approvals === 1 ? '1 approval' : `${alert.approvals} approvals`),
     alert.detail,

@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import { live } from '../api/queries'
 import { post } from '../api/request'
-import { Visible } from '../design/Command'
+import { Command, Visible } from '../design/Command'
 import { Mark } from '../design/Mark'
 import { lookOf, sessionLooks } from '../design/states'
 import { confirm } from '../shell/confirm'
@@ -9,11 +9,11 @@ import { UserText } from '../workspace/UserText'
 import { useRun } from './useNotebook'
 
 /** The state and output of a block's latest run. */
-export function BlockOutput({ id, canCancel }: { id: number; canCancel: boolean }) {
+export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCancel: boolean; showsCommand?: boolean }) {
   const run = useRun(id)
   if (!run) return null
-  const step = run.steps[0]
-  const output = run.outputs['1']
+  const step = run.steps.findLast((candidate) => candidate.started_at) ?? run.steps[0]
+  const output = run.outputs[String(step?.step_number)]
   const text = [output?.stdout_tail, output?.stderr_tail].map((tail) => tail?.trimEnd()).filter(Boolean).join('\n')
   const detail = step?.exit_code ? `Exit code ${step.exit_code}` : run.state !== 'completed' && (step?.detail ?? run.detail)
   const cancel = () =>
@@ -27,6 +27,7 @@ export function BlockOutput({ id, canCancel }: { id: number; canCancel: boolean 
     <div className="block-output stack tight">
       <div className="row wrap small">
         <Mark look={lookOf(sessionLooks, run.state)} />
+        {showsCommand && <Command command={run.title ?? ''} inline />}
         <span className="grow muted">
           <UserText>{[detail, `Started by ${run.requested_by}`].filter(Boolean).join(' · ')}</UserText>
         </span>

@@ -6,6 +6,7 @@ import { Chip, Environment } from '../design/Mark'
 import { Panel } from '../design/Panel'
 import { count } from '../design/text'
 import { UserText } from '../workspace/UserText'
+import { formatProfile } from '../executions/profiles'
 
 const effects = [
   { effect: 'deny', title: 'Denied commands' },
@@ -88,7 +89,7 @@ function Profile({ profile, hostLimit }: { profile: ProfileSummary; hostLimit: n
   return (
     <section className="panel" aria-label={profile.profile}>
       <header>
-        <Environment name={profile.environment} profile={profile.profile} />
+        <Environment name={profile.environment} profile={formatProfile(profile.profile)} />
       </header>
       <dl className="facts inside">
         <dt>Use</dt>

@@ -4,6 +4,7 @@ import type { ScheduleOutlook } from '../api/wire'
 import { Command } from '../design/Command'
 import { Note } from '../design/Mark'
 import { count } from '../design/text'
+import { quorumText } from '../approvals/quorum'
 
 const describeRecipients = (channels: readonly string[]) => (channels.length > 0 ? channels.join(', ') : 'nobody')
 
@@ -16,7 +17,7 @@ export function Outlook({ outlook, canLeave = false }: { outlook: ScheduleOutloo
       {problem && <Note tone="wait" icon="waiting">A run started now would be denied: {problem}</Note>}
       {approvals.length > 0 ? (
         <Note tone="wait" icon="waiting">
-          Each run in {environment} waits for {count(approvals.length, 'approval')} ({[...new Set(approvals)].join('; ')}). The request notifies {describeRecipients(outlook.approval_channels)}.
+          Each run in {environment} waits for {count(approvals.length, 'approval')} ({[...new Set(approvals.map(quorumText))].join('; ')}). The request notifies {describeRecipients(outlook.approval_channels)}.
         </Note>
       ) : (
         !problem && <p>Runs start in {environment} without approval.</p>

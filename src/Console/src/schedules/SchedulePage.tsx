@@ -12,9 +12,9 @@ import { Unstartable, useUnstartable } from '../runbooks/Retired'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
 import { UserText } from '../workspace/UserText'
-import { Outlook } from './Outlook'
 import { Result, ruleOf, Standing } from './results'
 import { ScheduleForm } from './ScheduleForm'
+import { Health } from './Health'
 
 /** One schedule: its next dates, what came of the last ones, and what can be done with it. */
 export function SchedulePage({ name }: { name: string }) {
@@ -33,6 +33,7 @@ export function SchedulePage({ name }: { name: string }) {
     >
       {(schedule) => (
         <>
+          {runs.data && <Health schedule={schedule} history={runs.data.items} />}
           <div className="schedule-parts">
             <section className="panel" aria-label="Details">
               <div className="inside">
@@ -42,7 +43,6 @@ export function SchedulePage({ name }: { name: string }) {
             <section className="panel" aria-labelledby="next-dates">
               <div className="inside stack">
                 <h2 id="next-dates">Next runs</h2>
-                {schedule.outlook && <Outlook outlook={schedule.outlook} canLeave />}
                 <Dates schedule={schedule} />
               </div>
             </section>

@@ -75,10 +75,10 @@ function Schedules({ schedules }: { schedules: Schedule[] }) {
         </>
       ),
     },
+    { name: 'Last run', cell: (s) => (s.last_run ? <Result run={s.last_run} /> : <span className="faint">none yet</span>) },
     { name: 'Runbook', className: 'wide', look: 'mono', cell: (s) => s.runbook_id },
     { name: 'Schedule', className: 'desk', look: 'mono', cell: ruleOf },
     { name: 'Next', cell: (s) => (s.next[0] ? <NextDate local={s.next[0].local} /> : <span className="faint">{s.paused ? 'when resumed' : 'never'}</span>) },
-    { name: 'Last run', cell: (s) => (s.last_run ? <Result run={s.last_run} /> : <span className="faint">none yet</span>) },
   ]
   return <Table kind="schedule" id={(s) => s.name} rows={schedules} columns={columns} className="rows schedules-table" />
 }

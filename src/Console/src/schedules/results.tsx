@@ -3,6 +3,8 @@ import type { Schedule, ScheduleRun } from '../api/wire'
 import { Chip, Mark } from '../design/Mark'
 import { lookOf, plain, sessionLooks } from '../design/states'
 
+const skipReasons: Record<string, string> = { overlap: 'previous run active', late: 'too late' }
+
 /** What came of a date: the run as it stands now, or why there was none. */
 export function Result({ run }: { run: ScheduleRun }) {
   const id = run.session_id
@@ -13,8 +15,8 @@ export function Result({ run }: { run: ScheduleRun }) {
       </Link>
     )
   return (
-    <Chip tone={run.outcome === 'refused' ? 'bad' : 'calm'} icon={run.outcome === 'refused' ? 'failed' : 'waiting'} title={run.detail ?? ''}>
-      {run.outcome === 'refused' ? 'denied' : plain(run.code ?? '')}
+    <Chip tone={run.outcome === 'refused' ? 'bad' : 'calm'} icon={run.outcome === 'refused' ? 'failed' : 'skipped'} title={run.detail ?? ''}>
+      {run.outcome === 'refused' ? 'Denied' : `Skipped: ${skipReasons[run.code ?? ''] ?? plain(run.code ?? '')}`}
     </Chip>
   )
 }

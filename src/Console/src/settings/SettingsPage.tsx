@@ -37,7 +37,7 @@ export function SettingsPage() {
             <h2>Appearance</h2>
           </header>
           <div className="inside">
-            <ThemeChoice words />
+            <ThemeChoice />
           </div>
         </section>
         <section className="panel" aria-label="Browser notifications">

@@ -1,7 +1,7 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useEffect, useId, useMemo, useRef, useState } from 'react'
 import { useFoundRunbooks, useFoundSessions } from '../api/queries'
-import { signOut } from '../api/session'
+import { signOut, useMe } from '../api/session'
 import { lookOf, sessionLooks } from '../design/states'
 import { usePause } from '../design/usePause'
 import { useFoundHosts } from '../hosts/useFoundHosts'
@@ -9,13 +9,13 @@ import { usePeople } from '../people/usePeople'
 import { UserText } from '../workspace/UserText'
 import { confirm } from './confirm'
 import { useDoings } from './doing'
-import { PageIcon, type PageIconName } from './PageIcon'
+import { Icon, type IconName } from '../design/Icon'
 import { pages } from './pages'
 import { setTheme } from './theme'
 
 interface Entry {
   id: string
-  icon: PageIconName
+  icon: IconName
   name: string
   hint: string
   run: () => void
@@ -48,13 +48,19 @@ export const matches = (text: string, query: string): boolean => {
   return query.toLowerCase().split(/\s+/).every((word) => all.includes(word))
 }
 
-export function Palette({ onClose }: { onClose: () => void }) {
+export function Palette({ onCommand, onClose }: { onCommand: (command: string) => void; onClose: () => void }) {
   const [query, setQuery] = useState('')
   const [at, setAt] = useState(0)
   const dialog = useRef<HTMLDialogElement>(null)
   const id = useId()
   const { entries, isSearching } = useEntries(query)
-  const found = useMemo(() => entries.filter((e) => e.isFound || matches(`${e.name} ${e.hint}`, query)).slice(0, most), [entries, query])
+  const isOperator = useMe().can('operator')
+  const found = useMemo(() => {
+    const offerCommand = (name: string, command: string): Entry[] =>
+      isOperator ? [{ id: 'command', icon: 'terminal', name, hint: 'choose a target', run: () => onCommand(command) }] : []
+    const listed = [...offerCommand('Run a command or query', ''), ...entries].filter((e) => e.isFound || matches(`${e.name} ${e.hint}`, query))
+    return listed.length > 0 || isSearching ? listed.slice(0, most) : offerCommand(`Run “${query}” as a command`, query)
+  }, [entries, query, isSearching, isOperator, onCommand])
   // Who types fast and presses Enter means what the API is about to find.
   const [isWanted, setWanted] = useState(false)
   const chosen = found[Math.min(at, found.length - 1)]
@@ -79,7 +85,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
         aria-controls={id}
         aria-activedescendant={chosen && `${id}-${chosen.id}`}
         aria-label="Search runs, runbooks, hosts, people, pages and actions"
-        placeholder="Search for a ticket, run, runbook, host, user or action…"
+        placeholder="Search, or type a command…"
         value={query}
         onChange={(e) => {
           setQuery(e.target.value)
@@ -97,7 +103,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
       <ul id={id} role="listbox" aria-label="Results">
         {found.map((e) => (
           <li key={e.id} id={`${id}-${e.id}`} role="option" aria-selected={e === chosen} onMouseDown={() => run(e)}>
-            <PageIcon name={e.icon} />
+            <Icon name={e.icon} />
             <span className="grow clip"><UserText>{e.name}</UserText></span>
             <span className="faint small clip">{e.hint}</span>
           </li>

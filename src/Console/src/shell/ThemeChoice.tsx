@@ -7,14 +7,14 @@ const themes: { id: Theme; icon: IconName; name: string }[] = [
   { id: 'dark', icon: 'moon', name: 'Dark' },
 ]
 
-/** Light, dark, or as the system is; with words where there is room for them. */
-export function ThemeChoice({ words }: { words?: boolean }) {
+/** Light, dark, or as the system is. */
+export function ThemeChoice() {
   const theme = useTheme()
   return (
-    <div className={`theme ${words ? 'with-words' : ''}`} role="radiogroup" aria-label="Theme">
+    <div className="theme" role="radiogroup" aria-label="Theme">
       {themes.map((t) => (
         <button key={t.id} type="button" role="radio" aria-checked={theme === t.id} aria-label={t.name} title={t.name} onClick={() => setTheme(t.id)}>
-          <Icon name={t.icon} size={14} /> {words && t.name}
+          <Icon name={t.icon} size={14} /> { t.name}
         </button>
       ))}
     </div>

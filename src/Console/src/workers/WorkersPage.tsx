@@ -84,7 +84,12 @@ function Card({ worker, running, failure }: CardProps) {
           <dt>Environments</dt>
           <dd>{worker.environments.join(', ')}</dd>
           <dt>Capabilities</dt>
-          <dd>{worker.capabilities.join(', ') || 'none'}</dd>
+          <dd>
+            <details>
+              <summary>{worker.capabilities.length} in total</summary>
+              {worker.capabilities.join(', ')}
+            </details>
+          </dd>
           <dt>Network segment</dt>
           <dd>{worker.network_segment}</dd>
           <dt>Sandbox</dt>

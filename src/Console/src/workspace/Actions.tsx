@@ -5,7 +5,6 @@ import { live, useRunbook } from '../api/queries'
 import { useCommands } from '../api/commands'
 import type { Session, Why } from '../api/shapes'
 import { useMe } from '../api/session'
-import { Menu } from '../design/Menu'
 import { confirm } from '../shell/confirm'
 import { useOffered } from '../shell/doing'
 import { toast } from '../shell/toasts'
@@ -14,6 +13,9 @@ import { findRerunHosts, hostOverviewOf, totalOf, type StepTarget } from './host
 import { fetchRemainingHosts } from './remainingHosts'
 import { actionsOf } from './runActions'
 import { UndoButton } from './UndoButton'
+import { defer } from '../design/deferred'
+
+const Menu = defer(async () => (await import('../design/Menu')).Menu)
 
 /** What an operator most likely does next to the run in its present state; the rest is in a menu. */
 export function Actions({ session, wait }: { session: Session; wait: Why | undefined }) {
@@ -23,11 +25,13 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
   const lock = wait?.locks[0]
   const holder = lock && <OpenHolder lock={lock} look="primary" />
   if (!me.can('operator')) return holder
+  // A command has no runbook to start again.
+  if (!live(session) && session.runbook_id === 'command') return <UndoButton run={session} />
   if (!live(session))
     return session.runbook_id === 'undo' ? null : (
       <>
         <UndoButton run={session} />
-        <Link to="/executions/new" search={{ again: session.session_id, runbook: session.runbook_id }} className="button small">
+        <Link to="/executions/new" search={{ again: session.session_id, runbook: session.runbook_id }} className={session.state === 'failed' ? 'button small primary' : 'button small'}>
           Run again
         </Link>
         <AgainOnSome session={session} />

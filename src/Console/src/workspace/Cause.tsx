@@ -11,6 +11,7 @@ import { Pace } from './Pace'
 import { PausedBy } from './PausedBy'
 import type { SessionStream } from './stream'
 import { UserText } from './UserText'
+import { asSentence } from '../api/request'
 
 interface Props {
   session: Session
@@ -31,7 +32,12 @@ export function Cause({ session, stream, past, wait, onError }: Props) {
     return (
       <p className="outcome">
         <Outcome session={session} stream={stream} />
-        {session.state === 'paused' && session.reason === 'rollback_failed' && session.detail && <UserText>{session.detail}</UserText>} {hasError(failed) && <JumpToError onClick={onError} />}
+        {hasError(failed) && <JumpToError onClick={onError} />}
+        {session.state === 'paused' && session.reason === 'rollback_failed' && session.detail && (
+          <strong className="stack">
+            <UserText>{asSentence(session.detail.replace(/ For details, run .*/, ''))}</UserText>
+          </strong>
+        )}
       </p>
     )
   if (session.state === 'paused')

@@ -30,10 +30,9 @@ export function Compare({ session }: { session: Session }) {
       to="/executions/compare"
       search={{ a: last?.session_id, b: session.session_id }}
       className="button quiet small"
-      aria-label="Compare"
       title={last ? `Compare with run ${last.session_id}, ${why}` : `This runbook has no other runs in ${session.environment} to compare with`}
     >
-      <Icon name="compare" size={15} />
+      <Icon name="compare" size={15} /> Compare
     </Link>
   )
 }

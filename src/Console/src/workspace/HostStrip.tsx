@@ -1,15 +1,16 @@
 import { useMemo } from 'react'
-import { isExcerpt } from '../api/brief'
 import { live } from '../api/queries'
 import { get } from '../api/request'
 import type { Session } from '../api/shapes'
 import { Icon } from '../design/Icon'
-import { Popup } from '../design/Popup'
 import { lookOf, stepLooks } from '../design/states'
 import { HostPages } from './HostPages'
-import { countsText, hostGroups, hostOverviewOf, inOrder, mostListed, toRunHost, totalOf, wordOf, type GroupCounts, type RunHost } from './hosts'
+import { countsText, hostGroups, hostOverviewOf, inOrder, mostListed, toRunHost, totalOf, wordOf, type GroupCounts, type HostGroup, type RunHost } from './hosts'
 import { runKey } from './runKey'
+import { defer } from '../design/deferred'
 import './strip.css'
+
+const Popup = defer(async () => (await import('../design/Popup')).Popup)
 
 interface Props {
   session: Session
@@ -25,21 +26,19 @@ export function HostStrip({ session, at, chosen, onChoose }: Props) {
   const { counts, hosts } = useMemo(() => hostOverviewOf(session), [session])
   if (totalOf(counts) < 2) return null
   const over = !live(session)
-  const isLong = isExcerpt(session) || hosts.length > mostListed
-  const named = isLong ? hosts.filter((h) => h.group === 'failed' || h.group === 'running').slice(0, mostListed) : hosts
+  const named = hosts.filter((h) => h.group === 'failed' || h.group === 'running').slice(0, mostListed)
+  // The server counts a host as succeeded even if later steps are left for it.
+  const isComplete = session.state === 'completed'
+  const getLook = (group: HostGroup) => (group === 'succeeded' && !isComplete ? 'running' : hostGroups[group].look)
   return (
     <section className="host-strip" aria-label="Hosts in this run">
-      {isLong && (
-        <span className="pips" aria-hidden>
-          {inOrder.map((group) => counts[group] > 0 && <span key={group} className={`pip pip-${hostGroups[group].look}`} style={{ flexGrow: counts[group] }} />)}
-        </span>
-      )}
-      <span className="small muted">{countsText(counts, over)}</span>
-      {isExcerpt(session) && (
-        <Popup look="quiet" isLazy content={() => <AllHosts session={session} at={at} counts={counts} chosen={chosen} onChoose={onChoose} />}>
-          All hosts
-        </Popup>
-      )}
+      <span className="pips" aria-hidden>
+        {inOrder.map((group) => counts[group] > 0 && <span key={group} className={`pip pip-${getLook(group)}`} style={{ flexGrow: counts[group] }} />)}
+      </span>
+      <span className="small muted">{countsText(counts, over).replace('succeeded', isComplete ? 'succeeded' : 'without errors so far')}</span>
+      <Popup label="All hosts">
+        <AllHosts session={session} at={at} counts={counts} chosen={chosen} onChoose={onChoose} />
+      </Popup>
       <ul>
         {named.map((h) => (
           <li key={h.host}>
@@ -64,7 +63,7 @@ function AllHosts({ session, at, counts, chosen, onChoose }: Props & { counts: G
 }
 
 function Cell({ host, over, chosen, onChoose }: { host: RunHost; over: boolean; chosen: boolean; onChoose: Props['onChoose'] }) {
-  const look = lookOf(stepLooks, hostGroups[host.group].look)
+  const look = lookOf(stepLooks, host.group === 'succeeded' && host.done < host.steps ? 'pending' : hostGroups[host.group].look)
   const failure = [host.failure?.exit_code ? `exit ${host.failure.exit_code}` : '', host.failure?.state === 'rolled_back' ? 'rolled back' : ''].filter(Boolean).join(', ')
   const word = `${wordOf(host.group, over)}${failure && `, ${failure}`}${host.steps > 1 ? `, ${host.done} of ${host.steps} steps done` : ''}`
   return (

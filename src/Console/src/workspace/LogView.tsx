@@ -4,6 +4,7 @@ import { spans } from './ansi'
 import type { FilteredLog } from './filter'
 import { Kind, type Line } from './log'
 import { endOf, topOf, windowOf } from './window'
+import { type FoldedLog, type FoldedRow } from './folding'
 
 export interface LogHandle {
   /** Brings a row into the middle. */
@@ -13,6 +14,8 @@ export interface LogHandle {
 interface Props {
   ref: Ref<LogHandle>
   rows: FilteredLog
+  folded: FoldedLog
+  renderHeading: (row: FoldedRow) => React.ReactNode
   /** Rises when lines came. */
   version: number
   times: boolean
@@ -31,12 +34,12 @@ interface Props {
 const kinds = { [Kind.Stdout]: '', [Kind.Stderr]: 'stderr', [Kind.Status]: 'status', [Kind.Mark]: 'step-mark' }
 
 /** A log of any length: only the rows in sight are in the document. */
-export function LogView({ ref, rows, version, times, follow, onFollow, marked, found, current, onLine, empty }: Props) {
+export function LogView({ ref, rows, folded, renderHeading, version, times, follow, onFollow, marked, found, current, onLine, empty }: Props) {
   const box = useRef<HTMLDivElement>(null)
   // Where the page itself has scrolled to. Only a person's scrolling says something about following: a linked line may stand at the end of what is there so far.
   const own = useRef(-1)
   const [place, setPlace] = useState({ top: 0, height: 400 })
-  const length = rows.length
+  const length = folded.length
   // Who follows stands at the end before the browser has scrolled there: no empty frame while lines pour in.
   const seen = windowOf(length, follow ? endOf(length, place.height) : place.top, place.height)
 
@@ -57,11 +60,11 @@ export function LogView({ ref, rows, version, times, follow, onFollow, marked, f
       show: (row) => {
         const element = box.current
         if (!element || row < 0) return
-        element.scrollTop = topOf(row, rows.length, element.clientHeight)
+        element.scrollTop = topOf(folded.findRow(row), folded.length, element.clientHeight)
         own.current = element.scrollTop
       },
     }),
-    [rows],
+    [folded],
   )
 
   const scrolled = () => {
@@ -83,8 +86,10 @@ export function LogView({ ref, rows, version, times, follow, onFollow, marked, f
         <div className="log-rows" style={{ transform: `translateY(${seen.offset}px)` }}>
           {Array.from({ length: seen.last - seen.first }, (_, n) => {
             const row = seen.first + n
-            const index = rows.line(row)
-            return <Row key={row} line={rows.log.at(index)} times={times} marked={index === marked} found={found} current={row === current} onLine={onLine} />
+            const shown = folded.getRow(row)
+            if (shown.position === undefined) return <div key={`heading ${shown.section.start}`}>{renderHeading(shown)}</div>
+            const index = rows.line(shown.position)
+            return <Row key={row} line={rows.log.at(index)} times={times} marked={index === marked} found={found} current={shown.position === current} onLine={onLine} />
           })}
         </div>
       </div>

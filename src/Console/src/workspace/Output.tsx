@@ -11,9 +11,11 @@ import { FilteredLog, search, type Filter } from './filter'
 import { LogView, type LogHandle } from './LogView'
 import type { SessionStream } from './stream'
 import { UserText } from './UserText'
+import { SectionHeading } from './SectionHeading'
+import { useFolding } from './useFolding'
 
 const route = getRouteApi('/executions/$id')
-const streams = { all: 'All output', stdout: 'stdout', stderr: 'stderr' } as const
+const streams = { all: 'All output', stdout: 'stdout', stderr: 'stderr', lifecycle: 'Output and events' } as const
 
 interface Props {
   session: Session
@@ -27,13 +29,14 @@ interface Props {
 export function Output({ session, stream, at, follow, onFollow: setFollow }: Props) {
   const { step, host, line } = route.useSearch()
   const navigate = route.useNavigate()
-  const [only, setOnly] = useState<Filter['stream']>('all')
+  const [only, setOnly] = useState<keyof typeof streams>('all')
   const [times, setTimes] = useState(false)
-  const filter = { step, stream: only, host: step === undefined ? undefined : host, at }
+  const filter: Filter = { step, stream: only === 'lifecycle' ? 'all' : only, hidesLifecycle: only !== 'lifecycle', host: step === undefined ? undefined : host, at }
   const rows = useMemo(() => new FilteredLog(stream.log, filter), [stream.log, step, only, host, at])
   const running = at === undefined && live(session) ? session.steps.find((s) => s.state === 'running') : undefined
   const view = useRef<LogHandle>(null)
   const found = useSearch(rows, stream.version)
+  const [folded, toggle] = useFolding(session, rows, found.text !== '')
   const target = line !== undefined && step !== undefined ? stream.log.find(step, line) : -1
 
   useKeys({ f: () => setFollow(!follow) })
@@ -78,7 +81,7 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
             </button>
           </span>
         )}
-        <select className="input narrow" aria-label="Output stream" value={only} onChange={(e) => setOnly(e.target.value as Filter['stream'])}>
+        <select className="input narrow" aria-label="Output stream" value={only} onChange={(e) => setOnly(e.target.value as keyof typeof streams)}>
           {Object.entries(streams).map(([id, name]) => (
             <option key={id} value={id}>
               {name}
@@ -103,6 +106,17 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
       <LogView
         ref={view}
         rows={rows}
+        folded={folded}
+        renderHeading={(row) => (
+          <SectionHeading
+            row={row}
+            step={session.steps.find((s) => s.step_number === row.section.step)}
+            onToggle={() => {
+              setFollow(false)
+              toggle(row.section)
+            }}
+          />
+        )}
         version={stream.version}
         times={times}
         follow={follow}
@@ -110,7 +124,7 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
         marked={target}
         found={found.text}
         current={found.rows[found.at]}
-        empty={`No ${only === 'all' ? 'output' : `${only} output`}${step === undefined ? '' : ` from step ${step}${host ? ` on ${host}` : ''}`}${live(session) ? ' yet' : ''}.`}
+        empty={`No ${filter.stream === 'all' ? 'output' : `${only} output`}${step === undefined ? '' : ` from step ${step}${host ? ` on ${host}` : ''}`}${live(session) ? ' yet' : ''}.`}
         onLine={(number, of) => {
           setFollow(false)
           void navigate({ search: (s) => ({ ...s, step: of, host: s.step === of ? s.host : undefined, line: number, tab: undefined }), replace: true })

@@ -62,7 +62,7 @@ export function Plan({ session, at, events }: { session: Session; at: number | u
                 <>
                   <dt>Rules</dt>
                   <dd>
-                    <Rules rules={decided.rules} />
+                    <Rules rules={decided.rules} showsIds />
                   </dd>
                 </>
               )}
@@ -105,7 +105,7 @@ function HostNames({ session, step }: { session: number; step: number }) {
 }
 
 export function Verdict({ verdict }: { verdict: string }) {
-  if (verdict === 'allow') return <Chip tone="ok">Allowed</Chip>
+  if (verdict === 'allow') return <Chip>Allowed</Chip>
   if (verdict === 'deny') return <Chip tone="bad">Denied</Chip>
   return <Chip tone="wait">{verdict === 'require_approval' ? 'Requires approval' : sentence(verdict)}</Chip>
 }

@@ -21,7 +21,7 @@ export function Question({ session, step, linked }: { session: Session; step: St
   if (id !== opened && answered === opened) setOpened(id)
   if (id === opened) return <AnswerForm key={id} session={session} step={step} onAnswered={() => setAnswered(id)} />
   return (
-    <section className="approval question" aria-label="Question">
+    <section className="question" aria-label="Question">
       <p role="status">
         The previous question is closed. {isUndone(step) ? 'The rollback of step' : 'Step'} {step.step_number} has a new question:{' '}
         <UserText>{step.name}</UserText>
@@ -61,7 +61,7 @@ function AnswerForm({ session, step, onAnswered }: { session: Session; step: Ste
   }
   const couldNot = () => (notes.trim() === '' ? setProblem('Add a comment to explain the failure.') : void send({ could_not: notes.trim() }))
   return (
-    <section className="approval question" aria-label="Question">
+    <section className="question" aria-label="Question">
       <div className="row wrap">
         <Icon name="waiting" size={18} />
         <h2>

@@ -1,17 +1,19 @@
+import type { ReactNode } from 'react'
 import type { Rule } from '../api/request'
 import { ConfidenceHint } from '../approvals/ConfidenceHint'
 import { UserText } from './UserText'
 
-/** The rules that decided, each with its reason and its id. */
-export function Rules({ rules }: { rules: readonly Rule[] }) {
+/** The reasons for a policy decision. */
+export function Rules({ rules, showsIds = false }: { rules: readonly Rule[]; showsIds?: boolean }): ReactNode {
+  const distinct = new Map(rules.map((rule) => [rule.id + rule.reason, rule]))
   return (
     <>
-      {rules.map((r) => (
-        <div key={r.id}>
-          <UserText>{r.reason}</UserText> <span className="faint mono">{r.id}</span>
+      {[...distinct].map(([key, { id, reason }]) => (
+        <div key={key} title={id}>
+          <UserText>{showsIds ? reason : reason.replace(/\b(dev|staging|prod)-(?:flex|standard)\b/g, '$1')}</UserText> {showsIds && <code className="faint">{id}</code>}
         </div>
       ))}
-      <ConfidenceHint rules={rules} />
+      {showsIds && <ConfidenceHint rules={rules} />}
     </>
   )
 }

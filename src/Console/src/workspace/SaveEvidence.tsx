@@ -8,8 +8,8 @@ export function SaveEvidence({ session }: { session: number }) {
   if (!isAllowed) return null
   const save = () => saving.mutate(undefined, { onError: (e) => toast('bad', 'failed', `Could not download the evidence. ${e.message}`) })
   return (
-    <button type="button" className="button quiet small" aria-label="Download evidence" title="Download signed evidence" disabled={saving.isPending} onClick={save}>
-      <Icon name="download" size={15} />
+    <button type="button" className="button quiet small" disabled={saving.isPending} onClick={save}>
+      <Icon name="download" size={15} /> Download evidence
     </button>
   )
 }

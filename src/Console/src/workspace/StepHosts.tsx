@@ -32,7 +32,7 @@ export function StepHosts({ session, at, step, chosen, onChoose }: Props) {
   const path = { id: session, step: step.step_number }
   return (
     <section className="hosts stack tight" aria-label={`Hosts in step ${step.step_number}`}>
-      <p className="small muted">
+      <p className="small muted" hidden={totalOf(counts) === 1}>
         {count(totalOf(counts), 'host')}: {countsText(counts, over)}
       </p>
       {step.host_counts ? (

@@ -9,7 +9,7 @@ import { Command, Visible } from '../design/Command'
 import { Fields } from '../design/Fields'
 import { Icon } from '../design/Icon'
 import { Mark } from '../design/Mark'
-import { notRun, partlyDone, plain, stepLook, stepNeedsAnswer, undoProblem } from '../design/states'
+import { hostResultLook, notRun, partlyDone, plain, stepLook, stepNeedsAnswer, undoProblem } from '../design/states'
 import { count, duration } from '../design/text'
 import { Elapsed } from '../design/Time'
 import { otherTargets, rolloutText, Where } from '../design/Where'
@@ -17,14 +17,14 @@ import { decisionOf, passedOver } from './decision'
 import { countStepHosts, totalOf } from './hosts'
 import { KeptFiles } from './KeptFiles'
 import { Rules } from './Rules'
-import { Sandbox } from './Sandbox'
 import { StepHosts } from './StepHosts'
 import { StepPages } from './StepPages'
 import { UserText } from './UserText'
+import { groupBatches, mergeBatches } from './batches'
 
 const phases: Record<string, string> = { precheck: 'Pre-checks', main: 'Steps', postcheck: 'Post-checks' }
 
-const reasons: Record<string, string> = { allow: 'Allowed by', require_approval: 'Approval required by', deny: 'Denied by' }
+const reasons: Record<string, string> = { allow: 'Allowed by', require_approval: 'Policy', deny: 'Denied by' }
 
 interface Choice {
   /** What was said until the moment that is shown. */
@@ -37,7 +37,7 @@ interface Choice {
   /** The host of the chosen step whose output alone is shown. */
   host: string | undefined
   onChoose: (step: number) => void
-  onHost: (host: string) => void
+  onHost: (host: string, step: number) => void
 }
 
 /** The session's steps by phase. One is chosen at a time: it shows its command, and the output of it alone. */
@@ -50,7 +50,10 @@ export function Steps({ session, ...rest }: { session: Session } & Choice) {
 }
 
 function StepList({ session, steps, approvals, ...rest }: { session: Session; steps: readonly Step[]; approvals: readonly Approval[] } & Choice) {
-  const groups = Object.entries(phases).map(([phase, title]) => ({ phase, title, steps: steps.filter((s) => s.phase === phase) }))
+  // A page of a large run has only some of the batches.
+  const batched = isExcerpt(session) ? steps.map((step) => ({ name: step.name, batches: [step] })) : groupBatches(steps)
+  const rows = batched.map((group) => ({ step: mergeBatches(group), batches: group.batches }))
+  const groups = Object.entries(phases).map(([phase, title]) => ({ phase, title, steps: rows.filter(({ step }) => step.phase === phase) }))
   const noReturn = pointOfNoReturn(session.steps)
   // Looked for among all events only where it can be.
   const isAlone = nobodyAsked(session) !== undefined
@@ -69,9 +72,9 @@ function StepList({ session, steps, approvals, ...rest }: { session: Session; st
           <li key={group.phase}>
             <h2>{group.title}</h2>
             <ol>
-              {group.steps.map((step) => (
-                <Fragment key={step.step_number}>
-                  {step.step_number === noReturn && (
+              {group.steps.map(({ step, batches }) => (
+                <Fragment key={batches[0]!.step_number}>
+                  {batches[0]!.step_number === noReturn && (
                     <li className="no-return">
                       <Icon name="noReturn" size={13} /> Point of no return
                     </li>
@@ -79,6 +82,8 @@ function StepList({ session, steps, approvals, ...rest }: { session: Session; st
                   <StepRow
                     session={session.session_id}
                     step={step}
+                    batches={batches}
+                    approvals={approvals}
                     approval={approvals.findLast((a) => a.step_numbers.includes(step.step_number))}
                     current={live(session) && session.current_step === step.step_number}
                     over={!live(session)}
@@ -108,6 +113,9 @@ export const pointOfNoReturn = (steps: readonly Step[]): number | undefined => s
 interface RowProps extends Choice {
   session: number
   step: Step
+  /** The repetitions of the step in a rolling update, or only the step. */
+  batches: readonly Step[]
+  approvals: readonly Approval[]
   approval: Approval | undefined
   current: boolean
   /** Whether the run has ended: what it did not come to is not pending any more. */
@@ -118,15 +126,16 @@ interface RowProps extends Choice {
   alone: string | undefined
 }
 
-function StepRow({ session, step, approval, current, over, isAsking, alone, events, then, at, chosen: number, host, onChoose, onHost }: RowProps) {
-  const isPending = step.state === 'pending'
+function StepRow({ session, step, batches, approvals, approval, current, over, isAsking, alone, events, then, at, chosen: number, host, onChoose, onHost }: RowProps) {
+  const isPending = step.state === 'pending' || step.state === 'approved' || (over && step.state === 'awaiting_approval')
   const isPartlyDone = isPending && countStepHosts(step).succeeded > 0
-  const look = isAsking ? stepNeedsAnswer : isPartlyDone ? partlyDone : over && isPending ? notRun : stepLook(step)
-  const chosen = number === step.step_number
+  const look = isAsking ? stepNeedsAnswer : isPartlyDone ? partlyDone : over && isPending ? notRun : hostResultLook(step)
+  const chosen = batches.find((batch) => batch.step_number === number)
+  const chosenApproval = chosen && approvals.findLast((a) => a.step_numbers.includes(chosen.step_number))
   return (
     <li className={`step ${current ? 'current' : ''}`} data-step={step.step_number} data-state={step.state}>
-      <button type="button" data-row aria-expanded={chosen} onClick={() => onChoose(step.step_number)}>
-        <span className="step-number">{step.step_number}</span>
+      <button type="button" data-row aria-expanded={!!chosen} onClick={() => onChoose((chosen ?? step).step_number)}>
+        <span className="step-number">{batches.length > 1 ? `${batches.length}×` : step.step_number}</span>
         <span className="grow">
           <span className="step-name">
             <UserText>{step.name}</UserText>
@@ -144,7 +153,7 @@ function StepRow({ session, step, approval, current, over, isAsking, alone, even
         </span>
         <Gates step={step} approval={approval} alone={alone} />
       </button>
-      {chosen && <StepDetail session={session} step={step} approval={approval} alone={alone} events={events} at={at} host={host} onHost={onHost} />}
+      {chosen && <StepDetail session={session} step={chosen} approval={chosenApproval} alone={alone} events={events} at={at} host={host} onHost={onHost} />}
     </li>
   )
 }
@@ -154,7 +163,7 @@ function HostsDone({ step }: { step: Step }) {
   const counts = countStepHosts(step)
   const total = totalOf(counts)
   if (total === 0) return null
-  return <span className="faint">{step.state === 'running' || step.state === 'failed' ? `${counts.succeeded.toLocaleString('en')} of ${count(total, 'host')}` : count(total, 'host')}</span>
+  return <span className="faint">{step.state === 'running' || (counts.succeeded > 0 && counts.succeeded < total) ? `${counts.succeeded.toLocaleString('en')} of ${count(total, 'host')} done` : count(total, 'host')}</span>
 }
 
 function Gates({ step, approval, alone }: { step: Step; approval: Approval | undefined; alone: string | undefined }) {
@@ -166,7 +175,7 @@ function Gates({ step, approval, alone }: { step: Step; approval: Approval | und
   return (
     <span className="gates">
       {(alone || (step.approval_policy !== 'none' && step.approval_policy !== 'automatic')) && (
-        <span title={gate} className={isUnusual ? 'tone-bad' : agreed ? 'tone-ok' : 'tone-wait'}>
+        <span title={gate} className={isUnusual ? 'tone-bad' : agreed ? 'tone-calm' : 'tone-wait'}>
           <Icon name="approvals" size={14} />
           <span className="unseen">{gate}</span>
         </span>
@@ -187,13 +196,13 @@ function StepDetail({ session, step, approval, alone, events, at, host, onHost }
   return (
     <div className="step-detail stack tight">
       <Command command={step.command} />
-      {step.detail && (
+      {step.detail && !step.hosts?.some((h) => h.detail && step.detail!.endsWith(h.detail)) && (
         <p className={step.state === 'failed' ? 'tone-bad' : 'muted'}>
           <UserText>{step.detail}</UserText>
         </p>
       )}
-      <StepHosts session={session} at={at} step={step} chosen={host} onChoose={onHost} />
-      <dl className="facts">
+      <StepHosts session={session} at={at} step={step} chosen={host} onChoose={(name) => onHost(name, step.step_number)} />
+      <dl className="facts small">
         <KeptFiles session={session} step={step} host={host} />
         {step.when && step.state !== 'skipped' && (
           <>
@@ -209,11 +218,11 @@ function StepDetail({ session, step, approval, alone, events, at, host, onHost }
             <dd>{rolloutText(step.rollout)}</dd>
           </>
         )}
-        {!step.ask && (
+        {!step.ask && !step.hosts?.length && (
           <>
             <dt>Runs on</dt>
             <dd>
-              {(step.hosts ?? []).length > 0 ? 'the host (no sandbox)' : <Where place={{ connector: step.connector }} />}
+              <Where place={{ connector: step.connector }} />
             </dd>
           </>
         )}
@@ -240,7 +249,6 @@ function StepDetail({ session, step, approval, alone, events, at, host, onHost }
           </>
         )}
         {approval && <Votes approval={approval} />}
-        <Sandbox step={step} />
         {step.credentials_used.length > 0 && (
           <>
             <dt>Credentials</dt>

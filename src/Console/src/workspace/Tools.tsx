@@ -15,8 +15,8 @@ export function Tools({ session, comments, onComment }: { session: Session; comm
     <span className="tools">
       <Follow session={session} />
       {onComment && (
-        <button type="button" className="button quiet small" aria-label={word} title={word} onClick={onComment}>
-          <Icon name="comment" size={15} /> {comments > 0 && comments}
+        <button type="button" className="button quiet small" onClick={onComment}>
+          <Icon name="comment" size={15} /> {word}
         </button>
       )}
       <Compare session={session} />
@@ -40,8 +40,8 @@ function CopyLink() {
     }
   }
   return (
-    <button type="button" className="button quiet small" aria-label={done ? 'Copied' : 'Copy link'} title="Copy link" onClick={() => void copy()}>
-      <Icon name={done ? 'check' : 'link'} size={15} />
+    <button type="button" className="button quiet small" onClick={() => void copy()}>
+      <Icon name={done ? 'check' : 'link'} size={15} /> {done ? 'Copied' : 'Copy link'}
     </button>
   )
 }

@@ -8,7 +8,7 @@ import { lookOf, sessionLooks } from '../design/states'
 import { count } from '../design/text'
 import { useKeys } from '../shell/keys'
 import { PageProblem } from '../shell/PageProblem'
-import { ApprovalBanner } from './ApprovalBanner'
+import { RunApproval } from './RunApproval'
 import { Question } from './Question'
 import { Comments } from './Comments'
 import { useComments } from './useComments'
@@ -16,7 +16,7 @@ import { Events } from './Events'
 import { Evidence } from './Evidence'
 import { errorLine, failedStep } from './failure'
 import { Header } from './Header'
-import { withHosts } from './hosts'
+import { hostsOfRun, withHosts } from './hosts'
 import { HostStrip } from './HostStrip'
 import { Output } from './Output'
 import { momentOf } from './moment'
@@ -29,6 +29,9 @@ import { useStream, type SessionStream } from './stream'
 import { Timeline } from './Timeline'
 import { TimeSlider } from './TimeSlider'
 import { Waiting } from './Waiting'
+import { HostGrid } from './HostGrid'
+import { RunFacts } from './RunFacts'
+import './header.css'
 import './workspace.css'
 
 const route = getRouteApi('/executions/$id')
@@ -43,6 +46,8 @@ const tabs = [
 
 /** The Events and Timeline tabs load a large run's whole history without asking if it has at most this many events. */
 const maxAutoLoadedEvents = 5000
+
+const maxGridHosts = 100
 
 type TabId = (typeof tabs)[number]['id']
 
@@ -114,6 +119,11 @@ function Workspace({ session, now, stream, problem, busy, onLoadAll }: Props) {
     setWriting(true)
     show('timeline')
   }
+  const hasManyHosts = isExcerpt(session) || hostsOfRun(session).length > maxGridHosts
+  const selectHost = (name: string, number: number) => {
+    const selected = host === name && step === number ? undefined : name
+    void navigate({ search: (s) => ({ ...s, step: number, host: selected, line: undefined, tab: undefined }), replace: true })
+  }
   const jump = () => {
     const failed = failedStep(session)
     if (!failed) return
@@ -132,23 +142,16 @@ function Workspace({ session, now, stream, problem, busy, onLoadAll }: Props) {
       <Header
         session={session}
         stream={stream}
-        then={then}
-        wait={at === undefined ? wait : undefined}
+        isPast={then !== undefined} wait={at === undefined ? wait : undefined}
         comments={comments.length}
         onError={jump}
         onComment={plain ? undefined : comment}
       />
-      {!plain && <TimeSlider now={now} stream={stream} at={at} />}
       {asked !== undefined && <PastNote at={asked} past={past} now={now} problem={problem} whole={tab === 'events' || tab === 'evidence'} />}
-      {approval && <ApprovalBanner key={approval.approval_id} session={now} approval={approval} />}
+      {approval && <RunApproval key={approval.approval_id} session={now} approval={approval} />}
       {question && <Question key={now.session_id} session={now} step={question} linked={linkedQuestion} />}
       {at === undefined && <Waiting wait={wait} />}
-      <HostStrip
-        session={session}
-        at={at}
-        chosen={host}
-        onChoose={(name, number) => void navigate({ search: (s) => ({ ...s, step: number, host: s.host === name ? undefined : name, line: undefined, tab: undefined }), replace: true })}
-      />
+      {hasManyHosts && <HostStrip session={session} at={at} chosen={host} onChoose={selectHost} />}
       <div className="panes">
         <StepsPane follow={follow && at === undefined} current={live(now) ? now.current_step : null}>
           <Steps
@@ -159,11 +162,14 @@ function Workspace({ session, now, stream, problem, busy, onLoadAll }: Props) {
             chosen={open}
             host={host}
             onChoose={choose}
-            onHost={(name) => void navigate({ search: (s) => ({ ...s, step: open, host: s.host === name ? undefined : name, line: undefined, tab: undefined }), replace: true })}
+            onHost={selectHost}
           />
+          <RunFacts session={session} then={then} />
         </StepsPane>
         <section className="detail-pane" aria-label="Details" ref={details}>
+          {!hasManyHosts && <HostGrid session={session} selectedHost={host} selectedStep={step} onSelect={selectHost} />}
           {!plain && <Tabs tabs={tabs} value={tab} onChange={show} label="Details" />}
+          {!plain && (tab === 'timeline' || at !== undefined) && <TimeSlider now={now} stream={stream} at={at} />}
           {stream.after > 0 && tab !== 'evidence' && (tab !== 'output' || now.steps.some((s) => s.started_at)) && (
             <p className="partial-history small muted">
               Only the latest events and those of the selected step are loaded.{' '}

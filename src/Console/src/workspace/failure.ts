@@ -44,7 +44,7 @@ export function explanation(step: Step): string | undefined {
 /** The line of the output that says why a step failed; -1 when none does. */
 export const errorLine = (log: Log, step: Step): number => log.findError(step.step_number, step.attempt, failedHosts(step).map((h) => h.host))
 
-export const beyondExit = (detail: string | null | undefined) => detail?.replace(/^exit code \d+, expected 0(: )?/, '').trim() || undefined
+export const beyondExit = (detail: string | null | undefined) => detail?.replace(/^(?:([\w.-]+: )exit code \d+, expected 0: |exit code \d+, expected 0(?:: )?)/, '$1').trim() || undefined
 
 /** A line without its colours. */
 export const plainLine = (line: string): string =>

@@ -4,6 +4,8 @@ import { Kind, type Log } from './log'
 export interface Filter {
   step: number | undefined
   stream: 'all' | 'stdout' | 'stderr'
+  /** Whether to omit lines such as "Step 4 started". */
+  hidesLifecycle?: boolean
   /** Only what this host printed. */
   host?: string | undefined
   /** Only what was there after this event. */
@@ -23,7 +25,7 @@ export class FilteredLog {
   constructor(log: Log, filter: Filter) {
     this.log = log
     this.filter = filter
-    this.whole = filter.step === undefined && filter.stream === 'all' && filter.host === undefined
+    this.whole = filter.step === undefined && filter.stream === 'all' && filter.host === undefined && !filter.hidesLifecycle
   }
 
   get length(): number {
@@ -57,6 +59,7 @@ export class FilteredLog {
     if (step !== undefined && this.log.step(line) !== step) return false
     if (host !== undefined && this.log.host(line) !== host) return false
     const kind = this.log.kind(line)
+    if (kind === Kind.Mark && this.filter.hidesLifecycle) return false
     return stream === 'all' || kind === (stream === 'stderr' ? Kind.Stderr : Kind.Stdout)
   }
 }

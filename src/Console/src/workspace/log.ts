@@ -42,6 +42,7 @@ export class Log {
   /** Where each failed attempt of a step ended. */
   private readonly failures = new Map<string, number>()
   private event = 0
+  private isRollbackEvent = false
 
   get length(): number {
     return this.texts.length
@@ -49,7 +50,7 @@ export class Log {
 
   at(index: number): Line {
     const info = this.info[index]!
-    return { kind: info & 3, step: info >> 2, text: this.texts[index]!, host: this.host(index), number: this.numbers[index]!, at: this.times[index]! }
+    return { kind: info & 3, step: info >> 3, text: this.texts[index]!, host: this.host(index), number: this.numbers[index]!, at: this.times[index]! }
   }
 
   text(index: number): string {
@@ -65,7 +66,11 @@ export class Log {
   }
 
   step(index: number): number {
-    return this.info[index]! >> 2
+    return this.info[index]! >> 3
+  }
+
+  isRollback(index: number): boolean {
+    return (this.info[index]! & 4) !== 0
   }
 
   /** Where a step's line stands; -1 when it is not there (yet). */
@@ -101,6 +106,7 @@ export class Log {
 
   add(event: SessionEvent): void {
     this.event = event.event_id
+    this.isRollbackEvent = !!event.payload['is_rollback'] || event.event.startsWith('execution.rollback.')
     const step = event.step_number ?? 0
     const at = Date.parse(event.timestamp)
     const payload = event.payload
@@ -160,7 +166,7 @@ export class Log {
       this.times = grown(this.times, new Float64Array(index * 2))
       this.origins = grown(this.origins, new Int32Array(index * 2))
     }
-    this.info[index] = (step << 2) | kind
+    this.info[index] = (step << 3) | (this.isRollbackEvent ? 4 : 0) | kind
     this.numbers[index] = number
     this.times[index] = at
     this.events[index] = this.event

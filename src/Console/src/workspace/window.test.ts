@@ -3,7 +3,7 @@ import { highest, rowHeight, topOf, windowOf } from './window'
 
 describe('windowOf', () => {
   it('shows what is in sight and a little around', () => {
-    expect(windowOf(1000, 190, 380)).toEqual({ first: 5, last: 35, offset: 95, total: 19_000 })
+    expect(windowOf(1000, 240, 480)).toEqual({ first: 5, last: 35, offset: 120, total: 24_000 })
     expect(windowOf(3, 0, 380)).toMatchObject({ first: 0, last: 3, offset: 0 })
   })
   it('reaches the first and the last of a million rows', () => {

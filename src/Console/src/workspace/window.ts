@@ -1,6 +1,6 @@
-export const rowHeight = 19
+export const rowHeight = 24
 
-// Browsers cut elements that are higher than some 17 to 33 million pixels; a million rows are 19.
+// Browsers cut elements that are higher than some 17 to 33 million pixels; a million rows are 24.
 export const highest = 12_000_000
 
 /** Which rows are seen when a scroll container stands at `top`. Beyond the highest element, positions are scaled: its end is still the last row. */

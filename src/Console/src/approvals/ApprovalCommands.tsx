@@ -1,0 +1,68 @@
+import type { ReactNode } from 'react'
+import type { ApprovalItem } from '../api/shapes'
+import type { ApprovalStep, NamedValue } from '../api/wire'
+import { Command } from '../design/Command'
+import { Fields } from '../design/Fields'
+import { Mark } from '../design/Mark'
+import { count } from '../design/text'
+import { fileTexts, otherTargets } from '../design/Where'
+import { UserText } from '../workspace/UserText'
+import { describePlace } from './places'
+import { getReversibility, reversibilityLooks } from './reversibility'
+import { stepsOf } from './steps'
+
+/** Fields that describe how Cavra previews and restores a step. They are under Details. */
+export const isMechanism = (field: NamedValue): boolean => field.name === 'preview' || field.name === 'restores'
+
+function listFields(step: ApprovalStep): NamedValue[] {
+  const access = [
+    ...otherTargets(step.targets, step.hosts ?? []).filter((target) => !step.hosts?.length && !target.startsWith('kube:')),
+    ...step.writable.map((path) => `writes to ${path}`),
+    ...(step.hosts?.length ? [] : step.network.map((address) => `connects to ${address}`)),
+    ...fileTexts(step.files),
+  ]
+  const fields = (step.fields ?? []).filter((field) => !isMechanism(field))
+  return [
+    ...fields.map((field) => (field.name === 'become' ? { ...field, name: 'runs as' } : field)),
+    ...(access.length > 0 ? [{ name: 'access', value: access.join(' · ') }] : []),
+  ]
+}
+
+const includesField = (fields: readonly NamedValue[], { name, value }: NamedValue) =>
+  fields.some((field) => field.name === name && field.value === value)
+
+/** Every command in full, with its rollback. Settings that all steps share are listed once. */
+export function ApprovalCommands({ item }: { item: ApprovalItem }): ReactNode {
+  const steps = stepsOf(item)
+  const fields = steps.map(({ about }) => (about ? listFields(about) : []))
+  const shared = steps.length > 1 ? fields[0]!.filter((field) => fields.every((others) => includesField(others, field))) : []
+  const hasSeveralPlaces = new Set(item.steps.map(describePlace)).size > 1
+  return (
+    <div className="stack tight">
+      <h3>{count(steps.length, 'command')}</h3>
+      <Settings fields={shared} />
+      <ol className="review-commands" aria-label="Commands">
+        {steps.map(({ number, command, about }, index) => (
+          <li key={number}>
+            <div className="review-step small">
+              <span className="grow">
+                <span className="faint">Step {number}</span> {about && item.runbook_id !== 'command' && <UserText>{about.name}</UserText>}
+                {about && hasSeveralPlaces && <span className="faint"> on {describePlace(about)}</span>}
+              </span>
+              {about && <Mark look={reversibilityLooks[getReversibility(about)]} />}
+            </div>
+            <Command command={command} inline />
+            {about?.rollback && !about.rollback.automatic && (
+              <div className="review-rollback small">
+                Rollback{about.rollback.become && ` as ${about.rollback.become}`}: <Command command={about.rollback.command} inline />
+              </div>
+            )}
+            <Settings fields={fields[index]!.filter((field) => !includesField(shared, field))} />
+          </li>
+        ))}
+      </ol>
+    </div>
+  )
+}
+
+const Settings = ({ fields }: { fields: readonly NamedValue[] }) => fields.length > 0 && <dl className="facts small"><Fields fields={fields} /></dl>

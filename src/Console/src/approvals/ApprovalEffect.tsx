@@ -1,0 +1,52 @@
+import { useMemo, type ReactNode } from 'react'
+import type { ApprovalItem } from '../api/shapes'
+import type { StepFinding } from '../api/wire'
+import { Note } from '../design/Mark'
+import { Ago } from '../design/Time'
+import { countChanges, parsePreview, sortChanges } from '../diff/changes'
+import { Diff, DiffLines, DiffTotals } from '../diff/Diff'
+import { formatSteps } from './ApprovalSummary'
+import { findField } from './places'
+
+export const listPreviews = (item: ApprovalItem): StepFinding[] =>
+  (item.findings?.steps ?? []).filter((step) => step.is_preview).sort((a, b) => a.step_number - b.step_number)
+
+/** What the steps would change, according to their previews. */
+export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
+  const previews = listPreviews(item)
+  const { changes, allHosts } = useMemo(() => readChanges(item), [item])
+  if (previews.length === 0) return null
+  const truncated = previews.filter((step) => step.has_more).map((step) => step.step_number)
+  const isPartial = truncated.length > 0 || item.findings?.has_more_previews
+  const unpreviewed = item.steps.filter((step) => !step.read_only && !findField(step, 'preview'))
+  return (
+    <div className="stack tight" role="group" aria-label="Planned changes">
+      <div className="row wrap">
+        <h3>Changes</h3>
+        <DiffTotals totals={countChanges(changes).map(([action, total]) => [action, isPartial ? `at least ${total}` : total])} />
+      </div>
+      {isPartial && (
+        <Note tone="wait" icon="waiting">
+          Your approval also covers changes that are not shown here. See the output of{' '}
+          {item.findings?.has_more_previews ? 'the earlier steps' : `step ${truncated.join(', ')}`} for the rest.
+        </Note>
+      )}
+      {changes.map(({ action, name, hosts, lines }, index) => (
+        <Diff key={index} action={action} name={name} place={hosts === allHosts ? '' : hosts}>
+          <DiffLines lines={lines} />
+        </Diff>
+      ))}
+      {unpreviewed.length > 0 && <p className="small tone-wait">{formatSteps(unpreviewed)} may make other changes, which were not previewed.</p>}
+      <p className="small faint">
+        Previewed <Ago at={previews[0]!.ended_at} />. A step stops if its changes no longer match.
+      </p>
+    </div>
+  )
+}
+
+function readChanges(item: ApprovalItem) {
+  const hosts = new Set(item.steps.flatMap((step) => step.hosts ?? []))
+  const hasUnlistedHosts = item.steps.some((step) => (step.host_count ?? 0) > (step.hosts?.length ?? 0))
+  const changes = listPreviews(item).flatMap((step) => parsePreview(step.output, (name) => hasUnlistedHosts || hosts.has(name)))
+  return { changes: sortChanges(changes), allHosts: [...hosts].sort().join(', ') }
+}

@@ -1,0 +1,83 @@
+import type { ReactNode } from 'react'
+import { useMe } from '../api/session'
+import type { ApprovalItem } from '../api/shapes'
+import { Note } from '../design/Mark'
+import { Ago, Countdown } from '../design/Time'
+import { Rules } from '../workspace/Rules'
+import { UserText } from '../workspace/UserText'
+import { ApprovalCommands } from './ApprovalCommands'
+import { ApprovalDetails } from './ApprovalDetails'
+import { ApprovalEffect, listPreviews } from './ApprovalEffect'
+import { ApprovalSummary } from './ApprovalSummary'
+import { DecisionBar } from './DecisionBar'
+import { glassFor, useBreakGlass } from './glass'
+import { findField } from './places'
+import { Notes, Voter } from './Votes'
+import './approvals.css'
+
+const unknownProgramRule = 'scope.unknown-program'
+
+interface ApprovalReviewProps {
+  item: ApprovalItem
+  isOpen: boolean
+  isDestructive?: boolean
+  /** Repeats the ticket beside the buttons, for pages with several requests. */
+  showsTicket?: boolean
+  /** Context that is not part of the approval. */
+  children?: ReactNode
+}
+
+/** An approval request in reading order: the summary, the effect, the commands and the decision. */
+export function ApprovalReview({ item, isOpen, isDestructive = false, showsTicket = false, children }: ApprovalReviewProps): ReactNode {
+  const previews = listPreviews(item)
+  // A diff of every change says what the programs do, whether or not they are on the allow-list.
+  const isExplained =
+    previews.length > 0 &&
+    previews.every((step) => !/^(Warning:|Incomplete preview|This preview may be incomplete)/m.test(step.output)) &&
+    item.steps.every((step) => step.read_only || findField(step, 'preview'))
+  const rules = item.rules.map((rule) =>
+    isExplained && rule.id === unknownProgramRule ? { ...rule, reason: 'The command is not on the allow-list.' } : rule,
+  )
+  const warnings = previews.length > 0 ? [] : rules.filter((rule) => rule.id === unknownProgramRule)
+  return (
+    <>
+      <div className="review">
+        <ApprovalSummary item={item} isOpen={isOpen} isDestructive={isDestructive} />
+        {isOpen && <BreakGlassNote item={item} />}
+        <div className="review-columns">
+          <ApprovalEffect item={item} />
+          <ApprovalCommands item={item} />
+        </div>
+        {warnings.length > 0 && <div className="small tone-wait"><Rules rules={warnings} /></div>}
+        {children}
+        {item.votes.map((vote) => (
+          <p key={vote.by}>
+            {vote.approved ? 'Approved' : 'Rejected'} <Ago at={vote.at} /> by <Voter quorum={item.quorum} vote={vote} />
+            <Notes vote={vote} />
+          </p>
+        ))}
+        <ApprovalDetails item={item} rules={rules} />
+      </div>
+      {isOpen && <DecisionBar item={item} showsTicket={showsTicket} />}
+    </>
+  )
+}
+
+function BreakGlassNote({ item }: { item: ApprovalItem }) {
+  const me = useMe()
+  const access = glassFor(useBreakGlass().data?.items, item.ticket_id)
+  if (!access) return null
+  const isOverriding = item.eligible && me.can('admin') && !me.can('approver')
+  return (
+    <Note tone="bad" icon="glass">
+      <strong>Break-glass access is active for this ticket (<Countdown to={access.expires_at} /> left).</strong>{' '}
+      {isOverriding
+        ? 'You are overriding the usual approvers. Your decision will be flagged for audit.'
+        : 'Admins can approve or reject this step without the usual approvers.'}
+      <p className="muted">
+        <UserText>{access.requested_by}</UserText>
+        {access.confirmed_by && <> and <UserText>{access.confirmed_by}</UserText></>}: <UserText>{access.reason}</UserText>
+      </p>
+    </Note>
+  )
+}

@@ -1,0 +1,89 @@
+import type { ReactNode } from 'react'
+import { useApprovalHosts } from '../api/queries'
+import type { ApprovalItem } from '../api/shapes'
+import type { ApprovalStep } from '../api/wire'
+import { Icon } from '../design/Icon'
+import { Chip, Mark, Note } from '../design/Mark'
+import { environmentTones } from '../design/states'
+import { count } from '../design/text'
+import { HostNames, hostTexts, rolloutText } from '../design/Where'
+import { askerOf, sourceNames } from '../workspace/origin'
+import { Purpose } from '../workspace/Purpose'
+import { UserText } from '../workspace/UserText'
+import { describePlaces } from './places'
+import { summarizeReversibility } from './reversibility'
+import { groupSteps, stepNumbers } from './steps'
+
+/** Says who wants to do what, where and why, and whether it can be undone. */
+export function ApprovalSummary({ item, isOpen, isDestructive }: { item: ApprovalItem; isOpen: boolean; isDestructive: boolean }): ReactNode {
+  const undo = item.steps.length > 0 && summarizeReversibility(item.steps)
+  return (
+    <div className="stack tight">
+      <Sentence item={item} isOpen={isOpen} />
+      <Purpose origin={item.origin} />
+      {item.requester_problem && <Note tone="bad" icon="failed"><UserText>{item.requester_problem}</UserText></Note>}
+      <Hosts item={item} />
+      <p className="review-verdict">
+        {undo && <Mark look={undo} />}
+        {undo && <span className="muted">{undo.detail}</span>}
+        {isDestructive && <Chip tone="bad">Destructive</Chip>}
+        {item.blast_radius === 'high' && <Chip tone="bad">High blast radius</Chip>}
+      </p>
+    </div>
+  )
+}
+
+function Sentence({ item, isOpen }: { item: ApprovalItem; isOpen: boolean }) {
+  const { source, name } = askerOf(item)
+  const places = describePlaces(item.steps)
+  return (
+    <h2 className="review-sentence">
+      {source !== 'person' && `The ${sourceNames[source]} `}
+      <strong><UserText>{name}</UserText></strong>
+      {item.requested_by_owner && <> (owner: <UserText>{item.requested_by_owner}</UserText>)</>}
+      {isOpen ? ' wants to ' : ' asked to '}
+      {item.runbook_id !== 'undo' && 'run '}
+      <strong><UserText>{describeSubject(item)}</UserText></strong>
+      {places && <> on <strong>{places}</strong></>} in <strong className={`tone-${environmentTones[item.environment]}`}>{item.environment}</strong>
+      {item.origin?.reason ? <>: “<UserText>{item.origin.reason}</UserText>”</> : '.'}
+    </h2>
+  )
+}
+
+function describeSubject({ runbook_id: runbook, title, step_numbers: steps }: ApprovalItem): string {
+  if (runbook === 'command') return count(steps.length, 'command')
+  return runbook === 'undo' ? title.replace(/^Undo/, 'undo') : title
+}
+
+function Hosts({ item }: { item: ApprovalItem }) {
+  const steps = item.steps.filter((step) => step.hosts?.length)
+  const groups = groupSteps(steps, (step) => JSON.stringify([step.hosts, step.host_count]))
+  // A single host is named in the sentence or beside its command.
+  return groups.filter((group) => group[0]!.hosts!.length > 1).map((group) => {
+    const first = group[0]!
+    const rollouts = new Set(group.flatMap((step) => (step.rollout && !step.read_only ? rolloutText(step.rollout) : [])))
+    return (
+      <div key={first.step_number} className="review-hosts">
+        <Icon name="hosts" size={15} />
+        <div>
+          {group.length < item.steps.length && <span className="muted">{formatSteps(group)}: </span>}
+          <HostNames hosts={first.hosts!} number={first.host_count ?? first.hosts!.length} all={() => <AllHosts item={item} steps={group} />} />
+          { rollouts.size === 1 && <span className="muted"> · {[...rollouts][0]}</span>}
+        </div>
+      </div>
+    )
+  })
+}
+
+export const formatSteps = (steps: readonly ApprovalStep[]): string =>
+  `${steps.length > 1 ? 'Steps' : 'Step'} ${stepNumbers(steps.map((step) => step.step_number))}`
+
+/** Loads the full host lists, which can differ between steps whose first hosts are the same. */
+export function AllHosts({ item, steps }: { item: ApprovalItem; steps: readonly ApprovalStep[] }): ReactNode {
+  const { data, error } = useApprovalHosts(item.session_id, item.approval_id)
+  if (error) return <span className="tone-bad">Could not load the host names: {error.message}</span>
+  if (!data) return 'Loading…'
+  const listHosts = (step: ApprovalStep) => hostTexts(step).join(', ')
+  const groups = groupSteps(data.filter((full) => steps.some((step) => step.step_number === full.step_number)), listHosts)
+  return groups.map((group) => `${groups.length > 1 ? `${formatSteps(group)}: ` : ''}${listHosts(group[0]!)}`).join('; ')
+}

@@ -1,0 +1,88 @@
+import { useMutation } from '@tanstack/react-query'
+import { useRef, useState, type ReactNode } from 'react'
+import { useCommands } from '../api/commands'
+import type { ApprovalItem } from '../api/shapes'
+import { Icon } from '../design/Icon'
+import { Wrong } from '../design/Mark'
+import { Countdown } from '../design/Time'
+import { useKeys } from '../shell/keys'
+import { toast } from '../shell/toasts'
+import { People } from '../workspace/People'
+import { UserText } from '../workspace/UserText'
+import { obstacleText, quorumProgress, quorumText } from './quorum'
+import { RoleChoice, useRole } from './RoleChoice'
+import { SwitchIdentity } from './SwitchIdentity'
+import { count } from '../design/text'
+import { stepsOf } from './steps'
+
+/** Approve and Reject, which stay at the bottom of the screen while the request scrolls. */
+export function DecisionBar({ item, showsTicket }: { item: ApprovalItem; showsTicket: boolean }): ReactNode {
+  return (
+    <div className={item.eligible ? 'decision-bar sticky' : 'decision-bar'}>
+      <p className="decision-status small">
+        {showsTicket && <><UserText>{item.ticket_id}</UserText> · </>}
+        {count(stepsOf(item).length, 'command')} · <strong>Needs {quorumText(item.quorum)}</strong>
+        {item.votes.length > 0 && ` (${quorumProgress(item.quorum, item.votes)})`}
+        {item.expires_at && <> · <Countdown to={item.expires_at} /> left</>}
+      </p>
+      {item.eligible ? (
+        <VoteForm item={item} />
+      ) : (
+        <>
+          <p className="decision-comment muted">
+            {obstacleText(item.ineligible_reason ?? 'not_eligible')}
+            {item.may_decide.length > 0 && <> Approvers: <People names={item.may_decide} />.</>}
+          </p>
+          <SwitchIdentity approval={item.approval_id} />
+        </>
+      )}
+    </div>
+  )
+}
+
+function VoteForm({ item }: { item: ApprovalItem }) {
+  const commands = useCommands()
+  const [comment, setComment] = useState('')
+  const field = useRef<HTMLTextAreaElement>(null)
+  const { asks: needsRole, isKnown, role, setRole } = useRole(item.ticket_id)
+  useKeys({ a: () => field.current?.focus() })
+  const vote = useMutation({
+    mutationFn: async (approved: boolean) => {
+      const notes = comment.trim()
+      if (!approved && !notes) {
+        field.current?.focus()
+        throw new Error('Add a comment that tells the requester why you are rejecting this step.')
+      }
+      if (needsRole && !role) throw new Error('Select a role for this review.')
+      const request = { session: item.session_id, step: item.step_numbers[0]!, approval: item.approval_id, digest: item.digest }
+      await commands.vote({ ...request, approved, notes, role })
+      toast(approved ? 'ok' : 'bad', approved ? 'completed' : 'failed', approved ? 'Approved.' : 'Rejected.')
+    },
+  })
+  const isDisabled = vote.isPending || !isKnown
+  return (
+    <>
+      {needsRole && <RoleChoice role={role} choose={setRole} />}
+      <Wrong>{vote.error?.message}</Wrong>
+      <textarea
+        ref={field}
+        className="input decision-comment"
+        aria-label="Comment"
+        aria-invalid={vote.isError}
+        placeholder="Comment (required to reject)"
+        rows={Math.min(4, comment.split('\n').length)}
+        maxLength={2000}
+        value={comment}
+        onChange={(event) => setComment(event.target.value)}
+      />
+      <div className="decision-buttons">
+        <button type="button" className="button danger" disabled={isDisabled} onClick={() => vote.mutate(false)}>
+          <Icon name="close" /> Reject
+        </button>
+        <button type="button" className="button primary" disabled={isDisabled} onClick={() => vote.mutate(true)}>
+          <Icon name="check" /> Approve
+        </button>
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,45 @@
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useId, useState, type ReactNode } from 'react'
+import { get } from '../api/request'
+import { usePause } from '../design/usePause'
+
+/** A text field that suggests targets from the inventory once it has had the focus. */
+export function TargetPicker({ value, onChange }: { value: string; onChange: (value: string) => void }): ReactNode {
+  const listId = useId()
+  const [enabled, setEnabled] = useState(false)
+  const text = usePause(/^[\w.-]{0,100}$/.test(value) ? value : '')
+  const hosts = useQuery({
+    queryKey: ['hosts', 'suggested', text],
+    queryFn: ({ signal }) => get('/api/v1/hosts', { params: { query: { text, limit: 20 } }, signal }),
+    placeholderData: keepPreviousData,
+    enabled,
+  }).data?.items
+  const clusters = useQuery({
+    queryKey: ['kube-clusters', 'suggested'],
+    queryFn: ({ signal }) => get('/api/v1/kube-clusters', { params: { query: { limit: 100 } }, signal }),
+    enabled,
+  }).data?.items
+  const labels = new Set(hosts?.flatMap((host) => Object.entries(host.labels).map((label) => label.join('='))))
+  return (
+    <>
+      <input
+        className="input mono"
+        aria-label="Target"
+        placeholder="Host, cluster or database"
+        list={listId}
+        autoComplete="off"
+        autoCapitalize="off"
+        spellCheck={false}
+        data-first
+        value={value}
+        onFocus={() => setEnabled(true)}
+        onChange={(event) => onChange(event.target.value)}
+      />
+      <datalist id={listId}>
+        {clusters?.map(({ name, environment }) => <option key={name} value={`cluster:${name}`}>{`${name} in ${environment}`}</option>)}
+        {hosts?.map(({ name, environment }) => <option key={name} value={name}>{`${name} in ${environment}`}</option>)}
+        {[...labels].map((label) => <option key={label} value={label}>{`Hosts with ${label}`}</option>)}
+      </datalist>
+    </>
+  )
+}

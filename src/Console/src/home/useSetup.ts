@@ -1,0 +1,31 @@
+import { useQueries } from '@tanstack/react-query'
+import { briefList } from '../api/brief'
+import { get } from '../api/request'
+
+export type SetupTask = 'preset' | 'target' | 'channel' | 'command' | 'colleague'
+
+const firstItem = { params: { query: { limit: 1 } } }
+const hasItems = async (page: Promise<{ items: unknown[] }>, minimum = 1) => (await page).items.length >= minimum
+
+/** Each check has the query key of the list that it reads, so that it is refreshed with that list. */
+const checks: [task: SetupTask, key: string, check: () => Promise<boolean>][] = [
+  ['preset', 'policy', async () => (await get('/api/v1/policy')).kept !== 'shipped'],
+  ['target', 'hosts', () => hasItems(get('/api/v1/hosts', firstItem))],
+  ['target', 'kube-clusters', () => hasItems(get('/api/v1/kube-clusters', firstItem))],
+  ['channel', 'notifications', () => hasItems(get('/api/v1/notification-channels'))],
+  ['command', 'sessions', () => hasItems(get('/api/v1/executions', { params: { query: { limit: 1, ...briefList } } }))],
+  ['colleague', 'people', () => hasItems(get('/api/v1/people', { params: { query: { limit: 2 } } }), 2)],
+]
+
+/** Returns the tasks that are done, or undefined until all are known. A check that has passed is not repeated. */
+export function useSetup(): Set<SetupTask> | undefined {
+  const results = useQueries({
+    queries: checks.map(([, key, queryFn]) => ({
+      queryKey: [key, { isSetupCheck: true }],
+      queryFn,
+      enabled: (query: { state: { data: unknown } }) => query.state.data !== true,
+    })),
+  })
+  if (results.some((result) => result.data === undefined)) return undefined
+  return new Set(checks.filter((_, index) => results[index]!.data).map(([task]) => task))
+}

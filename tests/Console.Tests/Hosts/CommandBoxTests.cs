@@ -1,0 +1,70 @@
+using Cavra.Actors.ConsoleTests.Browser;
+using Cavra.Actors.ConsoleTests.Pages;
+using Cavra.Actors.Testing.Ssh;
+using Microsoft.Playwright;
+
+namespace Cavra.Actors.ConsoleTests.Hosts;
+
+/// <summary>Tests commands from the command box on real hosts, and the Undo button.</summary>
+[Collection(ConsoleCollection.Name)]
+public sealed class CommandBoxTests(ConsoleFixture fixture)
+{
+    private const string Settings = "/home/deploy/undo.conf";
+
+    [SshHostsFact]
+    public async Task Palette_ReadOnlyCommand_RunsAndShowsItsOutput()
+    {
+        await using var person = await fixture.SignInAsync("operator");
+        await person.Page.GotoAsync("/runbooks");
+        await person.WaitUntilLoadedAsync();
+
+        await person.Page.Keyboard.PressAsync("Control+k");
+        await person.Page.Keyboard.TypeAsync("cat /etc/motd");
+        await person.Page.GetByRole(AriaRole.Option, new() { Name = "as a command" }).ClickAsync();
+        await person.Page.GetByLabel("Target").FillAsync("host-2");
+        await ClickAsync(person, "Run (read-only)");
+
+        await person.Page.GetByRole(AriaRole.Dialog).GetByText("Welcome to host-2.").WaitForAsync();
+        (await PageQualityChecker.FindAccessibilityViolationsAsync(person.Page, "'dialog'", "command box")).ShouldBeEmpty();
+    }
+
+    [SshHostsFact]
+    public async Task Undo_ChangeFromHome_RestoresTheFileOnlyAfterApproval()
+    {
+        await fixture.Hosts!.RunCommandAsync("host-1", $"echo size=10 >{Settings}");
+        await using var person = await fixture.SignInAsync("operator");
+        await using var approver = await fixture.SignInAsync("approver");
+        await person.Page.GotoAsync("/");
+        var box = person.Page.GetByRole(AriaRole.Region, new() { Name = "Run a command" });
+        await box.GetByLabel("Target").FillAsync("host-1");
+        await box.GetByLabel("Command or query").FillAsync($"sed -i s/10/20/ {Settings}");
+        await box.GetByLabel("Rollback command").FillAsync("auto");
+        await box.GetByText("Can be undone").WaitForAsync();
+        await ClickAsync(person, "Request approval and run");
+        await box.GetByRole(AriaRole.Link, new() { Name = "Review run" }).ClickAsync();
+        await ApproveAsync(person, approver);
+
+        await ClickAsync(person, "Undo");
+        await person.Page.GetByRole(AriaRole.Dialog).GetByLabel("Reason").FillAsync("The pool is too large.");
+        await ClickAsync(person, "Preview the undo");
+
+        await person.Page.Locator(".diff-added", new() { HasText = "size=10" }).WaitForAsync();
+        (await ReadSettingsAsync()).ShouldBe("size=20\n");
+        (await PageQualityChecker.FindProblemsAsync(person, "console-undo")).ShouldBeEmpty();
+        await ApproveAsync(person, approver);
+        (await ReadSettingsAsync()).ShouldBe("size=10\n");
+    }
+
+    private static Task ClickAsync(BrowserUser person, string button) =>
+        person.Page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
+
+    private static async Task ApproveAsync(BrowserUser requester, BrowserUser approver)
+    {
+        await requester.WaitForStateAsync("Waiting for approval");
+        await approver.Page.GotoAsync(requester.Page.Url);
+        await ClickAsync(approver, "Approve");
+        await requester.WaitForStateAsync("Completed");
+    }
+
+    private async Task<string> ReadSettingsAsync() => (await fixture.Hosts!.RunCommandAsync("host-1", $"cat {Settings}")).Output;
+}
