@@ -79,6 +79,16 @@ const hosts = createRoute({
 })
 const clusters = createRoute({ getParentRoute: () => root, path: '/clusters', component: lazyRouteComponent(() => patiently(() => import('./clusters/ClustersPage')), 'ClustersPage') })
 const cluster = createRoute({ getParentRoute: () => root, path: '/clusters/$name', component: lazyRouteComponent(() => patiently(() => import('./clusters/ClusterPage')), 'ClusterPage') })
+const databases = createRoute({
+  getParentRoute: () => root,
+  path: '/databases',
+  component: lazyRouteComponent(() => patiently(() => import('./databases/DatabasesPage')), 'DatabasesPage'),
+})
+const database = createRoute({
+  getParentRoute: () => root,
+  path: '/databases/$name',
+  component: lazyRouteComponent(() => patiently(() => import('./databases/DatabasePage')), 'DatabasePage'),
+})
 const host = createRoute({ getParentRoute: () => root, path: '/hosts/$name', component: lazyRouteComponent(() => patiently(() => import('./hosts/HostPage')), 'HostPage') })
 const credentials = createRoute({ getParentRoute: () => root, path: '/credentials', validateSearch: reading({ id: text }), component: lazyRouteComponent(() => patiently(() => import('./credentials/CredentialsPage')), 'CredentialsPage') })
 const notifications = createRoute({ getParentRoute: () => root, path: '/notifications', component: lazyRouteComponent(() => patiently(() => import('./notifications/NotificationsPage')), 'NotificationsPage') })
@@ -153,7 +163,7 @@ export const router = createRouter({
   // Any web server shows the demo, also one that knows a single page.
   ...(isDemo ? { history: createHashHistory() } : {}),
   basepath: base,
-  routeTree: root.addChildren([home, sessions, start, compare, session, investigations, investigation, approvals, workers, hosts, host, clusters, cluster, credentials, notifications, onCall, retention, schedules, hooks, sources, accounts, agents, people, runbooks, runbook, glass, settings, operations, policy, audit, assurance]),
+  routeTree: root.addChildren([home, sessions, start, compare, session, investigations, investigation, approvals, workers, hosts, host, clusters, cluster, databases, database, credentials, notifications, onCall, retention, schedules, hooks, sources, accounts, agents, people, runbooks, runbook, glass, settings, operations, policy, audit, assurance]),
   parseSearch,
   stringifySearch,
   defaultPreload: 'intent',

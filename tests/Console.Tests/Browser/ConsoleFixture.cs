@@ -41,6 +41,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
             ["CAVRA_CONNECTORS__HOOK__URL"] = Receiver.Address + "/hook",
             ["CAVRA_CONNECTORS__HOOK__ASSURANCE"] = "true",
             ["CAVRA_CLUSTER__DASHBOARD"] = "true",
+            ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
         });
         using var admin = Installation.CreateClient("admin");
         foreach (var (id, yaml) in ConsoleTestRunbooks.All) await ConsoleTestRunbooks.SaveRunbookAsync(admin, id, yaml);

@@ -23,7 +23,8 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
     // Other roles see these pages without the controls.
     private static readonly (string Address, string Name)[] AdminPages =
     [
-        ("/runbooks/rb-gated?edit=1", "editor"), ("/hosts", "hosts"), ("/clusters", "clusters"), ("/accounts", "accounts"),
+        ("/runbooks/rb-gated?edit=1", "editor"), ("/hosts", "hosts"), ("/clusters", "clusters"),
+        ("/databases", "databases"), ("/accounts", "accounts"),
         ("/accounts?name=disk-triage-of-the-payments-team", "account"), ("/accounts?name=ci", "account-disabled"), ("/break-glass", "break-glass"),
         ("/settings", "settings"), ("/people", "people"), ("/agents", "agents"), ("/policy", "policy"), ("/sources", "sources"),
         ("/notifications", "notifications"), ("/operations", "advanced"),

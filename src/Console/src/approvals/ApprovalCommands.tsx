@@ -7,7 +7,7 @@ import { Mark } from '../design/Mark'
 import { count } from '../design/text'
 import { fileTexts, otherTargets } from '../design/Where'
 import { UserText } from '../workspace/UserText'
-import { describePlace } from './places'
+import { describePlace, findField } from './places'
 import { getReversibility, reversibilityLooks } from './reversibility'
 import { stepsOf } from './steps'
 
@@ -18,7 +18,7 @@ function listFields(step: ApprovalStep): NamedValue[] {
   const access = [
     ...otherTargets(step.targets, step.hosts ?? []).filter((target) => !step.hosts?.length && !target.startsWith('kube:')),
     ...step.writable.map((path) => `writes to ${path}`),
-    ...(step.hosts?.length ? [] : step.network.map((address) => `connects to ${address}`)),
+    ...(step.hosts?.length || findField(step, 'database') || findField(step, 'cluster') ? [] : step.network.map((address) => `connects to ${address}`)),
     ...fileTexts(step.files),
   ]
   const fields = (step.fields ?? []).filter((field) => !isMechanism(field))

@@ -1,6 +1,8 @@
 import { useMemo, type ReactNode } from 'react'
 import type { ApprovalItem } from '../api/shapes'
 import type { StepFinding } from '../api/wire'
+import { DeferredSqlResult } from '../databases/StepRows'
+import { Command } from '../design/Command'
 import { Note } from '../design/Mark'
 import { Ago } from '../design/Time'
 import { countChanges, parsePreview, sortChanges } from '../diff/changes'
@@ -10,6 +12,10 @@ import { findField } from './places'
 
 export const listPreviews = (item: ApprovalItem): StepFinding[] =>
   (item.findings?.steps ?? []).filter((step) => step.is_preview).sort((a, b) => a.step_number - b.step_number)
+
+/** The output of a database's preview has only counts. Its rows are stored separately. */
+const hasRows = (item: ApprovalItem, preview: StepFinding) =>
+  item.steps.some((step) => step.connector === 'database') && /^(delete|update|insert|create) .+: [\d,]+ rows?$/m.test(preview.output)
 
 /** What the steps would change, according to their previews. */
 export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
@@ -36,6 +42,9 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
           <DiffLines lines={lines} />
         </Diff>
       ))}
+      {previews.filter((step) => hasRows(item, step)).map(({ step_number: step, ended_at: endedAt, output }) => (
+        <DeferredSqlResult key={step} run={item.session_id} step={step} version={endedAt} fallback={<Command command={output} />} />
+      ))}
       {unpreviewed.length > 0 && <p className="small tone-wait">{formatSteps(unpreviewed)} may make other changes, which were not previewed.</p>}
       <p className="small faint">
         Previewed <Ago at={previews[0]!.ended_at} />. A step stops if its changes no longer match.
@@ -47,6 +56,8 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
 function readChanges(item: ApprovalItem) {
   const hosts = new Set(item.steps.flatMap((step) => step.hosts ?? []))
   const hasUnlistedHosts = item.steps.some((step) => (step.host_count ?? 0) > (step.hosts?.length ?? 0))
-  const changes = listPreviews(item).flatMap((step) => parsePreview(step.output, (name) => hasUnlistedHosts || hosts.has(name)))
+  const changes = listPreviews(item)
+    .filter((step) => !hasRows(item, step))
+    .flatMap((step) => parsePreview(step.output, (name) => hasUnlistedHosts || hosts.has(name)))
   return { changes: sortChanges(changes), allHosts: [...hosts].sort().join(', ') }
 }

@@ -16,9 +16,15 @@ const emptyForm = { command: '', reason: '', ticket_id: '', environment: '', rol
 const environmentChoices = ['', 'dev', 'staging', 'prod'].map((name) => [name, name || 'From the target'] as const)
 type Form = typeof emptyForm
 
+interface CommandBoxProps {
+  investigation?: number
+  initialTarget?: string
+  initialCommand?: string
+}
+
 /** Runs a command or query on a target, and says beforehand whether it needs approval and can be undone. */
-export function CommandBox({ investigation, initialCommand = '' }: { investigation?: number; initialCommand?: string }): ReactNode {
-  const [target, setTarget] = useState('')
+export function CommandBox({ investigation, initialTarget = '', initialCommand = '' }: CommandBoxProps): ReactNode {
+  const [target, setTarget] = useState(initialTarget)
   const [form, setForm] = useState({ ...emptyForm, command: initialCommand })
   const request = { ...parseTarget(target), ...Object.fromEntries(Object.entries(form).filter(([, text]) => text.trim())) }
   const state = useCommand(request, investigation)

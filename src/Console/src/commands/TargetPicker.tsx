@@ -2,6 +2,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useId, useState, type ReactNode } from 'react'
 import { get } from '../api/request'
 import { usePause } from '../design/usePause'
+import { useDatabases } from '../databases/useDatabases'
 
 /** A text field that suggests targets from the inventory once it has had the focus. */
 export function TargetPicker({ value, onChange }: { value: string; onChange: (value: string) => void }): ReactNode {
@@ -19,6 +20,7 @@ export function TargetPicker({ value, onChange }: { value: string; onChange: (va
     queryFn: ({ signal }) => get('/api/v1/kube-clusters', { params: { query: { limit: 100 } }, signal }),
     enabled,
   }).data?.items
+  const databases = useDatabases(enabled)
   const labels = new Set(hosts?.flatMap((host) => Object.entries(host.labels).map((label) => label.join('='))))
   return (
     <>
@@ -36,6 +38,7 @@ export function TargetPicker({ value, onChange }: { value: string; onChange: (va
         onChange={(event) => onChange(event.target.value)}
       />
       <datalist id={listId}>
+        {databases.map(({ name, environment }) => <option key={name} value={`database:${name}`}>{`${name} in ${environment}`}</option>)}
         {clusters?.map(({ name, environment }) => <option key={name} value={`cluster:${name}`}>{`${name} in ${environment}`}</option>)}
         {hosts?.map(({ name, environment }) => <option key={name} value={name}>{`${name} in ${environment}`}</option>)}
         {[...labels].map((label) => <option key={label} value={label}>{`Hosts with ${label}`}</option>)}

@@ -71,6 +71,7 @@ function UseLink({ use: { kind, name } }: { use: CredentialReference }) {
   if (kind === 'host') return <Link to="/hosts/$name" params={{ name }}>{name}</Link>
   if (kind === 'runbook') return <Link to="/runbooks/$id" params={{ id: name }}>{name}</Link>
   if (kind === 'cluster') return <Link to="/clusters/$name" params={{ name }}>{name}</Link>
+  if (kind === 'database') return <Link to="/databases/$name" params={{ name }}>{name}</Link>
   if (kind === 'repository') return <Link to="/sources" search={{ name }}>{name}</Link>
   return name
 }

@@ -41,7 +41,7 @@ export const otherTargets = (targets: readonly string[], hosts: readonly string[
   return targets.filter((t) => !named.has(t))
 }
 
-const places: Record<string, string> = { command: 'the worker, in a sandbox', host: 'the worker’s machine', ssh: 'hosts over SSH', sql: 'a database', http: 'an HTTP service' }
+const places: Record<string, string> = { command: 'the worker, in a sandbox', host: 'the worker’s machine', ssh: 'hosts over SSH', sql: 'a database', database: 'a database', http: 'an HTTP service' }
 
 export const placeText = (connector: string | null | undefined): string => places[connector ?? 'command'] ?? connector!
 

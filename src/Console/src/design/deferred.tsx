@@ -6,7 +6,7 @@ export function defer<Props extends object>(load: () => Promise<ComponentType<Pr
   const Component: ComponentType<Props> = lazy(async () => ({ default: await patiently(load) }))
   return function Deferred(props) {
     return (
-      <Suspense>
+      <Suspense fallback={<span hidden aria-busy />}>
         <Component {...props} />
       </Suspense>
     )

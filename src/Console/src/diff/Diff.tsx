@@ -6,7 +6,7 @@ import { isDeletion, type DiffLine } from './changes'
 import './diff.css'
 
 interface DiffProps {
-  action?: string
+  action?: string | undefined
   name: string
   /** Where the change applies, if that differs from the other changes. */
   place?: string

@@ -4,6 +4,7 @@ import { at } from '../api/base'
 import { useMe } from '../api/session'
 import { clusterKind } from '../clusters/clusterKind'
 import { CommandDialog } from '../commands/CommandDialog'
+import { databaseKind } from '../databases/databaseKind'
 import { Copy } from '../design/Copy'
 import { Dialog } from '../design/Dialog'
 import { hostKind } from '../hosts/hostKind'
@@ -69,6 +70,7 @@ function TargetDialog({ onClose }: { onClose: () => void }) {
         <div className="row wrap">
           {renderChoice(hostKind)}
           {renderChoice(clusterKind)}
+          {renderChoice(databaseKind)}
         </div>
       </Dialog>
     )

@@ -12,6 +12,7 @@ const checks: [task: SetupTask, key: string, check: () => Promise<boolean>][] = 
   ['preset', 'policy', async () => (await get('/api/v1/policy')).kept !== 'shipped'],
   ['target', 'hosts', () => hasItems(get('/api/v1/hosts', firstItem))],
   ['target', 'kube-clusters', () => hasItems(get('/api/v1/kube-clusters', firstItem))],
+  ['target', 'databases', () => hasItems(get('/api/v1/databases', firstItem))],
   ['channel', 'notifications', () => hasItems(get('/api/v1/notification-channels'))],
   ['command', 'sessions', () => hasItems(get('/api/v1/executions', { params: { query: { limit: 1, ...briefList } } }))],
   ['colleague', 'people', () => hasItems(get('/api/v1/people', { params: { query: { limit: 2 } } }), 2)],

@@ -9,8 +9,9 @@ import { BlockOutput } from './BlockOutput'
 import { BlockValues } from './BlockValues'
 import { isUnlisted, outlookOf, runLabel } from './outlook'
 import { ProposeEntry } from './ProposeEntry'
-import { type HandCommand, useActing, useOutlook } from './useInvestigation'
+import { type HandCommand, useActing, useInvestigation, useOutlook } from './useInvestigation'
 import { splitHosts, useNotebookChange } from './useNotebook'
+import { useDatabases } from '../databases/useDatabases'
 
 interface Props {
   id: number
@@ -24,7 +25,7 @@ interface Props {
   onFocus: () => void
 }
 
-type Edits = Partial<Record<'command' | 'hosts' | 'cluster' | 'namespace' | 'become' | 'timeout' | 'rollback' | 'no_rollback', string>>
+type Edits = Partial<Record<'command' | 'hosts' | 'cluster' | 'database' | 'namespace' | 'become' | 'timeout' | 'rollback' | 'no_rollback', string>>
 
 const describeError = (error: Error | null): string | undefined => (error instanceof Problem ? (Object.values(error.errors)[0]?.[0] ?? error.message) : error?.message)
 
@@ -35,10 +36,14 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
   const [hasUnsavedValues, setUnsavedValues] = useState(false)
   const { run } = useActing(id)
   const skip = useNotebookChange(id)
+  const isSql = block.shell === 'sql'
+  const environment = useInvestigation(id).data?.environment_profile.split('-')[0]
+  const databases = useDatabases(isSql && canRun).filter((database) => database.environment === environment).map(({ name }) => name)
   const form: Required<Edits> = {
     command: block.command,
-    hosts: (block.hosts.length > 0 || block.cluster ? block.hosts : notebook.hosts).join(' '),
-    cluster: block.cluster ?? '',
+    database: isSql ? (block.database ?? (databases.length === 1 ? databases[0]! : '')) : '',
+    hosts: isSql ? '' : (block.hosts.length > 0 || block.cluster ? block.hosts : notebook.hosts).join(' '),
+    cluster: isSql ? '' : (block.cluster ?? ''),
     namespace: block.namespace ?? '',
     become: block.become ?? '',
     timeout: block.timeout ?? '',
@@ -49,10 +54,11 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
   const { hosts, ...texts } = form
   const body: HandCommand = { block: block.id, hosts: splitHosts(hosts), ...Object.fromEntries(Object.entries(texts).filter(([, text]) => text.trim())) }
   const cluster = form.cluster.trim() || notebook.cluster
-  const target = hosts.trim() || (cluster ? `cluster ${cluster}` : 'worker sandbox')
+  const needsDatabase = isSql && !form.database
+  const target = isSql ? `database ${form.database}` : hosts.trim() || (cluster ? `cluster ${cluster}` : 'worker sandbox')
   const isRunning = block.state === 'running'
   const needsValues = hasUnsavedValues || block.placeholders.some((p) => !p.is_answered && (edits.command === undefined || form.command.includes(p.text)))
-  const isChecked = canRun && isActive && !needsValues && !isRunning
+  const isChecked = canRun && isActive && !needsValues && !needsDatabase && !isRunning
   const plan = useOutlook(id, isChecked ? body : {}, notebook.shell_state)
   const outlook = isChecked && plan.isOf && plan.data && !plan.error ? outlookOf(plan.data) : undefined
   const problem = describeError(run.error) ?? describeError(skip.error) ?? (isChecked && plan.isOf ? describeError(plan.error) : undefined)
@@ -88,7 +94,15 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
         </Note>
       ))}
       {canRun && block.placeholders.length > 0 && <BlockValues id={id} placeholders={block.placeholders} onDirty={setUnsavedValues} />}
-      {isEditing && (
+      {isSql && canRun && (isEditing || !block.database) && (
+        <Field
+          label="Database"
+          hint={databases.length === 0 ? `The inventory has no database in ${environment}.` : undefined}
+          choices={['', ...databases].map((name) => [name, name || 'Select a database'] as const)}
+          {...field('database')}
+        />
+      )}
+      {isEditing && !isSql && (
         <div className="notebook-form">
           <Field label="Hosts for this block" mono {...field('hosts')} />
           <Field label="Cluster for this block" mono {...field('cluster')} />
@@ -114,7 +128,7 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
           <button
             type="button"
             className={`button small ${isActive ? 'primary' : ''}`}
-            disabled={needsValues || isRunning || run.isPending || !form.command.trim()}
+            disabled={needsDatabase || needsValues || isRunning || run.isPending || !form.command.trim()}
             onClick={() => run.mutate(body, { onSuccess: () => setEditing(false) })}
           >
             {runLabel(outlook)}

@@ -7,6 +7,7 @@ import { lookOf, sessionLooks } from '../design/states'
 import { confirm } from '../shell/confirm'
 import { UserText } from '../workspace/UserText'
 import { useRun } from './useNotebook'
+import { StepRows } from '../databases/StepRows'
 
 /** The state and output of a block's latest run. */
 export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCancel: boolean; showsCommand?: boolean }) {
@@ -45,6 +46,7 @@ export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCa
           <Visible>{text}</Visible>
         </pre>
       )}
+      <StepRows run={run} />
       {output && output.bytes > 8192 && <span className="small muted">Earlier output may be truncated. Open the run to see the full output.</span>}
     </div>
   )

@@ -7,6 +7,8 @@ import { timeOfDay } from '../design/Time'
 import { UserText } from '../workspace/UserText'
 import { useCommandsBelow, useTold } from './useInvestigation'
 import { useRun } from './useNotebook'
+import { StepRows } from '../databases/StepRows'
+import { useState } from 'react'
 
 const linesShown = 12
 
@@ -15,7 +17,7 @@ export function Done({ id }: { id: number }) {
   const runs = useCommandsBelow(id).data ?? []
   const told = useTold(id).data ?? []
   const entries = [
-    ...runs.map((run) => ({ at: run.created_at, key: `run-${run.session_id}`, entry: <Run listed={run} /> })),
+    ...runs.map((run) => ({ at: run.created_at, key: `run-${run.session_id}`, entry: <Run listed={run} isLatest={run === runs[0]} /> })),
     ...told
       .filter((c) => c.text !== null)
       .map((c) => ({
@@ -60,9 +62,11 @@ function shownOf({ steps, outputs }: Session): string[] {
 }
 
 /** A list knows neither hosts nor output, so each run is read by itself: once, when it has ended. */
-function Run({ listed }: { listed: Session }) {
+function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
   const id = listed.session_id
   const run = useRun(id)
+  // Reading rows is audited, so earlier results load only on request.
+  const [showsRows, setShowsRows] = useState(isLatest)
   const lines = run ? shownOf(run) : []
   const look = sessionLooks[(run ?? listed).state]
   return (
@@ -85,6 +89,14 @@ function Run({ listed }: { listed: Session }) {
         <pre className="done-output small">
           <Visible>{lines.join('\n')}</Visible>
         </pre>
+      )}
+      {run && showsRows && <StepRows run={run} />}
+      {!showsRows && run?.steps.some((s) => s.connector === 'database') && (
+        <div>
+          <button type="button" className="button small" onClick={() => setShowsRows(true)}>
+            Show result
+          </button>
+        </div>
       )}
     </div>
   )

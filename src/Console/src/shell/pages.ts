@@ -44,6 +44,7 @@ export const areas: readonly Area[] = [
     pages: [
       { to: '/hosts', name: 'Hosts', icon: 'hosts', key: 'h' },
       { to: '/clusters', name: 'Kubernetes', icon: 'clusters', key: 'n' },
+      { to: '/databases', name: 'Databases', icon: 'databases', key: 'x' },
       { to: '/credentials', name: 'Credentials', icon: 'accounts', key: 'd', roles: ['operator', 'admin', 'auditor'] },
     ],
   },

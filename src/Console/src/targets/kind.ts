@@ -44,8 +44,8 @@ export interface TargetKind<T extends Target> {
   noun: string
   /** The title of the list. */
   title: string
-  listPath: '/hosts' | '/clusters'
-  itemPath: '/hosts/$name' | '/clusters/$name'
+  listPath: '/hosts' | '/clusters' | '/databases'
+  itemPath: '/hosts/$name' | '/clusters/$name' | '/databases/$name'
   /** The query keys that change notifications invalidate. */
   listKey: string
   itemKey: string

@@ -13,7 +13,7 @@ export function UndoButton({ run }: { run: Session }): ReactNode {
   const ask = (): void =>
     confirm({
       title: `Undo run ${run.session_id}?`,
-      effect: 'A new run previews the files, services and objects that it would restore. Nothing changes until that preview is approved.',
+      effect: 'A new run previews the files, services, objects and rows that it would restore. Nothing changes until that preview is approved.',
       verb: 'Preview the undo',
       run: async (reason) => {
         const undo = await post('/api/v1/executions/{id}/undo', { params: { path: { id: run.session_id } }, body: { reason } })

@@ -9,11 +9,8 @@ import { count } from '../design/text'
 import { useKeys } from '../shell/keys'
 import { PageProblem } from '../shell/PageProblem'
 import { RunApproval } from './RunApproval'
-import { Question } from './Question'
 import { Comments } from './Comments'
 import { useComments } from './useComments'
-import { Events } from './Events'
-import { Evidence } from './Evidence'
 import { errorLine, failedStep } from './failure'
 import { Header } from './Header'
 import { hostsOfRun, withHosts } from './hosts'
@@ -21,7 +18,6 @@ import { HostStrip } from './HostStrip'
 import { Output } from './Output'
 import { momentOf } from './moment'
 import { PastNote } from './PastNote'
-import { Plan } from './Plan'
 import { Steps } from './Steps'
 import { StepsPane } from './StepsPane'
 import { useWait } from './useWait'
@@ -31,8 +27,15 @@ import { TimeSlider } from './TimeSlider'
 import { Waiting } from './Waiting'
 import { HostGrid } from './HostGrid'
 import { RunFacts } from './RunFacts'
+import { StepRows } from '../databases/StepRows'
+import { defer } from '../design/deferred'
 import './header.css'
 import './workspace.css'
+
+const Question = defer(async () => (await import('./Question')).Question)
+const Plan = defer(async () => (await import('./Plan')).Plan)
+const Events = defer(async () => (await import('./Events')).Events)
+const Evidence = defer(async () => (await import('./Evidence')).Evidence)
 
 const route = getRouteApi('/executions/$id')
 
@@ -178,6 +181,7 @@ function Workspace({ session, now, stream, problem, busy, onLoadAll }: Props) {
               </button>
             </p>
           )}
+          {tab === 'output' && at === undefined && (!approval || step !== undefined) && <StepRows run={now} selected={step} />}
           <div className="tab-panel" id="tab-panel" tabIndex={tab === 'timeline' || tab === 'plan' ? 0 : undefined} role={plain ? undefined : 'tabpanel'} aria-labelledby={plain ? undefined : `tab-${tab}`}>
             {(plain || tab === 'output') && <Output session={session} stream={stream} at={at} follow={follow} onFollow={setFollow} />}
             {!plain && tab === 'timeline' && (

@@ -209,6 +209,8 @@ function markOf(event: SessionEvent, attempt: number): string | null {
       return `Step ${event.step_number} started${again}`
     case 'execution.step.file_changed':
       return payload['is_rollback'] ? null : `Step ${event.step_number} changed ${(payload['change'] as { path: string }).path} on ${String(payload['host'])}`
+    case 'execution.step.rows_changed':
+      return `Step ${event.step_number} changed rows in ${(payload['change'] as { table: string }).table}`
     case 'execution.step.kubernetes_request':
       return describeKubernetesRequest(event)
     case 'execution.step.completed':

@@ -1,0 +1,20 @@
+import type { ReactNode } from 'react'
+import type { Session } from '../api/shapes'
+import { defer } from '../design/deferred'
+
+export const DeferredSqlResult = defer(async () => (await import('./SqlResult')).SqlResult)
+
+/** The result of the selected database step. By default, that of a failed rollback or of the latest step. */
+export function StepRows({ run, selected }: { run: Session; selected?: number | undefined }): ReactNode {
+  const ended = run.steps.filter((step) => step.connector === 'database' && step.started_at && step.completed_at)
+  const candidates = ended.filter((step) => selected === undefined || step.step_number === selected)
+  const step = candidates.find((candidate) => candidate.rollback?.state === 'failed') ?? candidates.at(-1)
+  if (!step) return null
+  const isRollback = step.rollback?.state === 'failed'
+  const version = isRollback ? String(run.last_event_seq) : step.completed_at!
+  return (
+    <div className="step-rows" role="group" aria-label={`Result of step ${step.step_number}`}>
+      <DeferredSqlResult key={`${run.session_id}/${step.step_number}/${version}`} run={run.session_id} step={step.step_number} version={version} isRollback={isRollback} />
+    </div>
+  )
+}

@@ -1,0 +1,64 @@
+import { useState, type ReactNode } from 'react'
+import type { SqlResultTable } from '../api/wire'
+import { count } from '../design/text'
+import { UserText } from '../workspace/UserText'
+
+/** An even number, so that the old and new values of a row stay together. */
+const linesPerPage = 20
+
+interface RowGridProps {
+  table: SqlResultTable
+  /** Set for changed rows, whose first cell is a sign. An update has one line of old values and one of new values. */
+  change: { action: string; total: number } | undefined
+  /** Set if the server may have more of this table. */
+  onLoadMore: (() => void) | undefined
+}
+
+/** The rows of a result or a diff, one page at a time, so that the cost does not depend on their number. */
+export function RowGrid({ table: { title, columns, rows, truncated }, change, onLoadMore }: RowGridProps): ReactNode {
+  const [start, setStart] = useState(0)
+  const end = Math.min(rows.length, start + linesPerPage)
+  const linesPerRow = change?.action === 'update' ? 2 : 1
+  const total = `${!change && onLoadMore ? 'at least ' : ''}${count(change?.total ?? rows.length, 'row')}`
+  const isPaged = rows.length > linesPerPage
+  const showNext = () => {
+    if (end + 2 * linesPerPage >= rows.length) onLoadMore?.()
+    setStart(end)
+  }
+  return (
+    <>
+      <div className="row-grid" tabIndex={0} role="group" aria-label={title ?? 'Rows'}>
+        <table>
+          <thead>
+            <tr>{columns.map(({ name }, index) => <th key={index} scope="col"><UserText>{name}</UserText></th>)}</tr>
+          </thead>
+          <tbody>
+            {rows.slice(start, end).map((row, index) => {
+              const counterpart = linesPerRow === 2 ? rows[start + index + (row[0] === '-' ? 1 : -1)] : undefined
+              return (
+                <tr key={index} className={change && (row[0] === '-' ? 'diff-removed' : 'diff-added')}>
+                  {row.map((value, column) => <Cell key={column} value={value} isChanged={column > 0 && !!counterpart && counterpart[column] !== value} />)}
+                </tr>
+              )
+            })}
+          </tbody>
+        </table>
+      </div>
+      <div className="row wrap small row-pages">
+        <span className="grow muted">{isPaged ? `${start / linesPerRow + 1} to ${Math.ceil(end / linesPerRow)} of ${total}` : total}</span>
+        {truncated && <span className="tone-wait">The result was cut off at its size limit.</span>}
+        {isPaged && (
+          <>
+            <button type="button" className="button small" disabled={start === 0} onClick={() => setStart(start - linesPerPage)}>Previous</button>
+            <button type="button" className="button small" disabled={end === rows.length} onClick={showNext}>Next</button>
+          </>
+        )}
+      </div>
+    </>
+  )
+}
+
+function Cell({ value, isChanged }: { value: string | null; isChanged: boolean }) {
+  const content = value === null ? <i className="muted">NULL</i> : <UserText>{value}</UserText>
+  return <td>{isChanged ? <mark>{content}</mark> : content}</td>
+}

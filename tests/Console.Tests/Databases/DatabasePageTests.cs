@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using Cavra.Actors.ConsoleTests.Browser;
+using Cavra.Actors.ConsoleTests.Pages;
+using Cavra.Actors.Testing;
+using Microsoft.Playwright;
+
+namespace Cavra.Actors.ConsoleTests.Databases;
+
+/// <summary>Tests queries, SQL blocks and row diffs against the demo database.</summary>
+[Collection(ConsoleCollection.Name)]
+public sealed class DatabasePageTests(ConsoleFixture fixture) : IAsyncLifetime
+{
+    public ValueTask InitializeAsync() => RunCliAsync("demo", "db");
+
+    public ValueTask DisposeAsync() => RunCliAsync("demo", "db", "--remove");
+
+    [Fact]
+    public async Task Query_InCommandBoxAndNotebook_ShowsRowsOnlyToPermittedUsers()
+    {
+        await using var person = await fixture.SignInAsync("operator");
+        var page = person.Page;
+        var run = await SubmitAsync(page, "SELECT id, '<b>' || id AS markup FROM orders ORDER BY id");
+
+        await GetCell(page, "<b>20").WaitForAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Next", Exact = true }).ClickAsync();
+        await GetCell(page, "<b>21").WaitForAsync();
+        (await page.Locator(".row-grid tbody tr").CountAsync()).ShouldBe(20);
+        (await PageQualityChecker.FindProblemsAsync(person, "console-database")).ShouldBeEmpty();
+
+        await using var viewer = await fixture.SignInAsync("viewer");
+        viewer.IsExpectedError = error => error.Contains("403", StringComparison.Ordinal);
+        await viewer.Page.GotoAsync(run);
+        await viewer.Page.Locator(".step-rows .note").WaitForAsync();
+        (await viewer.Page.Locator(".row-grid").CountAsync()).ShouldBe(0);
+
+        using var http = fixture.Installation.CreateClient();
+        const string Markdown = "# Customers\n\n```sql\nSELECT email FROM customers WHERE id = 7;\n```\n";
+        using var opened = await http.PostAsJsonAsync("/api/v1/investigations", new { ticket_id = "INC-SQL", environment = "dev", page = Markdown });
+        await page.GotoAsync($"/investigations/{(await opened.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("investigation_id")}");
+        var block = page.GetByRole(AriaRole.Region, new() { Name = "Block 1" });
+        await block.GetByRole(AriaRole.Button, new() { Name = "Run (read-only)" }).ClickAsync();
+        await block.GetByText("customer7@example.com").WaitForAsync();
+        (await PageQualityChecker.FindProblemsAsync(person, "console-sql-block")).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Approval_ChangeWithCascade_ShowsDeletionsFirstAndMarksChangedValues()
+    {
+        await using var person = await fixture.SignInAsync("operator");
+        var run = await SubmitAsync(person.Page, "UPDATE customers SET name = 'Ada' WHERE id = 7; DELETE FROM orders WHERE id = 42");
+        await using var approver = await fixture.SignInAsync("approver");
+
+        await approver.Page.GotoAsync(run);
+
+        var changes = approver.Page.GetByRole(AriaRole.Group, new() { Name = "Planned changes" });
+        await changes.GetByText("3 rows to delete").WaitForAsync();
+        (await changes.Locator(".diff-title .chip").AllInnerTextsAsync()).ShouldBe(["delete", "delete", "update"]);
+        (await changes.Locator("mark").AllTextContentsAsync()).ShouldBe(["Customer 7", "Ada"]);
+        (await PageQualityChecker.FindProblemsAsync(approver, "console-rows")).ShouldBeEmpty();
+    }
+
+    private static ILocator GetCell(IPage page, string text) => page.GetByRole(AriaRole.Cell, new() { Name = text, Exact = true });
+
+    /// <summary>Runs SQL from the database's page, and returns the URL of the run.</summary>
+    private static async Task<string> SubmitAsync(IPage page, string sql)
+    {
+        await page.GotoAsync("/databases");
+        await page.GetByRole(AriaRole.Link, new() { Name = "shop", Exact = true }).ClickAsync();
+        await page.GetByLabel("Command or query").FillAsync(sql);
+        await page.Locator(".command-box [type=submit]").ClickAsync();
+        return (await page.Locator(".block-output a").GetAttributeAsync("href"))!;
+    }
+
+    private async ValueTask RunCliAsync(params string[] arguments)
+    {
+        var program = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
+        using var cli = Process.Start(new ProcessStartInfo("dotnet", [program, .. arguments])
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["CAVRA_DATA"] = fixture.Installation.Data.Root },
+        })!;
+        using var timeout = new CancellationTokenSource(BrowserUser.WaitTimeout);
+        var errors = await cli.StandardError.ReadToEndAsync(timeout.Token);
+        await cli.WaitForExitAsync(timeout.Token);
+        cli.ExitCode.ShouldBe(0, errors);
+    }
+}
