@@ -27,7 +27,8 @@ public sealed class ApprovalLayoutTests(ConsoleFixture fixture)
         {
             await using var person = await fixture.SignInAsync("approver", width, height);
             var commands = await OpenApprovalAsync(person, run, 6);
-            foreach (var command in (await commands.AllAsync()).Take(width > 1000 ? 6 : 3)) await Assertions.Expect(command).ToBeInViewportAsync(new() { Ratio = 1 });
+            foreach (var command in (await commands.AllAsync()).Take(width > 1000 ? 6 : 3))
+                await Assertions.Expect(command).ToBeInViewportAsync(new() { Ratio = 1 });
             await Assertions.Expect(GetApproveButton(person)).ToBeInViewportAsync();
         }
 

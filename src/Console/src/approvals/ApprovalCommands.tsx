@@ -15,10 +15,11 @@ import { stepsOf } from './steps'
 export const isMechanism = (field: NamedValue): boolean => field.name === 'preview' || field.name === 'restores'
 
 function listFields(step: ApprovalStep): NamedValue[] {
+  const hasTarget = step.hosts?.length || findField(step, 'database') || findField(step, 'cluster')
   const access = [
     ...otherTargets(step.targets, step.hosts ?? []).filter((target) => !step.hosts?.length && !target.startsWith('kube:')),
     ...step.writable.map((path) => `writes to ${path}`),
-    ...(step.hosts?.length || findField(step, 'database') || findField(step, 'cluster') ? [] : step.network.map((address) => `connects to ${address}`)),
+    ...(hasTarget ? [] : step.network.map((address) => `connects to ${address}`)),
     ...fileTexts(step.files),
   ]
   const fields = (step.fields ?? []).filter((field) => !isMechanism(field))

@@ -14,7 +14,7 @@ export function StepRows({ run, selected }: { run: Session; selected?: number | 
   const version = isRollback ? String(run.last_event_seq) : step.completed_at!
   return (
     <div className="step-rows" role="group" aria-label={`Result of step ${step.step_number}`}>
-      <DeferredSqlResult key={`${run.session_id}/${step.step_number}/${version}`} run={run.session_id} step={step.step_number} version={version} isRollback={isRollback} />
+      <DeferredSqlResult key={version} run={run.session_id} step={step.step_number} version={version} isRollback={isRollback} />
     </div>
   )
 }

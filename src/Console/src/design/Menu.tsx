@@ -8,7 +8,7 @@ interface MenuItem {
   run: () => void
 }
 
-/** A menu of actions. It is not modal, because locking the page needs inline styles, which the Content Security Policy forbids. */
+/** A menu for `deferUntilClick`. A modal one would need inline styles, which the Content Security Policy forbids. */
 export function Menu({ label, items }: { label: string; items: readonly MenuItem[] }): ReactNode {
   const trigger = useRef<HTMLButtonElement>(null)
   const select = (item: MenuItem) => {
@@ -17,7 +17,7 @@ export function Menu({ label, items }: { label: string; items: readonly MenuItem
     item.run()
   }
   return (
-    <DropdownMenu.Root modal={false}>
+    <DropdownMenu.Root modal={false} defaultOpen>
       <DropdownMenu.Trigger ref={trigger} className="button small">
         {label} <Icon name="down" size={14} />
       </DropdownMenu.Trigger>

@@ -37,7 +37,9 @@ export function RowGrid({ table: { title, columns, rows, truncated }, change, on
               const counterpart = linesPerRow === 2 ? rows[start + index + (row[0] === '-' ? 1 : -1)] : undefined
               return (
                 <tr key={index} className={change && (row[0] === '-' ? 'diff-removed' : 'diff-added')}>
-                  {row.map((value, column) => <Cell key={column} value={value} isChanged={column > 0 && !!counterpart && counterpart[column] !== value} />)}
+                  {row.map((value, column) => (
+                    <Cell key={column} value={value} isChanged={column > 0 && !!counterpart && counterpart[column] !== value} />
+                  ))}
                 </tr>
               )
             })}

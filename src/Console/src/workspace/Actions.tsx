@@ -13,9 +13,9 @@ import { findRerunHosts, hostOverviewOf, totalOf, type StepTarget } from './host
 import { fetchRemainingHosts } from './remainingHosts'
 import { actionsOf } from './runActions'
 import { UndoButton } from './UndoButton'
-import { defer } from '../design/deferred'
+import { deferUntilClick } from '../design/deferred'
 
-const Menu = defer(async () => (await import('../design/Menu')).Menu)
+const Menu = deferUntilClick(async () => (await import('../design/Menu')).Menu)
 
 /** What an operator most likely does next to the run in its present state; the rest is in a menu. */
 export function Actions({ session, wait }: { session: Session; wait: Why | undefined }) {

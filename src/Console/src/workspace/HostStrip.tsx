@@ -7,10 +7,10 @@ import { lookOf, stepLooks } from '../design/states'
 import { HostPages } from './HostPages'
 import { countsText, hostGroups, hostOverviewOf, inOrder, mostListed, toRunHost, totalOf, wordOf, type GroupCounts, type HostGroup, type RunHost } from './hosts'
 import { runKey } from './runKey'
-import { defer } from '../design/deferred'
+import { deferUntilClick } from '../design/deferred'
 import './strip.css'
 
-const Popup = defer(async () => (await import('../design/Popup')).Popup)
+const Popup = deferUntilClick(async () => (await import('../design/Popup')).Popup)
 
 interface Props {
   session: Session

@@ -28,14 +28,12 @@ import { Waiting } from './Waiting'
 import { HostGrid } from './HostGrid'
 import { RunFacts } from './RunFacts'
 import { StepRows } from '../databases/StepRows'
-import { defer } from '../design/deferred'
+import { Events } from './Events'
+import { Evidence } from './Evidence'
+import { Plan } from './Plan'
+import { Question } from './Question'
 import './header.css'
 import './workspace.css'
-
-const Question = defer(async () => (await import('./Question')).Question)
-const Plan = defer(async () => (await import('./Plan')).Plan)
-const Events = defer(async () => (await import('./Events')).Events)
-const Evidence = defer(async () => (await import('./Evidence')).Evidence)
 
 const route = getRouteApi('/executions/$id')
 
