@@ -1,11 +1,11 @@
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useMemo, type ReactNode } from 'react'
 import { get, Problem } from '../api/request'
+import { Visible } from '../design/Command'
 import { Note } from '../design/Mark'
 import { count } from '../design/text'
 import { Diff, DiffTotals } from '../diff/Diff'
 import { RowGrid } from '../diff/RowGrid'
-import { UserText } from '../workspace/UserText'
 import { isCountTable, joinTables, readRowChange, sumCounts } from './tables'
 
 interface SqlResultProps {
@@ -31,6 +31,7 @@ export function SqlResult({ run, step, version, isRollback = false, fallback }: 
   const tables = useMemo(() => joinTables(data?.pages ?? []), [data])
   if (!data && error instanceof Problem && error.code === 'no_result') return fallback
   if (!data) return error ? <>{fallback}<Note>{error.message}</Note></> : <p className="muted">Loading rows…</p>
+  const messages = data.pages.flatMap((page) => page.messages).join('\n')
   const counts = tables.find(isCountTable)
   const loadMore = hasNextPage ? () => void fetchNextPage({ cancelRefetch: false }) : undefined
   // Until all pages are loaded, only the counts name every table.
@@ -39,7 +40,7 @@ export function SqlResult({ run, step, version, isRollback = false, fallback }: 
   return (
     <div className="stack tight">
       {counts && <div className="row wrap"><DiffTotals totals={sumCounts(counts).map(([action, total]) => [action, count(total, 'row')])} /></div>}
-      {data.pages.flatMap((page) => page.messages).map((message, index) => <Note key={index}><UserText>{message}</UserText></Note>)}
+      {messages && <pre className="command"><Visible>{messages}</Visible></pre>}
       {shown.toSorted((a, b) => rank(a) - rank(b)).map(({ table, change }) => (
         <Diff key={tables.indexOf(table)} action={change?.action} name={change?.name ?? table.title ?? ''}>
           <RowGrid table={table} change={change} onLoadMore={table === tables.at(-1) ? loadMore : undefined} />

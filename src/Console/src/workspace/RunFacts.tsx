@@ -10,7 +10,7 @@ import { UserText } from './UserText'
 
 /** The run's reason, duration, worker and inputs. `then` is the earlier moment that is shown, if any. */
 export function RunFacts({ session, then }: { session: Session; then: string | undefined }): ReactNode {
-  const usual = useUsual(session.runbook_id).data
+  const usual = useUsual(session.runbook_id === 'command' ? undefined : session.runbook_id).data
   return (
     <dl className="facts run-facts small">
       {session.origin?.reason && (

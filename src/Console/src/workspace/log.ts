@@ -210,7 +210,7 @@ function markOf(event: SessionEvent, attempt: number): string | null {
     case 'execution.step.file_changed':
       return payload['is_rollback'] ? null : `Step ${event.step_number} changed ${(payload['change'] as { path: string }).path} on ${String(payload['host'])}`
     case 'execution.step.rows_changed':
-      return `Step ${event.step_number} changed rows in ${(payload['change'] as { table: string }).table}`
+      return `Step ${event.step_number} changed rows in the database`
     case 'execution.step.kubernetes_request':
       return describeKubernetesRequest(event)
     case 'execution.step.completed':
