@@ -7,7 +7,7 @@ IScenario[] defaults =
 [
     new ThreeStepSessionScenario(), new SandboxOverheadScenario(), new LiveEventsScenario(), new MemoryUsageScenario(),
     new RedactionThroughputScenario(), new QuietServerScenario(), new FleetScenario(), new HostRollbackScenario(), new LargeRunScenario(),
-    new ResponseSizeScenario(), new EvidenceExportScenario(),
+    new RowLockScenario(), new ResponseSizeScenario(), new EvidenceExportScenario(),
 ];
 IScenario[] peers = [new PeerComparisonScenario()];
 

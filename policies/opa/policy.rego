@@ -276,6 +276,13 @@ sql_fits(rule, _) if not rule.sql
 sql_fits(rule, command) if {
 	some kind in command.sql
 	kind in rule.sql
+	not is_rolled_back(rule)
+}
+
+# A preview of rows commits nothing, so only deny rules apply to its kinds of statement.
+is_rolled_back(rule) if {
+	input.database.preview
+	rule.effect != "deny"
 }
 
 # --- the allow-list ---

@@ -72,14 +72,16 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
     private static IEnumerable<DraftCommand> ListCommands(SessionView session)
     {
         var inputs = session.Inputs?.Json ?? ImmutableSortedDictionary<string, string>.Empty;
-        yield return ReadCommand(session, session.Steps[0], inputs);
+        // Among the steps of commands, only generated previews have an ID.
+        var steps = session.Steps.RemoveAll(step => session.RunbookId == AdHocCommand.RunbookId && step.StepId is not null);
+        yield return ReadCommand(session, steps[0], inputs);
         if (session.RunbookId != AdHocCommand.RunbookId || !inputs.TryGetValue("then", out var then))
             yield break;
         using var document = JsonDocument.Parse(then);
         foreach (var (index, element) in document.RootElement.EnumerateArray().Index())
         {
             var values = element.EnumerateObject().ToImmutableSortedDictionary(g => g.Name, g => g.Value.GetRawText());
-            yield return ReadCommand(session, session.Steps[index + 1], values);
+            yield return ReadCommand(session, steps[index + 1], values);
         }
     }
 

@@ -21,7 +21,7 @@ internal static class ApprovalChooser
             return null;
         }
         var request = requests.Count == 1 ? requests[0] : await SelectRequestAsync(call, requests);
-        ApprovalRequestPrinter.Print(call, request);
+        await ApprovalRequestPrinter.PrintAsync(call, request);
         call.Printer.PrintLine("");
         var question = $"Step {ApprovalRequestPrinter.FormatSteps(request)} of run {request.SessionId} ({request.TicketId}, "
             + $"{request.Environment}): {(approve ? "[a]pprove, " : "")}[r]eject or [q]uit";

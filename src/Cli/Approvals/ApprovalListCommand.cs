@@ -35,7 +35,11 @@ internal static class ApprovalListCommand
             var isOpen = call.GetValue(state) == "open";
             var questions = isOpen && runId is null ? await PendingQuestionFinder.DescribePendingQuestionsAsync(call) : [];
             PrintTable(call.Printer, requests, isOpen, questions.Count > 0 || runId is not null ? "no pending approvals" : "no pending approvals or questions");
-            if (call.GetValue(verbose) || runId is not null) requests.ForEach(request => PrintRequestWithCommand(call, request));
+            if (call.GetValue(verbose) || runId is not null)
+            {
+                foreach (var request in requests)
+                    await PrintRequestWithCommandAsync(call, request);
+            }
             else if (requests.Count > 0) PrintSummaries(call, requests);
             foreach (var question in questions) call.Printer.PrintLine(question);
             return ExitCodes.Ok;
@@ -80,9 +84,9 @@ internal static class ApprovalListCommand
             ("console", call.Api.Target.GetConsoleUrl("/approvals")));
     }
 
-    private static void PrintRequestWithCommand(ApiCommandContext call, ApprovalItem request)
+    private static async Task PrintRequestWithCommandAsync(ApiCommandContext call, ApprovalItem request)
     {
-        ApprovalRequestPrinter.Print(call, request);
+        await ApprovalRequestPrinter.PrintAsync(call, request);
         // Include the approval ID so that the vote applies only to the request printed above. A later attempt has a different ID.
         call.Printer.PrintLine($"  {CliExecutable.Name} approve {request.SessionId} --step {request.StepNumbers[0]} "
             + $"--approval-id {request.ApprovalId}");

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
@@ -19,7 +20,7 @@ internal static class ApprovalRequestPrinter
     internal static string FormatSteps(ApprovalItem approval) => ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);
 
     /// <summary>Prints the request in full, never truncated, because this is what the approver agrees to.</summary>
-    internal static void Print(ApiCommandContext call, ApprovalItem approval)
+    internal static async Task PrintAsync(ApiCommandContext call, ApprovalItem approval)
     {
         var printer = call.Printer;
         printer.PrintLine("");
@@ -47,7 +48,10 @@ internal static class ApprovalRequestPrinter
             StepDetailsPrinter.PrintStepDetails(printer, sheet);
         }
         ApprovalFindingsPrinter.PrintFindings(printer, approval.Findings, call.Context.Time.GetUtcNow());
-        if (approval.Findings.Steps.Count > 0 && sheets.Values.Any(sheet => sheet.Connector == "database"))
-            printer.PrintLine($"  to see the rows: {CliExecutable.Name} run result {approval.SessionId}");
+        if (approval.Findings.Steps.Count == 0 || !sheets.Values.Any(sheet => sheet.Connector == "database"))
+            return;
+        foreach (var preview in approval.Findings.Steps.Where(step => step.IsPreview).Reverse())
+            await new SqlResultPrinter(call).PrintExcerptAsync(approval.SessionId, preview.StepNumber);
+        printer.PrintLine($"  to see all rows: {CliExecutable.Name} run result {approval.SessionId}");
     }
 }

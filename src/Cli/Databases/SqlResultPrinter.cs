@@ -47,10 +47,32 @@ internal sealed class SqlResultPrinter(ApiCommandContext call)
         }
     }
 
-    private void PrintTable(SqlResultTable table)
+    /// <summary>Prints the first changed rows of each table in a preview, if the user may see them.</summary>
+    internal async Task PrintExcerptAsync(long run, long step)
+    {
+        const int MaxLinesPerTable = 40;
+        try
+        {
+            var page = await call.Client.Executions[run].Steps[step].Result.GetAsync(new() { Page = 1 }, call.CancellationToken);
+            call.Printer.PrintLine("");
+            // The first table repeats the counts.
+            foreach (var table in page.Tables.Skip(1))
+                PrintTable(table, MaxLinesPerTable);
+            if (page.HasMore || page.Tables.Any(table => table.Rows.Count > MaxLinesPerTable))
+                call.Printer.PrintLine("Your approval also covers rows that are not shown here.");
+            call.Printer.PrintLine("");
+        }
+        catch (CliFailureException error) when (error.Code == ApiError.NoResult || error.Code == ApiError.DatabaseForbidden)
+        {
+            call.Printer.PrintLine($"  no rows to show: {error.Message}");
+        }
+    }
+
+    private void PrintTable(SqlResultTable table, int maxRows = int.MaxValue)
     {
         // The generated model reads null as an empty string.
-        string?[][] rows = [.. ApiValue.From(table)["rows"].Items.Select(row => row.Items.Select(c => c.IsString ? c.Text : null).ToArray())];
+        string?[][] rows =
+            [.. ApiValue.From(table)["rows"].Items.Take(maxRows).Select(row => row.Items.Select(c => c.IsString ? c.Text : null).ToArray())];
         if (_writer is null || !table.Continues)
         {
             _writer?.Complete();

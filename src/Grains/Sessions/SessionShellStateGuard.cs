@@ -10,9 +10,9 @@ namespace Cavra.Actors.Grains.Sessions;
 /// <remarks>Every method throws <see cref="Cavra.Actors.Queries.StoreUnavailableException"/> if it needs a key and the database is unavailable.</remarks>
 internal static class SessionShellStateGuard
 {
-    /// <summary>Returns the scope of the key that workers lease for a step's shell state, or null if the step has no such state.</summary>
+    /// <summary>Returns the scope of the key that workers lease for a step's shell state or row hashes, or null if it has neither.</summary>
     public static string? GetKeyScope(Session session, PlannedStep step) =>
-        step.Terminal is null ? null : step.Terminal.Scope ?? $"run/{session.Id}";
+        step.CapturesRows ? $"rows/{step.Undo?.Run ?? session.Id}" : step.Terminal is null ? null : step.Terminal.Scope ?? $"run/{session.Id}";
 
     /// <summary>
     /// Decrypts the values that a worker recovered from its journal, and marks the values that this server cannot store as unavailable. The

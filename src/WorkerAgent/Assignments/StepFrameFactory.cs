@@ -37,6 +37,7 @@ internal static class StepFrameFactory
         Hosts = chunk.Hosts,
         KubernetesRequest = chunk.KubernetesRequest,
         FileChange = chunk.FileChange,
+        RowChange = chunk.RowChange,
         Traceparent = command.Traceparent,
     };
 

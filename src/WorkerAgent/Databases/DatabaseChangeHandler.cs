@@ -3,6 +3,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Journal;
@@ -22,13 +23,21 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
     public bool CanHandle(StepExecution step) => step.Planned?.Database is not null;
 
     public Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
-        throw new StepStartException(StepReason.SandboxError, "this worker cannot preview a change to a database");
+        RunAsync(invocation, ChangeRowsAsync, cancellationToken);
 
     public Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
-        RunAsync(invocation, SqlScript.IsCheck(invocation.Step.Command) ? DatabaseChecker.CheckAsync : SqlScriptRunner.RunAsync, cancellationToken);
+        RunAsync(invocation, SelectWork(invocation.Step), cancellationToken);
 
     public Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
-        throw new StepStartException(StepReason.SandboxError, "this worker cannot undo a change to a database");
+        RunAsync(invocation, ChangeRowsAsync, cancellationToken);
+
+    private DatabaseWork SelectWork(StepExecution step) =>
+        step is { IsRollback: false, Planned.CapturesRows: true } ? ChangeRowsAsync
+        : SqlScript.IsCheck(step.Command) ? DatabaseChecker.CheckAsync
+        : SqlScriptRunner.RunAsync;
+
+    private Task<StepExecutionResult> ChangeRowsAsync(DatabaseStepContext context, CancellationToken cancellationToken) =>
+        RowStepRunner.RunAsync(context, time, cancellationToken);
 
     private async Task<StepExecutionResult> RunAsync(CommandInvocation invocation, DatabaseWork work, CancellationToken cancellationToken)
     {

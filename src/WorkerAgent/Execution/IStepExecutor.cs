@@ -39,7 +39,7 @@ internal interface IStepObserver
 
 /// <summary>A chunk of a step's output.</summary>
 /// <param name="SequenceNumber">The 1-based sequence number, shared by both streams of one attempt.</param>
-/// <param name="Type"><c>stdout</c>, <c>stderr</c>, <c>status</c>, <c>hosts</c>, <c>kubernetes</c> or <c>file</c>.</param>
+/// <param name="Type"><c>stdout</c>, <c>stderr</c>, <c>status</c>, <c>hosts</c>, <c>kubernetes</c>, <c>file</c> or <c>rows</c>.</param>
 /// <param name="Data">At most 32 KiB as UTF-8, with no split characters and no NUL.</param>
 internal sealed record OutputChunk(long SequenceNumber, string Type, string Data)
 {
@@ -55,8 +55,11 @@ internal sealed record OutputChunk(long SequenceNumber, string Type, string Data
     /// <summary>The changed path, for a chunk of type <c>file</c>.</summary>
     internal FileChangeRecord? FileChange { get; init; }
 
+    /// <summary>The changed table, for a chunk of type <c>rows</c>.</summary>
+    internal RowChangeRecord? RowChange { get; init; }
+
     /// <summary>Whether the chunk records a change for the run's evidence. It is delivered even if the output is discarded.</summary>
-    internal bool IsEvidence => KubernetesRequest is not null || FileChange is not null;
+    internal bool IsEvidence => KubernetesRequest is not null || FileChange is not null || RowChange is not null;
 
     /// <summary>
     /// Whether the chunk announces a change that must not happen until the server has stored the chunk. The receiver completes only then, and

@@ -18,6 +18,8 @@ internal sealed class SavedObjectClient(
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(500);
     private int _changeCount;
 
+    internal SessionId Session => session;
+
     /// <summary>Returns the client for a step of the run that this step undoes.</summary>
     internal SavedObjectClient ForStep(int undoneStep) => new(send, session, undoneStep, attempt, time);
 

@@ -58,6 +58,7 @@ public sealed class AuditControlTests : IDisposable
     [InlineData("auto.confidence", 1)]
     [InlineData("auto.reads", 0)]
     [InlineData("preview.reviewed", 1)]
+    [InlineData("preview.rows", 0)]
     public async Task TwoPeople_AutoApproved_IsExceptionUnlessReadOnly(string rule, int exceptions)
     {
         var decision = AllowDecision.Replace("{", $$$"""{"rules":[{"id":"{{{rule}}}","reason":"r"}],""", StringComparison.Ordinal);

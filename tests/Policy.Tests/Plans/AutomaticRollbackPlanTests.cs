@@ -64,7 +64,7 @@ public sealed class AutomaticRollbackPlanTests
     }
 
     [Theory]
-    [InlineData("rollback: auto", "only on hosts and Kubernetes clusters")]
+    [InlineData("rollback: auto", "only on hosts, Kubernetes clusters and PostgreSQL")]
     [InlineData("rollback: auto, cluster: shop, network: ['a.example:443']", "because it sets 'network'")]
     [InlineData("rollback: auto, cluster: shop, writable: [/srv]", "because it sets 'writable'")]
     [InlineData("rollback: auto, cluster: shop, irreversible: true", "cannot have a rollback")]

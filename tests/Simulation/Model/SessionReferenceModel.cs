@@ -67,7 +67,8 @@ internal static partial class SessionReferenceModel
             "policy.decided" => ApplyPolicyDecided(session, e),
             "execution.step.started" => ApplyStepStarted(session, e),
             "execution.step.output" => ApplyStepOutput(session, e),
-            "execution.step.hosts" or "execution.step.kubernetes_request" or "execution.step.file_changed" => ApplyStepHosts(session, e),
+            "execution.step.hosts" or "execution.step.kubernetes_request" or "execution.step.file_changed"
+                or "execution.step.rows_changed" => ApplyStepHosts(session, e),
             "execution.step.completed" => ApplyStepCompleted(session, e),
             "execution.step.failed" => ApplyStepFailed(session, e),
             "execution.step.retrying" => ApplyStepRetrying(session, e),

@@ -8,18 +8,18 @@ namespace Cavra.Actors.Testing.Postgres;
 /// </summary>
 internal static class NewerPostgresInstaller
 {
-    private const string PackageSpec = "postgresql=18";
+    internal const int NewestVersion = 18;
 
     /// <summary>
     /// Installs the binaries under <paramref name="parentFolder"/>. The PostgreSQL user must have access to that folder; it may have no access to
     /// the working copy.
     /// </summary>
     /// <returns>The folder that contains the binaries.</returns>
-    internal static async Task<string> InstallAsync(string parentFolder)
+    internal static async Task<string> InstallAsync(string parentFolder, int version = NewestVersion)
     {
         var folder = Path.Combine(parentFolder, "programs");
         string[] channelArguments = ["--override-channels", "--channel", "conda-forge"];
-        await SetupProgramRunner.RunAsync(parentFolder, FindPackageManager(), ["create", "--yes", "--quiet", "--prefix", folder, .. channelArguments, PackageSpec]);
+        await SetupProgramRunner.RunAsync(parentFolder, FindPackageManager(), ["create", "--yes", "--quiet", "--prefix", folder, .. channelArguments, $"postgresql={version}"]);
         return Path.Combine(folder, "bin");
     }
 

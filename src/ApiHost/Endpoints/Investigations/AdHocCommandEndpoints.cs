@@ -133,7 +133,7 @@ internal sealed partial class AdHocCommandEndpoints(
             MaxRows = body.ReadInt32("max_rows", "The number of rows that the SQL can change. If it changes more, nothing is committed", 0, int.MaxValue),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m, or 30s for SQL)", MaxNameLength),
-            Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services or Kubernetes objects", AdHocCommand.MaxTextLength),
+            Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services, Kubernetes objects or rows", AdHocCommand.MaxTextLength),
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");

@@ -81,12 +81,14 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
         BuildStepConstraints<StepOutputFrame>(f => f.StepNumber, f => f.Attempt)
             .AddNumber("stream_seq", f => f.StreamSeq, 1)
             .AddAllowedValues(
-                "chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts", KubernetesRequestRecord.ChunkType, FileChangeRecord.ChunkType)
+                "chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts", KubernetesRequestRecord.ChunkType, FileChangeRecord.ChunkType,
+                RowChangeRecord.ChunkType)
             .AddUtf8Text("data", f => f.Data, MaxDataBytes)
             .AddText("host", f => f.Host, 1, MaxIdLength)
             .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
             .AddObject("kubernetes_request", f => f.KubernetesRequest, BuildKubernetesRequestConstraints())
             .AddObject("file_change", f => f.FileChange, BuildFileChangeConstraints())
+            .AddObject("row_change", f => f.RowChange, BuildRowChangeConstraints())
             .AddConditionalList("hosts", f => !f.Hosts.IsDefaultOrEmpty, "chunk_type", f => f.ChunkType == "hosts", "hosts");
 
     private static MemberConstraints<KubernetesRequestRecord> BuildKubernetesRequestConstraints() => new MemberConstraints<KubernetesRequestRecord>()
@@ -101,6 +103,15 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
         .AddTextWithoutNul("path", c => c.Path, 1, FileChangeRecord.MaxTextLength, isRequired: true)
         .AddObject("before", c => c.Before, BuildFileVersionConstraints())
         .AddObject("after", c => c.After, BuildFileVersionConstraints());
+
+    private static MemberConstraints<RowChangeRecord> BuildRowChangeConstraints() => new MemberConstraints<RowChangeRecord>()
+        .AddTextWithoutNul("database", c => c.Database, 1, RowChangeRecord.MaxTextLength, isRequired: true)
+        .AddTextWithoutNul("table", c => c.Table, 1, RowChangeRecord.MaxTextLength, isRequired: true)
+        .AddTextWithoutNul("before_hash", c => c.BeforeHash, 1, RowChangeRecord.MaxTextLength, isRequired: true)
+        .AddTextWithoutNul("after_hash", c => c.AfterHash, 1, RowChangeRecord.MaxTextLength, isRequired: true)
+        .AddNumber("deleted", c => c.Deleted, 0)
+        .AddNumber("updated", c => c.Updated, 0)
+        .AddNumber("inserted", c => c.Inserted, 0);
 
     private static MemberConstraints<FileVersion> BuildFileVersionConstraints() => new MemberConstraints<FileVersion>()
         .AddTextWithoutNul("type", v => v.Type, 1, MaxIdLength, isRequired: true)

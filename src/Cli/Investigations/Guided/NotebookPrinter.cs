@@ -85,7 +85,8 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
 
     internal void PrintPreview(PreviewSheet preview)
     {
-        var gate = preview.Steps is [var step, ..] ? step.Gate : PreviewGate.Empty;
+        // A block's own step can follow a preview that needs no approval.
+        var gate = preview.Steps is [.., var step] ? step.Gate : PreviewGate.Empty;
         if (preview.Problems is [var problem, ..])
         {
             if (problem.Code == "rollback_required") call.Printer.PrintLine("Policy: the block makes changes, so it needs a rollback.");

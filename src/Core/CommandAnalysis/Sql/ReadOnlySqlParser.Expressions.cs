@@ -70,7 +70,7 @@ internal sealed partial class ReadOnlySqlParser
         while (Current.Matches("not") || Current.Matches("-") || Current.Matches("+") || Current.Matches("~")
             || (IsMySql && (Current.Matches("!") || Current.Matches("binary"))))
             _position++;
-        if (AdvanceIf(Current.Kind == SqlTokenKind.Value || Current.IsString))
+        if (AdvanceIf(Current.Kind == SqlTokenKind.Value || Current.IsString) || (AllowsRowChanges && TryConsume("default")))
             return true;
         if (Current.Matches("("))
             return ParseParenthesized(ParseSubqueryOrExpressions);
@@ -155,7 +155,7 @@ internal sealed partial class ReadOnlySqlParser
         if ((IsPostgres && Current.Matches("pg_catalog")) || (IsMySql && Current.Matches("sys") && Peek(2).Matches("format_bytes")))
             _position += Peek(1).Matches(".") ? 2 : 0;
         var name = Current.Text;
-        return TryConsumeAny(_vocabulary.Functions)
+        return (TryConsumeAny(_vocabulary.Functions) || (AllowsRowChanges && TryConsumeAny(RowChangeFunctions)))
             && ParseParenthesized(() => Current.Matches(")") || TryConsume("*") || ParseFunctionArguments(name));
     }
 

@@ -27,6 +27,9 @@ public sealed record RuleHit(string Id, string Reason)
 
     /// <summary>The ID of the rule that auto-approves a preview because the signer of the commit has reviewed its command.</summary>
     public const string ReviewedPreviewRuleId = "preview.reviewed";
+
+    /// <summary>The ID of the rule that lets a change to rows be previewed without approval.</summary>
+    public const string RowPreviewRuleId = "preview.rows";
 }
 
 /// <summary>The policy decision for a step. The preview shows, the run enforces and the worker rechecks this same decision.</summary>

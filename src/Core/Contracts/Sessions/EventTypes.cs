@@ -26,6 +26,7 @@ public static class EventTypes
     public const string StepHosts = "execution.step.hosts";
     public const string StepKubernetesRequest = "execution.step.kubernetes_request";
     public const string StepFileChanged = "execution.step.file_changed";
+    public const string StepRowsChanged = "execution.step.rows_changed";
     public const string StepCompleted = "execution.step.completed";
     public const string StepFailed = "execution.step.failed";
     public const string StepRetrying = "execution.step.retrying";

@@ -182,6 +182,10 @@ public sealed record PlannedStep
     [Id(105), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsDryRun { get; init; }
 
+    /// <summary>Whether the step previews, saves or restores rows in its database.</summary>
+    [JsonIgnore]
+    public bool CapturesRows => Database is not null && (IsDryRun || Preview is { IsAuto: true } || Rollback is { Automatic: true });
+
     /// <summary>Additional hosts whose details the step can read but that it cannot act on. Default: none.</summary>
     [Id(49), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KnownHost> Inventory { get; init; }

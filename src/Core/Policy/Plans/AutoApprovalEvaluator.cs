@@ -24,7 +24,7 @@ internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyDa
             return new RuleHit("gate.two-key", $"Step {planned.Number} needs two approvals: {planned.Decision.Reason}");
         if (planned.Critical)
             return new RuleHit("gate.critical", $"Step {planned.Number} is critical and always requires approval.");
-        if (ReviewedPreviewRule.FindRuleHit(planned.Decision) is not null)
+        if (ReviewedPreviewRule.FindRuleHit(planned.Decision) is not null || RowPreviewRule.CanAutoApprove(planned, profile, policy))
             return null;
         if (planned.Decision.Verdict == Verdict.RequireApproval)
             return planned.Decision.Rules[0];
@@ -57,6 +57,8 @@ internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyDa
     {
         if (covered.Select(s => ReviewedPreviewRule.FindRuleHit(s.Planned.Decision)).FirstOrDefault(r => r is not null) is { } reviewed)
             return reviewed;
+        if (covered.All(s => RowPreviewRule.CanAutoApprove(s.Planned, profile, policy)))
+            return RowPreviewRule.AutoApproval;
         var environmentName = _environment.ToWireName();
         var confidentSteps = covered.Where(s => _environment != TargetEnvironment.Prod && MeetsConfidenceThreshold(s.Step)).ToList();
         if (confidentSteps.Count == 0)

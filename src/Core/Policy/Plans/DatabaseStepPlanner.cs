@@ -47,6 +47,8 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
     /// <summary>A query that calls an unknown function stays a read, unless its author treats it as a change.</summary>
     private static bool NeedsWriter(PlannedStep planned, RunbookStep step, bool isPostgres)
     {
+        if (planned.Undo is not null)
+            return true;
         var statements = SqlScript.Parse(planned.Command, isPostgres, out _);
         if (step is { Rollback: null, Irreversible: false, Destructive: false })
             return !statements.All(statement => SqlScript.LooksLikeQuery(statement, isPostgres));
@@ -58,9 +60,10 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
     {
         if (SqlScript.IsCheck(planned.Command))
             return planned is { Rollback: null, Preview: null } ? null : "A connection check cannot have a rollback or a preview.";
+        if ((planned with { Database = database }).CapturesRows)
+            return DatabaseChangeKind.FindProblem(planned, database) ?? ValidateRollback(planned, database);
         var statements = SqlScript.Parse(planned.Command, database.IsPostgres, out var problem);
-        if (problem is null && planned.Rollback is { Automatic: false } rollback)
-            SqlScript.Parse(rollback.Command, database.IsPostgres, out problem);
+        problem ??= ValidateRollback(planned, database);
         if (database is { CanWrite: true, Writer: null })
             problem ??= $"The SQL is not a query, and the database {database.Name} has no write credential. "
                 + $"An admin can add one with `cavra db edit {database.Name} --write-password-file FILE`.";
@@ -68,6 +71,11 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
             problem ??= "max_rows works only with statements that start with INSERT, UPDATE, DELETE, MERGE or REPLACE, and on MariaDB without RETURNING.";
         return problem;
     }
+
+    private static string? ValidateRollback(PlannedStep planned, PlannedDatabase database) =>
+        planned.Rollback is { Automatic: false } rollback && SqlScript.Parse(rollback.Command, database.IsPostgres, out var problem).IsEmpty
+            ? problem
+            : null;
 
     private static ImmutableArray<CredentialUse> ListCredentials(PlannedStep planned, PlannedDatabase database)
     {

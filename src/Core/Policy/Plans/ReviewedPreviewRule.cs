@@ -18,6 +18,7 @@ internal static class ReviewedPreviewRule
         CompileRequest request, PlannedStep planned, RunbookStep step, PolicyDecision builtInDecision, PolicyDecision decision)
     {
         var isReviewed = step.IsPreview && request.Origin is { Signed: true } && builtInDecision.Rules.All(r => r.Id != UnknownProgramRule.RuleId)
+            && builtInDecision.Rules.All(r => r.Id != RowPreviewRule.FunctionRuleId)
             // The signature does not cover used runbooks or files that the operator supplies.
             && request.Runbook.Uses.IsEmpty && (planned.Files.IsDefault || planned.Files.All(f => f.Input == InputFile.StepFolderInputName));
         if (!isReviewed || EnvironmentProfileCatalog.GetRules(request.Profile).Environment != TargetEnvironment.Prod

@@ -34,7 +34,7 @@ public static class OpaInputWriter
         if (question.Cluster is { } cluster)
             WriteCluster(json, cluster);
         if (question.Database is { } database)
-            WriteDatabase(json, database);
+            WriteDatabase(json, database, question.IsDryRun);
         if (question.ToolDeclarations is { Preset: not null } policy)
             WriteSettings(json, policy.GetApprovalSettings(question.Profile));
         WriteFacts(json, question, question.AnalyzeCommand(question.ToolDeclarations));
@@ -59,11 +59,12 @@ public static class OpaInputWriter
         json.WriteEndObject();
     }
 
-    private static void WriteDatabase(Utf8JsonWriter json, PlannedDatabase database)
+    private static void WriteDatabase(Utf8JsonWriter json, PlannedDatabase database, bool isPreview)
     {
         json.WriteStartObject("database");
         json.WriteString("name", database.Name);
         json.WriteBoolean("writes", database.CanWrite);
+        json.WriteBoolean("preview", isPreview);
         WriteLabels(json, database.Labels);
         json.WriteEndObject();
     }

@@ -172,7 +172,7 @@ public static class PolicyEvaluator
         var facts = question.AnalyzeCommand(data);
         foreach (var rule in data.Rules)
         {
-            if (CommandRuleMatcher.FindMatch(rule, question, facts) is { } match)
+            if (!RowPreviewRule.IsWaived(rule, question) && CommandRuleMatcher.FindMatch(rule, question, facts) is { } match)
                 hits.Add((rule.Effect, new RuleHit(rule.Id, FormatRuleReason(rule, match, data))));
         }
 
@@ -190,6 +190,8 @@ public static class PolicyEvaluator
             hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hits.Exists(h => h.Rule.Id == UnknownProgramRule.RuleId)));
         if (SensitiveReadRule.FindHit(question, facts, data) is { } sensitiveRead)
             hits.Add((RuleEffect.Approval, sensitiveRead));
+        if (RowPreviewRule.FindUnknownFunction(question) is { } unknownFunction)
+            hits.Add((RuleEffect.Approval, unknownFunction));
         return BuildDecision(question.Profile, data, hits);
     }
 

@@ -32,8 +32,8 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether the step, its rollback and its preview are all proven read-only.</summary>
     public static bool IsProvenReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        // An automatic preview needs no proof, because the worker prevents every change.
-        step.IsDryRun
+        // An automatic preview needs no proof, because the worker prevents every change. In a database, it writes and rolls back.
+        step is { IsDryRun: true, Database: null }
         // Artifacts are copied off the machine, so a step that has any is never read-only.
         || (step.Keep.IsDefaultOrEmpty
             && ProveStepReadOnly(step, profile, data) is { } facts
@@ -43,7 +43,7 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether one command of a step is proven to change nothing and runs as the login user.</summary>
     public static bool IsReadOnly(PolicyQuestion question, PolicyData data) =>
-        question.IsDryRun || (question.BecomeUser is null && ProveReadOnly(question, data) is not null);
+        question is { IsDryRun: true, Database: null } || (question.BecomeUser is null && ProveReadOnly(question, data) is not null);
 
     /// <summary>Performs the check of <see cref="IsProvenReadOnly"/> on a standalone command that has no step or credentials.</summary>
     internal static bool IsCommandReadOnly(StepCommand command, PolicyData data) =>
@@ -56,7 +56,7 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether the step is proven to have no side effects.</summary>
     internal static bool HasNoSideEffects(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        step.IsDryRun || ProveStepReadOnly(step, profile, data) is not null;
+        step is { IsDryRun: true, Database: null } || ProveStepReadOnly(step, profile, data) is not null;
 
     /// <summary>
     /// Returns whether a rollback would have nothing to revert, regardless of the user that the step runs as. Reading as root still needs

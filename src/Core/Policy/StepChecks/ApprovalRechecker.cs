@@ -59,7 +59,8 @@ internal sealed class ApprovalRechecker(StepCheckRequest request, Lazy<bool> has
             yield return new(step.Number, new(PolicyEvaluator.HighBlastRule, $"Step {step.Number} has a high blast radius. {cause}"), QuorumExpression.TwoKeys);
         if (!request.HasPolicyChanged || step.Decision.Verdict != Verdict.Allow || step.ApprovalPolicy != "automatic" || IsEmergencyStep(step))
             yield break;
-        var isProdRead = _plan.Environment == TargetEnvironment.Prod && step.Decision.Rules.Any(rule => rule.Id == RuleHit.ReadOnlyRuleId);
+        var isProdRead = _plan.Environment == TargetEnvironment.Prod
+            && step.Decision.Rules.Any(rule => rule.Id is RuleHit.ReadOnlyRuleId or RuleHit.RowPreviewRuleId);
         var rule = isProdRead && !_policy.ShouldAutoApproveReads(_plan.EnvironmentProfile)
             ? new RuleHit("gate.prod", "Read-only steps in prod need approval.")
             : UnprovenReadDetector.FindBlockingRule(step, _plan.EnvironmentProfile, _policy);

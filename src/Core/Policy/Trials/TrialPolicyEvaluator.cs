@@ -98,7 +98,7 @@ internal sealed class TrialPolicyEvaluator(PolicyData data)
 
     /// <summary>Returns whether the step needs approval for a reason other than a rule in the policy file.</summary>
     private bool HasBuiltInGate(SessionPlan plan, PlannedStep step, bool isReadOnly) =>
-        !IsApprovedAsRead(step, plan.EnvironmentProfile, isReadOnly)
+        !IsApprovedAsRead(step, plan.EnvironmentProfile, isReadOnly) && !RowPreviewRule.CanAutoApprove(step, plan.EnvironmentProfile, data)
         && ((plan.Environment == TargetEnvironment.Prod && ReviewedPreviewRule.FindRuleHit(step.Decision) is null)
             || plan.Gates.Any(g => !g.Automatic && g.StepNumbers.Contains(step.Number)
                 && (g.Rules.Any(r => BuiltInGateRules.Contains(r.Id)) || g.Rules.All(r => r.Id.StartsWith("gate.", StringComparison.Ordinal)))));

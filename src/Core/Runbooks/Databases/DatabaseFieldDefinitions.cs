@@ -73,7 +73,7 @@ public static class DatabaseFieldDefinitions
                 "auto_approve_reads", "Whether reads run without approval under the team preset",
                 d => d.AutoApproveReads, (d, v) => d with { AutoApproveReads = v }) with { IsAudited = true },
             CreateFlag(
-                "allow_previews", "Whether changes can be previewed and undone automatically. A preview takes locks and fires triggers",
+                "allow_previews", "Whether changes can be previewed and undone automatically. A preview takes locks, fires triggers and shows rows before the change is approved",
                 d => d.AllowPreviews, (d, v) => d with { AllowPreviews = v }) with
             {
                 IsAudited = true,

@@ -11,7 +11,7 @@ public static class AutomaticRollback
     public const string Keyword = "auto";
 
     internal static readonly TextShape Shape = new(
-        "Set to 'auto' to restore the files, services or Kubernetes objects that the step changed.",
+        "Set to 'auto' to restore the files, services, Kubernetes objects or rows that the step changed.",
         32 * 1024, $"^{Keyword}$", "'auto', or a mapping such as {command: [...]}");
 
     internal static readonly RollbackCommand Command =

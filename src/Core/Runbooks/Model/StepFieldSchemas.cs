@@ -112,7 +112,7 @@ internal static class StepFieldSchemas
     };
 
     public static readonly ValueShape RollbackShape = new UnionShape(
-        "How to roll back the step: a mapping with a command, or 'auto' on hosts and Kubernetes clusters.",
+        "How to roll back the step: a mapping with a command, or 'auto' on hosts, Kubernetes clusters and PostgreSQL.",
         RollbackCommandShape,
         AutomaticRollback.Shape);
 

@@ -35,8 +35,8 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             new TextShape("A regular expression.", 1024), 1, 16)));
 
     internal static readonly ValueShape Shape = new UnionShape(
-        "How to preview the step's changes: a mapping with a command, or 'auto' on hosts and Kubernetes clusters.",
-        new TextShape("Shows the difference that the step's command makes to each file or Kubernetes object.", 100,
+        "How to preview the step's changes: a mapping with a command, or 'auto' on hosts, Kubernetes clusters and PostgreSQL.",
+        new TextShape("Shows the difference that the step's command makes to each file, Kubernetes object or row.", 100,
             $"^{AutoValue}$", "auto, or a mapping with a command")
         {
             GetFormatLevel = _ => FormatLevel.Seventh,

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
@@ -9,14 +10,14 @@ namespace Cavra.Actors.Runbooks.ReversibleChanges;
 internal static class ChangeKindRegistry
 {
     public const string NoPreviewMessage =
-        "`preview: auto` works only on hosts and Kubernetes clusters. Set `hosts` or `cluster`, or write a preview command.";
+        "`preview: auto` works only on hosts, Kubernetes clusters and PostgreSQL. Set `hosts`, `cluster` or `database`, or write a preview command.";
 
     public const string NoRollbackMessage =
-        "'rollback: auto' works only on hosts and Kubernetes clusters. Add 'hosts' or 'cluster: NAME', or write a rollback command.";
+        "'rollback: auto' works only on hosts, Kubernetes clusters and PostgreSQL. Add 'hosts', 'cluster: NAME' or 'database: NAME', or write a rollback command.";
 
     private static readonly KubernetesChangeKind KubernetesKind = new();
 
-    public static ImmutableArray<ChangeKind> All { get; } = [KubernetesKind, new HostChangeKind()];
+    public static ImmutableArray<ChangeKind> All { get; } = [KubernetesKind, new HostChangeKind(), new DatabaseChangeKind()];
 
     /// <summary>Returns the kind of change that a step makes, or null if Cavra cannot preview or undo it.</summary>
     public static ChangeKind? FindForStep(RunbookStep step) => All.FirstOrDefault(kind => kind.AppliesTo(step));

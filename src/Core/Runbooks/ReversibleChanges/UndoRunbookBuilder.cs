@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Rollouts;
@@ -21,7 +22,7 @@ public static class UndoRunbookBuilder
     private static RunbookStep BuildStep(UndoPart part, ImmutableArray<int> remainingSteps)
     {
         var newest = part.Steps[0];
-        var command = new StepCommand { Argv = ["undo", "run", part.Undo.Run.ToString()] };
+        var command = new StepCommand { Argv = newest.Database is null ? ["undo", "run", $"{part.Undo.Run}"] : [$"undo run {part.Undo.Run}"] };
         var namespaces = part.Steps.Select(step => step.Cluster?.WriteNamespaces is [var name] ? name : null).Distinct().ToList();
         var quorum = QuorumExpression.CombineQuorums(part.Steps.Select(step => QuorumExpression.Parse(step.Quorum)).Distinct(), out _);
         return new()
@@ -36,7 +37,8 @@ public static class UndoRunbookBuilder
             Quorum = (quorum ?? QuorumExpression.Parse(newest.Quorum).WithTwoKeys()).Text,
             BlastRadius = part.Steps.Max(step => step.BlastRadius),
             OnFailure = OnFailure.Pause,
-            Connector = StepFieldSchemas.GetDefaultConnector(part.Hosts),
+            Connector = newest.Database is null ? StepFieldSchemas.GetDefaultConnector(part.Hosts) : PlannedDatabase.ConnectorName,
+            Database = newest.Database?.Name,
             Hosts = part.Hosts,
             Become = newest.HostChange?.Account,
             Rollout = RolloutRule.Default with { AtOnce = new(part.Steps.Min(step => step.Rollout?.AtOnce ?? 1), false) },

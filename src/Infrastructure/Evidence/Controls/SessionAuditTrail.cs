@@ -13,6 +13,9 @@ internal sealed record SentCommand(StoredEvent Event, int Step, bool IsRollback,
     /// read-only.
     /// </summary>
     public bool IsSignedPreview { get; init; }
+
+    /// <summary>Whether the command is a preview of a change to rows, which is rolled back.</summary>
+    public bool IsRowPreview { get; init; }
 }
 
 /// <summary>An approval vote.</summary>
@@ -109,6 +112,7 @@ internal sealed class SessionAuditTrail
                     GetJsonStrings(payload, "approvals"))
                 {
                     IsSignedPreview = rules.Contains(RuleHit.ReviewedPreviewRuleId),
+                    IsRowPreview = rules.Contains(RuleHit.RowPreviewRuleId),
                 });
                 break;
             case EventTypes.ApprovalVote:

@@ -20,7 +20,7 @@ internal sealed class TwoPersonApprovalControl : AuditControl
         {
             var approvalIds = session.GetCoveringApprovals(command).ToHashSet(StringComparer.Ordinal);
             var approvingVotes = session.Votes.Where(v => v.Approved && approvalIds.Contains(v.ApprovalId) && !session.IsRequesterVote(v)).ToList();
-            if (approvingVotes.Count == 0 && command.IsReadOnly) continue;
+            if (approvingVotes.Count == 0 && (command.IsReadOnly || command.IsRowPreview)) continue;
             isChange = true;
             proofs.AddRange(approvingVotes.Select(SessionAuditTrail.CreateVoteProof));
             if (approvingVotes.Count > 0) continue;

@@ -41,6 +41,9 @@ public sealed record StepOutputFrame : SessionFrame
 
     /// <summary>If <c>chunk_type</c> is <c>file</c>, a path that the step or its rollback changed on <c>host</c>.</summary>
     [Id(106), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public FileChangeRecord? FileChange { get; init; }
+
+    /// <summary>If <c>chunk_type</c> is <c>rows</c>, a table in which the step or its rollback committed changes.</summary>
+    [Id(140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RowChangeRecord? RowChange { get; init; }
 }
 
 /// <summary><c>session.result</c>, sent by the worker: the result of a step.</summary>

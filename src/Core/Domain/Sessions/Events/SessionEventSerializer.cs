@@ -38,6 +38,7 @@ internal static class SessionEventSerializer
         (EventTypes.StepHosts, typeof(StepHosts)),
         (EventTypes.StepKubernetesRequest, typeof(StepKubernetesRequest)),
         (EventTypes.StepFileChanged, typeof(StepFileChanged)),
+        (EventTypes.StepRowsChanged, typeof(StepRowsChanged)),
         (EventTypes.StepCompleted, typeof(StepCompleted)),
         (EventTypes.StepFailed, typeof(StepFailed)),
         (EventTypes.StepRetrying, typeof(StepRetrying)),
@@ -168,6 +169,7 @@ internal static class SessionEventSerializer
 [JsonSerializable(typeof(StepHosts))]
 [JsonSerializable(typeof(StepKubernetesRequest))]
 [JsonSerializable(typeof(StepFileChanged))]
+[JsonSerializable(typeof(StepRowsChanged))]
 [JsonSerializable(typeof(StepCompleted))]
 [JsonSerializable(typeof(StepFailed))]
 [JsonSerializable(typeof(StepRetrying))]

@@ -129,6 +129,25 @@ internal sealed record StepFileChanged : SessionEvent
     public required FileChangeRecord Change { get; init; }
 }
 
+/// <summary>Recorded for each table whose rows a step with an automatic preview or rollback changed or restored.</summary>
+internal sealed record StepRowsChanged : SessionEvent
+{
+    public override string Type => EventTypes.StepRowsChanged;
+
+    /// <summary>The event's number in the sequence that it shares with the step's <c>execution.step.output</c> events.</summary>
+    public required long StreamSeq { get; init; }
+    public required int Attempt { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRollback { get; init; }
+
+    /// <summary>
+    /// The <c>database</c> and <c>table</c>, the numbers of <c>deleted</c>, <c>updated</c> and <c>inserted</c> rows, and their keyed
+    /// <c>before_hash</c> and <c>after_hash</c>.
+    /// </summary>
+    public required RowChangeRecord Change { get; init; }
+}
+
 /// <summary>The result fields shared by all events that end a step attempt or a rollback.</summary>
 internal abstract record RunEnded : SessionEvent
 {

@@ -86,6 +86,7 @@ internal static partial class SessionFold
         StepOutput e => ApplyStepOutput(session, e),
         StepHosts e => StepHostFold.ApplyHostProgress(session, e),
         StepFileChanged e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
+        StepRowsChanged e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
         StepKubernetesRequest e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
         StepCompleted e => ApplyStepCompleted(session, e),
         StepFailed e => ApplyStepEnded(e.Reason == StepReason.ValueMissing

@@ -45,8 +45,10 @@ internal static partial class SessionMachine
             return HandleKubernetesRequest(turn, frame);
         if (frame.ChunkType == FileChangeRecord.ChunkType)
             return HandleFileChange(turn, frame);
+        if (frame.ChunkType == RowChangeRecord.ChunkType)
+            return HandleRowChange(turn, frame);
         if (frame.ChunkType is not ("stdout" or "stderr" or "status" or "hosts"))
-            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status, hosts, kubernetes or file", lastStoredSeq);
+            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status, hosts, kubernetes, file or rows", lastStoredSeq);
         if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } unknownHost)
             return SessionTurn.CreateRefusal(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {unknownHost}", lastStoredSeq);
         EnsureStepStarted(turn);
@@ -71,6 +73,23 @@ internal static partial class SessionMachine
             IsRollback = frame.IsRollback,
             Cluster = cluster.Name,
             Request = request,
+        });
+        return turn.ToAcceptedDecision(frame.StreamSeq);
+    }
+
+    private static SessionDecision HandleRowChange(SessionTurn turn, StepOutputFrame frame)
+    {
+        if (frame.RowChange is not { } change || turn.Session.Plan.Steps[frame.StepNumber - 1].Database?.Name != change.Database)
+            return SessionTurn.CreateRefusal(ApiError.ValidationFailed,
+                "a chunk of type rows must include a row_change in the step's database", turn.Session.Run!.LastStreamSeq);
+        EnsureStepStarted(turn);
+        turn.EmitEvent(new StepRowsChanged
+        {
+            Step = frame.StepNumber,
+            StreamSeq = frame.StreamSeq,
+            Attempt = frame.Attempt,
+            IsRollback = frame.IsRollback,
+            Change = change,
         });
         return turn.ToAcceptedDecision(frame.StreamSeq);
     }
@@ -175,7 +194,7 @@ internal static partial class SessionMachine
                 Reason = SessionReason.StepFailed,
                 Detail = $"{pauseReason}; step {number} {frame.Detail}",
             });
-        else if (!TryRepeatPreviewAfterUpgrade(turn, number) && !TryPauseAtHostMismatch(turn, number))
+        else if (!TryRepeatPreviewAfterUpgrade(turn, number) && !TryPauseAtPreviewMismatch(turn, number))
             HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
     }
 

@@ -35,12 +35,13 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// Pauses if a host differs from the approved preview. The worker has left or restored that host as it was, and a retry asks again.
+    /// Pauses if a host or database differs from the approved preview. The worker has left it as it was, and a retry asks again.
     /// </summary>
-    private static bool TryPauseAtHostMismatch(SessionTurn turn, int number)
+    private static bool TryPauseAtPreviewMismatch(SessionTurn turn, int number)
     {
         var progress = turn.Session.Steps[number - 1];
-        if (progress.Reason != StepReason.DigestMismatch || turn.Session.Plan.Steps[number - 1] is not { HostChange: not null, Preview.IsAuto: true })
+        if (progress.Reason != StepReason.DigestMismatch
+            || turn.Session.Plan.Steps[number - 1] is not { Preview.IsAuto: true } or { HostChange: null, Database: null })
             return false;
         turn.EmitEvent(new SessionPaused
         {

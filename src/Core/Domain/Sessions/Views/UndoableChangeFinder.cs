@@ -32,12 +32,12 @@ internal static class UndoableChangeFinder
     private static List<(string? Host, List<int> Steps)> GroupSteps(Session session, List<PlannedStep> steps)
     {
         var groups = new List<(string? Host, List<int> Steps)>();
-        var open = new Dictionary<(string? Host, string? Account, string? Cluster), List<int>>();
+        var open = new Dictionary<(string? Host, string? Account, string? Cluster, string? Database), List<int>>();
         foreach (var (index, step) in steps.Index())
         {
             foreach (var host in ListHosts(session, step))
             {
-                var target = (host, step.HostChange?.Account, step.Cluster?.Name);
+                var target = (host, step.HostChange?.Account, step.Cluster?.Name, step.Database?.Name);
                 if (!open.TryGetValue(target, out var group) || (group[^1] != steps[index - 1].Number && group.TrueForAll(ChangesOnlyFiles)))
                     groups.Add((host, group = open[target] = []));
                 group.Add(step.Number);

@@ -1,0 +1,65 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>Plans changes to rows in PostgreSQL. The preview runs the step's own SQL as the write user, and rolls it back.</summary>
+internal sealed class DatabaseChangeKind : ChangeKind
+{
+    public override string ObjectsName => "rows";
+
+    public override string PreviewCapability => "row-previews";
+
+    public override string PreviewDescription => "auto (old and new values of each row)";
+
+    public override string PreviewStepDescription => "this step runs the change and rolls it back; it locks rows briefly and fires triggers";
+
+    /// <summary>Returns why a step cannot have an automatic preview or rollback in its database, or null.</summary>
+    public static string? FindProblem(PlannedStep step, PlannedDatabase database)
+    {
+        if (!database.IsPostgres)
+            return $"Automatic previews and rollbacks work only on PostgreSQL, and {database.Name} is MySQL or MariaDB. Write the rollback as SQL.";
+        if (!database.AllowPreviews || database.Writer is null)
+            return $"The database {database.Name} does not allow automatic previews and rollbacks. They need a write credential, and an admin "
+                + $"must enable them with `cavra db edit {database.Name} --allow-previews`.";
+        return step.Undo is not null || IsRowChange(step.Command)
+            ? null
+            : "Automatic previews and rollbacks work only if every statement is an INSERT, UPDATE, DELETE or MERGE, with a value for each parameter.";
+    }
+
+    /// <summary>Returns whether every statement seems to change rows. The worker has the server confirm it.</summary>
+    public static bool IsRowChange(StepCommand command) =>
+        SqlScript.Parse(command, isPostgres: true, out _) is { IsEmpty: false } statements && statements.All(IsRowChange);
+
+    public override bool AppliesTo(RunbookStep step) => DatabaseStepFields.HasSql(step);
+
+    public override bool AppliesTo(PlannedStep step) => step.Connector == PlannedDatabase.ConnectorName;
+
+    public override string? FindPreviewProblem(RunbookStep step) =>
+        step.Wave is null ? null : "A database step in a rolling update cannot have `preview: auto`.";
+
+    public override string? FindRollbackProblem(RunbookStep step) => null;
+
+    public override string? FindIrreversibleAction(AnalyzedCommand command) => null;
+
+    public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command) => [];
+
+    public override RunbookStep RestrictToPreview(RunbookStep step) => step with { IsDryRun = true, Targets = [] };
+
+    public override PlannedStep RestrictToPreview(PlannedStep step) => step with { IsDryRun = true };
+
+    private static bool IsRowChange(SqlStatement statement)
+    {
+        var tokens = SqlTokenizer.Tokenize(statement.Text, SqlDialect.Postgres).Items;
+        var startsWrite = IsWrite(tokens[0])
+            || (tokens[0].Matches("with") && tokens.Zip(tokens.Skip(1)).Any(pair => pair.First.Text is "(" or ")" && IsWrite(pair.Second)));
+        return startsWrite && tokens.Count(token => token is { Kind: SqlTokenKind.Value, Text: ['$', ..] }) == statement.Values.Length;
+
+        static bool IsWrite(SqlToken token) => token is { Kind: SqlTokenKind.Word, Text: "insert" or "update" or "delete" or "merge" };
+    }
+}

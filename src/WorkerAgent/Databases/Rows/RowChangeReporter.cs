@@ -1,0 +1,114 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>Reports changed rows. Values go only to the step's restricted result. Its output and evidence get counts and keyed hashes.</summary>
+internal sealed class RowChangeReporter(DatabaseStepContext context)
+{
+    private const string GeneratedLabel = "(generated)";
+
+    private readonly StepExecution _step = context.Invocation.Step;
+
+    // Without a key, anyone who sees a hash could test guesses of the values.
+    private readonly ReadOnlyMemory<byte> _key = context.Invocation.Step.ShellStateKey is { IsEmpty: false } key
+        ? key
+        : throw new StepStartException(StepReason.CredentialError, "the server has no encryption key for previewing and saving rows");
+
+    internal static string FormatCount(int rows) => rows == 1 ? "1 row" : $"{rows} rows";
+
+    internal static string FormatCounts(IEnumerable<TableChange> changes) => string.Concat(
+        changes.SelectMany(SplitByAction).Select(part => $"{part.Verb} {part.Change.Table.Name}: {FormatCount(part.Change.Rows.Count)}\n"));
+
+    internal static string FormatConflicts(IEnumerable<TableChange> conflicts) =>
+        $"{string.Join(", ", conflicts.Select(conflict => $"{FormatCount(conflict.Rows.Count)} of {conflict.Table.Name}"))} changed after the step";
+
+    internal string ComputeHash(string text) => Convert.ToHexStringLower(HMACSHA256.HashData(_key.Span, Encoding.UTF8.GetBytes(text)));
+
+    /// <summary>Shows a preview, and returns its result with the value that approvals are bound to.</summary>
+    internal async Task<StepExecutionResult> CompletePreviewAsync(List<TableChange> changes, List<TableChange> conflicts, List<string> warnings)
+    {
+        // The preview that is repeated before the step must not take the place of the step's own result.
+        if (!_step.IsPreview)
+        {
+            if (!await TryWriteRowsAsync(changes, conflicts))
+                throw RowChangeException.ForTooManyBytes();
+            warnings.ForEach(context.Results.AddMessage);
+        }
+
+        var text = (changes.Count == 0 ? "no changes\n" : FormatCounts(changes)) + string.Concat(warnings.Select(warning => warning + "\n"));
+        var shown = await context.Invocation.WriteOutputAsync(text);
+        var tables = changes.SelectMany(change => new[] { change.Table.Name, change.Table.Root }).Select(RowTable.RemoveSchema);
+        var effect = SqlEffect.Format(ComputeHash(text + TableChange.FormatEffect(changes)), changes.Sum(change => change.Rows.Count), tables);
+        return new()
+        {
+            Outcome = StepOutcome.Succeeded,
+            ExitCode = 0,
+            Outputs = [new(_step.Planned!.Outputs.Single().Name, effect)],
+            StdoutTail = shown[..Math.Min(shown.Length, SandboxStepExecutor.ResultTailCharacters)],
+        };
+    }
+
+    /// <summary>Adds the counts and values to the result. Returns false if they do not fit.</summary>
+    internal async Task<bool> TryWriteRowsAsync(IReadOnlyList<TableChange> changes, IEnumerable<TableChange> conflicts)
+    {
+        context.Results.StartTable("Changed rows", [new("table", "text"), new("deleted", "number"), new("updated", "number"), new("inserted", "number")]);
+        foreach (var change in changes)
+            await context.Results.TryAddRowAsync([change.Table.Name, $"{change.Deleted}", $"{change.Updated}", $"{change.Inserted}"]);
+        var parts = conflicts.SelectMany(SplitByAction).Select(part => (part.Change, Action: $"{part.Participle} by others since"))
+            .Concat(changes.SelectMany(SplitByAction).Select(part => (part.Change, Action: part.Participle)));
+        foreach (var (change, action) in parts)
+        {
+            if (!await TryWriteDifferenceAsync($"{change.Table.Name}: {change.Rows.Count} {action}", change))
+                return false;
+        }
+
+        return true;
+    }
+
+    internal async Task ReportEvidenceAsync(IEnumerable<TableChange> changes, UndoExemptions exemptions)
+    {
+        foreach (var change in changes)
+        {
+            var columns = exemptions.ListRestoredColumns(change.Table);
+            var record = new RowChangeRecord(
+                context.Database.Name, change.Table.Name, change.Deleted, change.Updated, change.Inserted,
+                ComputeHash(RowChange.FormatAll(change.Rows.Select(row => row.Old), columns)),
+                ComputeHash(RowChange.FormatAll(change.Rows.Select(row => row.New), columns)));
+            await context.Invocation.Pump.ReportEvidenceAsync(new(0, RowChangeRecord.ChunkType, "") { RowChange = record });
+        }
+    }
+
+    private static IEnumerable<(string Verb, string Participle, TableChange Change)> SplitByAction(TableChange change) => change.Rows
+        .GroupBy(row => row.New is null ? (Order: 0, Verb: "delete", Participle: "deleted")
+            : row.IsUpdate ? (Order: 1, Verb: "update", Participle: "updated")
+            : (Order: 2, Verb: "insert", Participle: "inserted"))
+        .OrderBy(group => group.Key.Order)
+        .Select(group => (group.Key.Verb, group.Key.Participle, change with { Rows = [.. group] }));
+
+    private async Task<bool> TryWriteDifferenceAsync(string title, TableChange change)
+    {
+        var table = change.Table;
+        var columns = table.Positions.Where(column => change.IsIdentifying(column) || change.Rows.Any(row => row.HasChanged(column))).ToList();
+        var names = columns.Select(column =>
+            table.Columns[column].Name + (change.Rows.Any(row => row.New?[column] == RowChange.Generated) ? " " + GeneratedLabel : ""));
+        context.Results.StartTable(title, names.Prepend("±").Select(name => new SqlResultColumn(name, "text")));
+        var key = table.FindPositions(table.Key);
+        var ordered = change.Rows.Select(row => (Row: row, Key: RowChange.Format(row.Old ?? row.New, key)))
+            .OrderBy(entry => entry.Key.Length).ThenBy(entry => entry.Key, StringComparer.Ordinal);
+        foreach (var (row, _) in ordered)
+        {
+            if (!await TryAddAsync("-", row.Old) || !await TryAddAsync("+", row.New))
+                return false;
+        }
+
+        return true;
+
+        async ValueTask<bool> TryAddAsync(string sign, string?[]? values) => values is null || await context.Results.TryAddRowAsync(
+            [sign, .. columns.Select(column => values[column] == RowChange.Generated ? GeneratedLabel : values[column])]);
+    }
+}

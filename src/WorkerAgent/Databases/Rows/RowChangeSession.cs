@@ -1,0 +1,143 @@
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Npgsql;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>The rows that statements would change.</summary>
+/// <param name="Changes">The changes, with generated values masked.</param>
+/// <param name="Sample">The unmasked changes of one execution.</param>
+internal sealed record RowPreview(List<TableChange> Changes, List<TableChange> Sample, UndoExemptions Exemptions) : IChangePreview
+{
+    internal bool Matches(IEnumerable<TableChange> changes) =>
+        TableChange.FormatEffect(GeneratedValueMasker.Mask(changes, Sample)) == TableChange.FormatEffect(Changes);
+}
+
+/// <summary>Previews, commits and undoes changes to rows on two connections. No transaction stays open between calls.</summary>
+internal sealed class RowChangeSession(
+    Func<CancellationToken, Task<NpgsqlConnection>> connect, TimeProvider time, CancellationToken cancellationToken) : IAsyncDisposable
+{
+    private const int MaxAttempts = 5;
+
+    private readonly CommitResolver _resolver = new(connect, time);
+    private readonly List<RowConnection> _connections = [];
+
+    internal TimeSpan StatementTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    internal bool MayHaveCommitted { get; private set; }
+
+    /// <summary>Runs the statements twice and rolls them back. What differs between the executions is generated.</summary>
+    internal async Task<RowPreview> PreviewAsync(IReadOnlyList<SqlStatement> statements, bool rehearsesUndo)
+    {
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var sample = await RunTransactionAsync(capture => capture.RunAsync(statements));
+            if (GeneratedValueMasker.HasRoundedTimes(sample))
+                await Task.Delay(TimeSpan.FromSeconds(1), time, cancellationToken);
+            // Audit triggers also record the client's port or process.
+            _connections.Reverse();
+            var second = rehearsesUndo
+                ? await RehearseAsync(statements)
+                : new(await RunTransactionAsync(capture => capture.RunAsync(statements)), new());
+            var preview = new RowPreview(GeneratedValueMasker.Mask(sample, second.Changes), sample, second.Exemptions);
+            if (preview.Matches(second.Changes))
+                return preview;
+        }
+
+        throw new RowChangeException(
+            "the change has a different effect each time, so it cannot be previewed. It uses random values, or its rows keep changing");
+    }
+
+    /// <summary>Runs the statements and their undo, and rolls both back. Throws if the undo does not restore the rows.</summary>
+    internal Task<SavedRows> RehearseAsync(IReadOnlyList<SqlStatement> statements) => RunTransactionAsync(async capture =>
+    {
+        var saved = new SavedRows(await capture.RunAsync(statements), new());
+        if (saved.Serialize().Length > SavedObject.MaxBytes)
+            throw RowChangeException.ForTooManyBytes();
+        try
+        {
+            var undo = await new RowUndoer(capture, saved).UndoAsync();
+            return undo.Conflicts is [var conflict, ..]
+                ? throw new RowChangeException($"the change cannot be undone without changing other rows of {conflict.Table.Name}")
+                : saved with { Exemptions = undo.Exemptions };
+        }
+        catch (PostgresException error) when (error is { IsTransient: false, InvariantSeverity: "ERROR" })
+        {
+            throw new RowChangeException("the change cannot be undone automatically", error);
+        }
+    });
+
+    /// <summary>Runs the statements, and commits them if <paramref name="confirm"/> returns true. It is called while the rows are locked.</summary>
+    /// <returns>The changes, and their outcome or null if they were not confirmed.</returns>
+    internal Task<(SavedRows Saved, CommitOutcome? Outcome)> ApplyAsync(
+        IReadOnlyList<SqlStatement> statements, UndoExemptions exemptions, Func<SavedRows, Task<bool>> confirm) =>
+        RunTransactionAsync<(SavedRows, CommitOutcome?)>(async capture =>
+        {
+            var saved = await SavedRowMatcher.CreateRecordAsync(capture.Transaction, await capture.RunAsync(statements), exemptions);
+            return (saved, await confirm(saved) ? await CommitAsync(capture.Transaction, saved) : null);
+        });
+
+    /// <summary>Undoes changes, newest first, in one transaction, and commits it if <paramref name="confirm"/> returns true.</summary>
+    internal async Task<(List<RowUndo> Undos, CommitOutcome? Outcome)> UndoAsync(IEnumerable<SavedRows> records, Func<List<RowUndo>, bool> confirm)
+    {
+        var committed = new List<SavedRows>();
+        foreach (var saved in records)
+        {
+            var outcome = saved.PendingTransaction is { } id ? await _resolver.ResolveAsync(id, null, cancellationToken) : CommitOutcome.Committed;
+            if (outcome is null)
+                throw new RowChangeException("the database has not confirmed that the step's transaction has ended. Try again later");
+            if (outcome != CommitOutcome.NotCommitted)
+                committed.Add(saved);
+        }
+
+        return await RunTransactionAsync<(List<RowUndo>, CommitOutcome?)>(async capture =>
+        {
+            var undos = new List<RowUndo>();
+            foreach (var saved in committed)
+                undos.Add(await new RowUndoer(capture, saved).UndoAsync());
+            if (!confirm(undos))
+                return (undos, null);
+            var exemptions = undos.LastOrDefault()?.Exemptions ?? new();
+            var last = await SavedRowMatcher.CreateRecordAsync(capture.Transaction, await capture.ListChangesAsync(), exemptions);
+            return (undos, await CommitAsync(capture.Transaction, last));
+        });
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var connection in _connections)
+            await connection.DisposeAsync();
+        _connections.Clear();
+    }
+
+    private async Task<CommitOutcome> CommitAsync(RowTransaction transaction, SavedRows saved)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        MayHaveCommitted = true;
+        if (await transaction.TryCommitAsync())
+            return CommitOutcome.Committed;
+        await DisposeAsync();
+        return await _resolver.ResolveAsync(transaction.Id, saved, cancellationToken) ?? CommitOutcome.Unknown;
+    }
+
+    private async Task<T> RunTransactionAsync<T>(Func<RowCapture, Task<T>> work)
+    {
+        while (_connections.Count < 2)
+            _connections.Add(new(await connect(cancellationToken), cancellationToken));
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await using var transaction = new RowTransaction(_connections[0], _connections[1]);
+                await transaction.BeginAsync(StatementTimeout);
+                return await work(new(transaction));
+            }
+            catch (PostgresException error)
+                when (attempt < MaxAttempts && error.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected)
+            {
+                // Another transaction changed one of the rows after the snapshot was taken.
+            }
+        }
+    }
+}

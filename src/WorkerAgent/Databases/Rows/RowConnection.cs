@@ -1,0 +1,106 @@
+using System.Data;
+using Npgsql;
+using NpgsqlTypes;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>Exchanges values with PostgreSQL in its text format, which preserves every type exactly.</summary>
+internal sealed class RowConnection(NpgsqlConnection connection, CancellationToken cancellationToken) : IAsyncDisposable
+{
+    /// <summary>Formats values as one array parameter.</summary>
+    internal static string FormatArray(IEnumerable<string?> values) => $"{{{string.Join(',', values.Select(QuoteElement))}}}";
+
+    internal static string QuoteName(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    /// <summary>Runs Cavra's own statements, which semicolons separate, and returns the first value.</summary>
+    internal async Task<string?> ExecuteAsync(string script)
+    {
+        await using var command = new NpgsqlCommand(script, connection);
+        return await command.ExecuteScalarAsync(cancellationToken) as string;
+    }
+
+    /// <summary>Runs exactly one statement, and discards its rows.</summary>
+    internal async Task ExecuteAsync(string statement, IEnumerable<string> values)
+    {
+        await using var command = CreateCommand(statement, values);
+        await command.ExecuteNonQueryAsync(cancellationToken);
+    }
+
+    /// <summary>Runs exactly one statement, and returns at most <see cref="RowCapture.MaxBytes"/> of values.</summary>
+    internal async Task<List<string?[]>> QueryAsync(string statement, params IEnumerable<string> values)
+    {
+        await using var command = CreateCommand(statement, values);
+        await using var reader = await command.ExecuteReaderAsync(CommandBehavior.SequentialAccess, cancellationToken);
+        var rows = new List<string?[]>();
+        var size = 0L;
+        while (await reader.ReadAsync(cancellationToken))
+        {
+            var row = new string?[reader.FieldCount];
+            for (var column = 0; column < row.Length; column++)
+            {
+                if (await reader.IsDBNullAsync(column, cancellationToken))
+                    continue;
+                await using var cell = await reader.GetStreamAsync(column, cancellationToken);
+                size += cell.Length;
+                var bytes = size <= RowCapture.MaxBytes ? new byte[cell.Length] : throw RowChangeException.ForTooManyBytes();
+                await cell.ReadExactlyAsync(bytes, cancellationToken);
+                row[column] = Encoding.UTF8.GetString(bytes);
+            }
+
+            rows.Add(row);
+        }
+
+        return rows;
+    }
+
+    internal async Task<List<string>> QueryColumnAsync(string statement, params IEnumerable<string> values) =>
+        [.. (await QueryAsync(statement, values)).Select(row => row[0]!)];
+
+    /// <summary>Rolls back if the connection still works. Otherwise the server does so when the connection closes.</summary>
+    internal async Task RollBackAsync()
+    {
+        if (connection.State != ConnectionState.Open)
+            return;
+        try
+        {
+            await using var command = new NpgsqlCommand("ROLLBACK", connection) { CommandTimeout = 5 };
+            await command.ExecuteNonQueryAsync(CancellationToken.None);
+        }
+        catch (NpgsqlException)
+        {
+            await connection.CloseAsync();
+        }
+    }
+
+    /// <summary>Returns false if the outcome is unknown. The connection is then closed, which ends a transaction that is still open.</summary>
+    internal async Task<bool> TryCommitAsync()
+    {
+        try
+        {
+            await using var command = new NpgsqlCommand("COMMIT", connection) { CommandTimeout = 15 };
+            await command.ExecuteNonQueryAsync(CancellationToken.None);
+            return true;
+        }
+        catch (NpgsqlException)
+        {
+            await connection.CloseAsync();
+            return false;
+        }
+    }
+
+    public ValueTask DisposeAsync() => connection.DisposeAsync();
+
+    private static string QuoteElement(string? value) =>
+        value is null ? "NULL" : $"\"{value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
+    private NpgsqlCommand CreateCommand(string statement, IEnumerable<string> values)
+    {
+        var command = new NpgsqlCommand(statement, connection) { AllResultTypesAreUnknown = true };
+        foreach (var value in values)
+            command.Parameters.Add(new NpgsqlParameter { Value = value, NpgsqlDbType = NpgsqlDbType.Unknown });
+        // Without a positional parameter, Npgsql would split the text at semicolons and run each part.
+        if (command.Parameters.Count == 0)
+            command.Parameters.Add(new NpgsqlParameter { Value = false });
+        return command;
+    }
+}

@@ -1,0 +1,42 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Execution;
+using Npgsql;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>Creates the results of row changes that failed. The server's messages can quote values, so they go to the restricted result.</summary>
+internal static class RowFailures
+{
+    internal static StepExecutionResult FromException(Exception error, SqlResultWriter results)
+    {
+        if (error is OrchestratorClientException)
+            return Create(StepReason.SandboxError, $"cannot store or load the rows: {error.Message}");
+        if (error is RowChangeException)
+        {
+            var cause = error.InnerException is { } inner ? $": {FromException(inner, results).Detail}" : "";
+            return Create(StepReason.ExpectationFailed, error.Message + cause);
+        }
+
+        var failure = SqlErrorReporter.Report(error, results);
+        if (error is PostgresException { Detail: { } detail })
+            results.AddMessage($"DETAIL:  {detail}");
+        if (error is PostgresException { Hint: { } hint })
+            results.AddMessage($"HINT:  {hint}");
+        return failure;
+    }
+
+    /// <param name="outcome">Null if the rows differed from the preview.</param>
+    internal static StepExecutionResult FromOutcome(CommitOutcome? outcome) => outcome switch
+    {
+        null => MarkUnchanged(Create(StepReason.DigestMismatch, "the rows no longer match the approved preview")),
+        CommitOutcome.NotCommitted => MarkUnchanged(Create(StepReason.ConnectionLost, "the database confirmed that the COMMIT was lost")),
+        _ => Create(StepReason.ConnectionLost, "the database did not confirm whether the change was committed") with { Outcome = StepOutcome.Unknown },
+    };
+
+    internal static StepExecutionResult MarkUnchanged(StepExecutionResult failure) =>
+        failure with { Detail = failure.Detail + "; nothing was changed", IsUnchanged = true };
+
+    private static StepExecutionResult Create(StepReason reason, string detail) =>
+        new() { Outcome = StepOutcome.Failed, Reason = reason, Detail = detail };
+}

@@ -1,0 +1,89 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Npgsql;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>
+/// A statement that the server has confirmed to change rows. If it can be a subquery, it also returns the keys of those rows, which avoids a
+/// scan, and stops at the first row above the limit.
+/// </summary>
+/// <param name="Targets">The tables that it names.</param>
+internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targets, bool ReturnsKeys = false)
+{
+    private const string LimitMarker = "cavra: too many rows: ";
+
+    internal static async Task<RowStatement> PrepareAsync(RowTransaction transaction, SqlStatement statement)
+    {
+        var plan = await transaction.Writer.QueryColumnAsync($"EXPLAIN (VERBOSE, COSTS OFF, FORMAT JSON)\n{statement.Text}", statement.Values);
+        var queries = JsonNode.Parse(plan[0], documentOptions: new() { MaxDepth = 1000 })!.AsArray();
+        var writes = queries.OfType<JsonObject>().SelectMany(query => ListWrites(query["Plan"]!)).ToList();
+        if (writes.Count == 0)
+            throw new RowChangeException("only INSERT, UPDATE, DELETE and MERGE can be previewed and undone");
+        var targets = new List<RowTable>();
+        foreach (var write in writes)
+            targets.Add(await transaction.Tables.ReadAsync($"{ReadName(write, "Schema")}.{ReadName(write, "Relation Name")}"));
+
+        if (writes is not [var only] || only != queries[0]!["Plan"])
+            return new(statement, targets);
+        var wrapped = statement with { Text = Wrap(statement.Text, only, targets[0]) };
+        return await IsValidAsync(transaction.Writer, wrapped) ? new(wrapped, targets, ReturnsKeys: true) : new(statement, targets);
+    }
+
+    /// <summary>Runs the statement, and returns rows of its first target in which only the key is set.</summary>
+    internal async Task<IEnumerable<string?[]>> ExecuteAsync(RowConnection writer)
+    {
+        if (!ReturnsKeys)
+        {
+            await writer.ExecuteAsync(Statement.Text, Statement.Values);
+            return [];
+        }
+
+        try
+        {
+            var sources = Array.ConvertAll(Targets[0].Columns, column => Array.IndexOf(Targets[0].Key, column.Name));
+            return (await writer.QueryAsync(Statement.Text, Statement.Values)).Select(key => Array.ConvertAll(sources, key.ElementAtOrDefault));
+        }
+        catch (PostgresException error) when (error.MessageText.Contains(LimitMarker, StringComparison.Ordinal))
+        {
+            throw RowChangeException.ForTooManyRows();
+        }
+    }
+
+    private static string Wrap(string text, JsonNode write, RowTable table)
+    {
+        var keys = table.Key.Select((name, index) => $", {ReadName(write, "Alias")}.{RowConnection.QuoteName(name)} AS cavra_key{index}");
+        return $"""
+            WITH cavra_change AS (
+            {text}
+            {(write["Output"] is null ? "RETURNING 1" : "")}{string.Concat(keys)})
+            SELECT {string.Concat(table.Key.Select((_, index) => $"cavra_key{index}, "))}
+                CASE WHEN row_number() OVER w > {RowCapture.MaxRows} THEN ('{LimitMarker}' || row_number() OVER w)::int END
+            FROM cavra_change WINDOW w AS (ROWS CURRENT ROW)
+            """;
+    }
+
+    private static string ReadName(JsonNode node, string property) => RowConnection.QuoteName((string)node[property]!);
+
+    private static IEnumerable<JsonNode> ListWrites(JsonNode node)
+    {
+        var nested = (node["Plans"]?.AsArray() ?? []).SelectMany(child => ListWrites(child!));
+        return (string?)node["Node Type"] == "ModifyTable" ? nested.Prepend(node) : nested;
+    }
+
+    private static async Task<bool> IsValidAsync(RowConnection writer, SqlStatement statement)
+    {
+        await writer.ExecuteAsync("SAVEPOINT cavra");
+        try
+        {
+            await writer.ExecuteAsync($"EXPLAIN {statement.Text}", statement.Values);
+            await writer.ExecuteAsync("RELEASE cavra");
+            return true;
+        }
+        catch (PostgresException error) when (error.InvariantSeverity == "ERROR")
+        {
+            await writer.ExecuteAsync("ROLLBACK TO cavra; RELEASE cavra");
+            return false;
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>Runs the stages of a database step that has an automatic preview or rollback.</summary>
+internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSession session, CancellationToken cancellationToken)
+{
+    private readonly StepExecution _step = context.Invocation.Step;
+    private readonly RowChangeReporter _reporter = new(context);
+    private long? _savedPosition;
+
+    internal static async Task<StepExecutionResult> RunAsync(DatabaseStepContext context, TimeProvider time, CancellationToken cancellationToken)
+    {
+        await using var session = new RowChangeSession(context.Connections.OpenPostgresAsync, time, cancellationToken)
+        {
+            // A preview runs the statements twice, and then their undo.
+            StatementTimeout = context.Invocation.Step.Timeout / 3,
+        };
+        var runner = new RowStepRunner(context, session, cancellationToken);
+        var restorer = new RowRestorer(context, session);
+        try
+        {
+            return await (context.Invocation.Step switch
+            {
+                { IsRollback: true } => AutomaticRollbackRunner.RunAsync(context.Invocation, restorer, time, cancellationToken),
+                { Planned: { Undo: not null, IsDryRun: true } } => restorer.PreviewRunUndoAsync(cancellationToken),
+                { Planned.Undo: not null } => restorer.UndoRunAsync(),
+                { Planned.IsDryRun: true } => runner.PreviewAsync(),
+                _ => runner.ApplyAsync(),
+            });
+        }
+        // Any exception can quote a value, so none may reach the worker's log.
+        catch (Exception error) when (error is not (StepStartException or OutOfMemoryException))
+        {
+            var failure = RowFailures.FromException(error, context.Results);
+            if (error is RowChangeException && context.Invocation.Step.Planned!.Undo is null)
+                context.Results.AddMessage("HINT:  To run the SQL without a preview and undo, write its rollback or say why it has none.");
+            return session.MayHaveCommitted ? failure : RowFailures.MarkUnchanged(failure);
+        }
+    }
+
+    private async Task<StepExecutionResult> PreviewAsync()
+    {
+        var previewed = _step.PreviewedStep ?? _step.LaterSteps.First(later => later.Preview?.PreviewStepId == _step.Planned!.StepId);
+        var preview = await session.PreviewAsync(context.Statements, rehearsesUndo: previewed.Rollback is { Automatic: true });
+        CheckRowLimit(preview.Changes);
+        return await _reporter.CompletePreviewAsync(preview.Changes, [], [.. preview.Exemptions.FormatWarnings()]) with { Preview = preview };
+    }
+
+    private async Task<StepExecutionResult> ApplyAsync()
+    {
+        var exemptions = (_step.ApprovedPreview as RowPreview)?.Exemptions ?? (await session.RehearseAsync(context.Statements)).Exemptions;
+        var (saved, outcome) = await session.ApplyAsync(context.Statements, exemptions, VerifyAndSaveAsync);
+        if (outcome == CommitOutcome.Committed)
+            await _reporter.ReportEvidenceAsync(saved.Changes, exemptions);
+        await StoreOutcomeAsync(saved, outcome);
+        if (outcome != CommitOutcome.Committed)
+            return RowFailures.FromOutcome(outcome);
+        var total = RowChangeReporter.FormatCount(saved.Changes.Sum(change => change.Rows.Count));
+        var warnings = string.Concat(exemptions.FormatWarnings().Select(warning => warning + "\n"));
+        return await context.CompleteAsync($"{total} changed\n{RowChangeReporter.FormatCounts(saved.Changes)}{warnings}");
+    }
+
+    private async Task<bool> VerifyAndSaveAsync(SavedRows saved)
+    {
+        if (_step.Planned!.Preview is not null && (_step.ApprovedPreview as RowPreview)?.Matches(saved.Changes) != true)
+            return false;
+        CheckRowLimit(saved.Changes);
+        if (_step.SavedObjects is { } store && saved.Changes.Count > 0)
+            _savedPosition = await store.AddAsync(saved, cancellationToken);
+        await context.Invocation.EnsureLease();
+        return true;
+    }
+
+    /// <summary>If this fails, the step's outcome stands, and a rollback asks the database about the transaction.</summary>
+    private async Task StoreOutcomeAsync(SavedRows saved, CommitOutcome? outcome)
+    {
+        try
+        {
+            if (_savedPosition is { } position && outcome != CommitOutcome.Unknown)
+                await (outcome == CommitOutcome.Committed
+                    ? _step.SavedObjects!.ReplaceAsync(position, saved with { PendingTransaction = null }, CancellationToken.None)
+                    : _step.SavedObjects!.RemoveAsync(position, CancellationToken.None));
+            if (outcome == CommitOutcome.Committed)
+                await _reporter.TryWriteRowsAsync(saved.Changes, []);
+        }
+        catch (OrchestratorClientException error)
+        {
+            await context.Invocation.Pump.WriteStatusAsync($"cannot store the result: {error.Message}\n");
+        }
+    }
+
+    private void CheckRowLimit(IEnumerable<TableChange> changes)
+    {
+        var rows = changes.Where(change => !change.IsIndirect).Sum(change => change.Rows.Count);
+        if (rows > context.Database.MaxRows)
+            throw new RowChangeException($"the SQL changes {rows} rows, but max_rows is {context.Database.MaxRows}");
+    }
+}

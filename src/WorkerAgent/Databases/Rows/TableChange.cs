@@ -1,0 +1,34 @@
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>The changed rows of one table.</summary>
+internal sealed record TableChange(RowTable Table, IReadOnlyList<RowChange> Rows)
+{
+    /// <summary>Whether no statement names the table, so that a trigger, function or foreign key changed it.</summary>
+    internal bool IsIndirect { get; init; }
+
+    internal int Deleted => Rows.Count(row => row.New is null);
+
+    internal int Updated => Rows.Count(row => row.IsUpdate);
+
+    internal int Inserted => Rows.Count(row => row.Old is null);
+
+    /// <summary>
+    /// Returns what an approval covers, in a fixed order: whole inserted and deleted rows, and the key and changed columns of updated rows.
+    /// </summary>
+    internal static string FormatEffect(IEnumerable<TableChange> changes) =>
+        string.Join('\n', changes.Select(change => change.FormatEffect()).Order(StringComparer.Ordinal));
+
+    /// <summary>Returns whether the column identifies a row. Without a key, every column does.</summary>
+    internal bool IsIdentifying(int column) => Table.Key.Length == 0 || Table.Key.Contains(Table.Columns[column].Name);
+
+    private string FormatEffect()
+    {
+        var lines = Rows.Select(row =>
+        {
+            var columns = Table.Positions.Where(column => row.HasChanged(column) || IsIdentifying(column)).ToList();
+            return $"{string.Join(',', columns)} {RowChange.Format(row.Old, columns)} {RowChange.Format(row.New, columns)}";
+        });
+        var heading = Table.Name + RowConnection.FormatArray(Table.Columns.Select(column => column.Name));
+        return string.Join('\n', lines.Order(StringComparer.Ordinal).Prepend(heading));
+    }
+}

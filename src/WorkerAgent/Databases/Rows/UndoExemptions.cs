@@ -1,0 +1,24 @@
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>What an undo cannot restore, because it fires the same triggers as the change.</summary>
+internal sealed record UndoExemptions
+{
+    /// <summary>Tables to which triggers only append, such as an audit log. Their rows stay.</summary>
+    public HashSet<string> HistoryTables { get; init; } = [];
+
+    /// <summary>Columns that a trigger sets on every write, such as <c>updated_at</c>, as <c>schema.table.column</c>.</summary>
+    public HashSet<string> TriggerColumns { get; init; } = [];
+
+    internal static string FormatColumn(RowTable table, int column) => $"{table.Root}.{table.Columns[column].Name}";
+
+    /// <summary>Returns the columns that an undo writes and compares.</summary>
+    internal int[] ListRestoredColumns(RowTable table) =>
+        [.. table.Positions.Where(column => !table.Columns[column].IsComputed && !TriggerColumns.Contains(FormatColumn(table, column)))];
+
+    internal UndoExemptions Copy() => new() { HistoryTables = [.. HistoryTables], TriggerColumns = [.. TriggerColumns] };
+
+    internal IEnumerable<string> FormatWarnings() =>
+        HistoryTables.Select(table => $"Warning: an undo keeps the rows that triggers add to {table}.")
+            .Concat(TriggerColumns.Select(column => $"Warning: an undo does not restore {column}, because a trigger sets it."))
+            .Order(StringComparer.Ordinal);
+}

@@ -1,0 +1,207 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.SystemTests.Credentials;
+using Cavra.Actors.SystemTests.Sessions;
+using Cavra.Actors.Testing.Postgres;
+
+namespace Cavra.Actors.SystemTests.Databases;
+
+/// <summary>Tests automatic previews and rollbacks of rows in prod, with a real server, worker, CLI and PostgreSQL.</summary>
+[Collection(DatabaseInstallationFixture.Name)]
+public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, ITestOutputHelper output) : IAsyncLifetime
+{
+    private const string Planted = "plantedcell7e41b0";
+    private const string Original = $"(1,{Planted}) (2,free) 1001";
+    private const string Upgrade = "UPDATE accounts SET plan = 'pro' WHERE id = 1";
+
+    private readonly string _name = $"rows-{Guid.NewGuid():N}"[..16];
+    private readonly CommitCuttingProxy _proxy = new(new Uri(fixture.Url).Port);
+
+    private RetryingSessionClient Client => fixture.Client;
+
+    public async ValueTask InitializeAsync()
+    {
+        await fixture.QueryAsync($"""
+            CREATE TABLE accounts (id serial PRIMARY KEY, plan text CHECK (plan <> ''));
+            CREATE TABLE seats (id serial PRIMARY KEY, account int REFERENCES accounts ON DELETE CASCADE ON UPDATE CASCADE);
+            INSERT INTO accounts (plan) VALUES ('{Planted}'), ('free'); INSERT INTO seats (account) SELECT 2 FROM generate_series(1, 1001);
+            GRANT SELECT, INSERT, UPDATE, DELETE ON accounts, seats TO writer; GRANT USAGE ON accounts_id_seq TO writer
+            """);
+        await fixture.AddDatabaseAsync(_name, $"postgresql://127.0.0.1:{_proxy.Port}/shop", "prod", "--allow-previews");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _proxy.Dispose();
+        await fixture.QueryAsync("DROP TABLE seats, accounts");
+    }
+
+    [Fact]
+    public async Task AdHocChange_OneApprovalOfItsRows_IsCommittedAndUndoneWithoutValuesInTheEvidence()
+    {
+        var run = await StartAsync($"{Upgrade}; INSERT INTO accounts (plan) VALUES ('new')");
+        await WaitForApprovalAsync(run);
+
+        await fixture.WaitForSessionsAsync(0);
+        (await ReadAsync()).ShouldBe(Original);
+        (await RunAsync("approvals", $"{run}")).ShouldMatch($@"(?s)- +1 +{Planted}\n\+ +1 +pro.*\+ +\(generated\) +new");
+        var changed = FindEvidence(await ApproveAsync(run));
+        (await ReadAsync())!.ShouldMatch(@"^\(1,pro\) \(2,free\) \(\d+,new\)");
+
+        var undo = await PostAsync($"/api/v1/executions/{run}/undo", []);
+        await WaitForApprovalAsync(undo);
+        var restored = FindEvidence(await ApproveAsync(undo));
+
+        (await ReadAsync()).ShouldBe(Original);
+        $"{changed["table"]} {changed["deleted"]} {changed["updated"]} {changed["inserted"]}".ShouldBe("public.accounts 0 1 1");
+        $"{restored["after_hash"]}".ShouldBe($"{changed["before_hash"]}");
+        $"{restored["after_hash"]}".ShouldNotBe($"{changed["after_hash"]}");
+        var evidence = await VaultInstallationFixture.ReadEvidenceTextAsync(fixture.Installation, run);
+        evidence.ShouldContain($"{changed["before_hash"]}");
+        (evidence + await VaultInstallationFixture.DumpDatabaseAsync(fixture.Installation)).ShouldNotContain(Planted);
+        VaultInstallationFixture.FindFilesContaining(fixture.Installation, Planted).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task CascadeAboveThePolicysRowCount_NeedsTwoApprovals_AndSoDoesItsUndoOverALaterEdit()
+    {
+        var run = await StartAsync("UPDATE accounts SET id = 9 WHERE id = 2");
+        (await WaitForApprovalAsync(run)).ShouldContain("many-rows");
+        (await fixture.RunAsync("run", "result", $"{run}")).Split('\n').Count(line => line.StartsWith('+')).ShouldBe(1002);
+        await Client.ApproveStepAsync(run, 2, voter: "approver2");
+        await ApproveAsync(run);
+        await fixture.QueryAsync("UPDATE accounts SET plan = 'theirs' WHERE id = 9");
+
+        var undo = await PostAsync($"/api/v1/executions/{run}/undo", []);
+
+        (await WaitForApprovalAsync(undo)).ShouldContain("many-rows");
+        (await RunAsync("approvals", $"{undo}")).ShouldMatch("(?s)restores anyway.*by others since.*theirs.*not shown here");
+        await Client.ApproveStepAsync(undo, 2, voter: "approver2");
+        await ApproveAsync(undo);
+        (await ReadAsync()).ShouldBe(Original.Replace("free", "theirs"));
+    }
+
+    [Fact]
+    public async Task RowEditedAfterThePreview_Approved_PausesUntilANewPreviewIsApproved()
+    {
+        var run = await StartAsync(Upgrade);
+        await WaitForApprovalAsync(run);
+        await fixture.QueryAsync("UPDATE accounts SET plan = 'theirs' WHERE id = 1");
+
+        await Client.ApproveStepAsync(run, 2);
+
+        string.Concat(await Client.WaitForPauseAsync(run)).ShouldContain("digest_mismatch");
+        (await ReadAsync()).ShouldStartWith("(1,theirs)");
+        await Client.SendDirectiveAsync(run, "retry");
+        await WaitForApprovalAsync(run, count: 2);
+        (await RunAsync("run", "result", $"{run}", "--step", "1")).ShouldContain("theirs");
+        await ApproveAsync(run);
+        (await ReadAsync()).ShouldStartWith("(1,pro)");
+    }
+
+    [Theory]
+    [InlineData("UPDATE accounts SET plan = '' WHERE id = 2", "violates check constraint")]
+    [InlineData("UPDATE accounts SET nope = 1 WHERE id = 2", "column \"nope\"")]
+    [InlineData("INSERT INTO accounts SELECT generate_series(3, 99999999)", "more than 10,000 rows")]
+    public async Task PreviewFails_CavraSql_PrintsTheReasonAndAsksNobody(string sql, string expected)
+    {
+        var printed = await fixture.RunFailingAsync("sql", _name, sql, "-t", _name);
+
+        output.WriteLine(printed);
+        printed.ShouldContain(expected);
+        (await ReadAsync()).ShouldBe(Original);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task CommitLost_StepWithOnlyAnAutomaticRollback_ReportsWhatTheServerDid(bool isDelivered)
+    {
+        await Client.PutRunbookAsync(
+            $"rb-{_name}", $"runbook_id: rb-{_name}\ntitle: Rows\ndatabase: {_name}\nsteps: [{{name: Upgrade, sql: {Upgrade}, rollback: auto}}]");
+        var run = await Client.StartSessionAsync(_name, $"rb-{_name}", "prod-standard");
+        await WaitForApprovalAsync(run);
+        var cut = _proxy.CutNextCommitAsync(isDelivered, () => Task.CompletedTask);
+
+        await Client.ApproveStepAsync(run, 1);
+
+        await cut;
+        var events = await Client.ReadEventsUntilAsync(run, e => $"{e["event"]}" is "execution.step.completed" or "execution.step.failed");
+        string.Concat(events).ShouldContain(isDelivered ? "1 row changed" : "COMMIT was lost");
+        (await ReadAsync() != Original).ShouldBe(isDelivered);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task WorkerKilledAtCommit_Rollback_RestoresOnlyACommittedChangeAndPausesAtALaterEdit(bool isDelivered)
+    {
+        var run = await StartAsync(Upgrade);
+        await WaitForApprovalAsync(run);
+        var cut = _proxy.CutNextCommitAsync(isDelivered, () =>
+        {
+            fixture.Installation.WorkerProcesses["local-1"].Kill();
+            return fixture.Installation.WorkerProcesses["local-1"].WaitForExitAsync();
+        });
+        await Client.ApproveStepAsync(run, 2);
+        await cut;
+        fixture.Installation.StartWorker("local-1");
+        await Client.WaitForPauseAsync(run);
+        $"{(await Client.GetSessionAsync(run))["steps"]![1]!["outcome"]}".ShouldBe("unknown");
+        await fixture.QueryAsync("UPDATE accounts SET plan = 'theirs' WHERE id = 1");
+
+        await Client.SendDirectiveAsync(run, "rollback");
+
+        if (isDelivered)
+        {
+            await Client.ReadEventsUntilAsync(run, e => $"{e["payload"]?["reason"]}" == "rollback_failed");
+            await fixture.WaitForSessionsAsync(0);
+            (await RunAsync("run", "logs", $"{run}")).ShouldNotContain("theirs");
+            (await RunAsync("run", "result", $"{run}", "--rollback")).ShouldMatch($@"- +1 +theirs\n\+ +1 +{Planted}");
+            var conflict = $"{(await Client.GetSessionAsync(run))["directives"]![0]!["conflict_id"]}";
+            await RunAsync("run", "rollback", $"{run}", "--restore-anyway", conflict, "--reason", "their edit is wrong");
+        }
+
+        $"{(await Client.WaitForEndAsync(run))[^1]["payload"]!["reason"]}".ShouldBe("rolled_back");
+        (await ReadAsync()).ShouldBe(isDelivered ? Original : Original.Replace(Planted, "theirs"));
+    }
+
+    private static JsonNode FindEvidence(List<JsonNode> events) =>
+        events.Single(e => $"{e["event"]}" == "execution.step.rows_changed")["payload"]!["change"]!;
+
+    private Task<long> StartAsync(string sql) => PostAsync("/api/v1/commands", new() { ["database"] = _name, ["ticket_id"] = _name, ["command"] = sql });
+
+    private async Task<long> PostAsync(string path, JsonObject request)
+    {
+        using var response = await Client.SendWithoutRetryAsync(HttpMethod.Post, path, request);
+        var body = await response.Content.ReadAsStringAsync();
+        return (long)JsonNode.Parse(body)!["session_id"].ShouldNotBeNull(body);
+    }
+
+    /// <summary>Returns the request with this number among those that wait for a person.</summary>
+    private async Task<string> WaitForApprovalAsync(long run, int count = 1)
+    {
+        var requests = new HashSet<string>();
+        var events = await Client.ReadEventsUntilAsync(run, e => $"{e["event"]}" == "approval.requested" && (bool?)e["payload"]!["automatic"] != true
+            && requests.Add(e.ToJsonString()) && requests.Count == count);
+        requests.Count.ShouldBe(count, events[^1].ToJsonString());
+        return requests.Last();
+    }
+
+    private async Task<List<JsonNode>> ApproveAsync(long run)
+    {
+        await Client.ApproveStepAsync(run, 2);
+        var events = await Client.ReadEventsUntilAsync(run, e => $"{e["event"]}" == "session.completed");
+        $"{events[^1]["event"]}".ShouldBe("session.completed", events[^1].ToJsonString());
+        return events;
+    }
+
+    private async Task<string> RunAsync(params string[] arguments)
+    {
+        var printed = await fixture.RunAsync(arguments);
+        output.WriteLine(printed);
+        return printed;
+    }
+
+    private Task<string?> ReadAsync() =>
+        fixture.QueryAsync("SELECT string_agg(a::text, ' ' ORDER BY id) || ' ' || (SELECT count(*) FROM seats WHERE account = 2) FROM accounts a");
+}
