@@ -12,7 +12,7 @@ import { getReversibility, reversibilityLooks } from './reversibility'
 import { stepsOf } from './steps'
 
 /** Fields that describe how Cavra previews and restores a step. They are under Details. */
-export const isMechanism = (field: NamedValue): boolean => field.name === 'preview' || field.name === 'restores'
+const isMechanism = (field: NamedValue): boolean => field.name === 'preview' || field.name === 'restores'
 
 function listFields(step: ApprovalStep): NamedValue[] {
   const hasTarget = step.hosts?.length || findField(step, 'database') || findField(step, 'cluster')
@@ -22,7 +22,7 @@ function listFields(step: ApprovalStep): NamedValue[] {
     ...(hasTarget ? [] : step.network.map((address) => `connects to ${address}`)),
     ...fileTexts(step.files),
   ]
-  const fields = (step.fields ?? []).filter((field) => !isMechanism(field))
+  const fields = (step.fields ?? []).filter((field) => !isMechanism(field) || getReversibility(step) === 'partial')
   return [
     ...fields.map((field) => (field.name === 'become' ? { ...field, name: 'runs as' } : field)),
     ...(access.length > 0 ? [{ name: 'access', value: access.join(' · ') }] : []),
@@ -50,7 +50,7 @@ export function ApprovalCommands({ item }: { item: ApprovalItem }): ReactNode {
                 <span className="faint">Step {number}</span> {about && item.runbook_id !== 'command' && <UserText>{about.name}</UserText>}
                 {about && hasSeveralPlaces && <span className="faint"> on {describePlace(about)}</span>}
               </span>
-              {about && <Mark look={reversibilityLooks[getReversibility(about)]} />}
+              {about && <Mark look={reversibilityLooks[getReversibility({ ...about, command })]} />}
             </div>
             <Command command={command} inline />
             {about?.rollback && !about.rollback.automatic && (

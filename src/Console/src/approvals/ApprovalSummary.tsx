@@ -12,11 +12,12 @@ import { Purpose } from '../workspace/Purpose'
 import { UserText } from '../workspace/UserText'
 import { describePlaces } from './places'
 import { summarizeReversibility } from './reversibility'
-import { groupSteps, stepNumbers } from './steps'
+import { groupSteps, stepNumbers, stepsOf } from './steps'
 
 /** Says who wants to do what, where and why, and whether it can be undone. */
 export function ApprovalSummary({ item, isOpen, isDestructive }: { item: ApprovalItem; isOpen: boolean; isDestructive: boolean }): ReactNode {
-  const undo = item.steps.length > 0 && summarizeReversibility(item.steps)
+  const steps = stepsOf(item).flatMap(({ about, command }) => (about ? { ...about, command } : []))
+  const undo = steps.length > 0 && summarizeReversibility(steps)
   return (
     <div className="stack tight">
       <Sentence item={item} isOpen={isOpen} />

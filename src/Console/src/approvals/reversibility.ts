@@ -5,22 +5,30 @@ import { stepNumbers } from './steps'
 /** The fields that approvals and plans share. */
 export interface ReversibleStep {
   step_number: number
+  command?: CommandText
+  fields?: readonly { name: string; value: string }[] | null | undefined
   irreversible: boolean
   read_only?: boolean | undefined
   rollback?: { command: CommandText } | null | undefined
 }
 
-export type Reversibility = 'read' | 'automatic' | 'rollback' | 'none'
+export type Reversibility = 'read' | 'automatic' | 'state' | 'partial' | 'rollback' | 'none'
 
-export function getReversibility({ irreversible, read_only: isReadOnly, rollback }: ReversibleStep): Reversibility {
+export function getReversibility({ irreversible, read_only: isReadOnly, rollback, fields, command }: ReversibleStep): Reversibility {
   if (irreversible) return 'none'
   if (!rollback) return isReadOnly ? 'read' : 'none'
-  return 'automatic' in rollback && rollback.automatic ? 'automatic' : 'rollback'
+  if (!('automatic' in rollback && rollback.automatic)) return 'rollback'
+  // These phrases come from `HostChangeItems.Describe` on the server.
+  const restores = fields?.find((field) => field.name === 'restores')?.value ?? ''
+  if (/^Only these are restored/m.test(restores)) return 'partial'
+  return /^the state of the service /m.test(restores) || /\brollout\s+restart\b/.test([command].flat().join(' ')) ? 'state' : 'automatic'
 }
 
 export const reversibilityLooks: Record<Reversibility, StateLook> = {
   read: { word: 'Read-only', icon: 'eye', tone: 'calm' },
   automatic: { word: 'Can be undone', icon: 'rollback', tone: 'run' },
+  state: { word: 'State can be restored', icon: 'rollback', tone: 'run' },
+  partial: { word: 'Can be partly undone', icon: 'rollback', tone: 'wait' },
   rollback: { word: 'Can be rolled back', icon: 'rollback', tone: 'run' },
   none: { word: 'Cannot be undone', icon: 'noReturn', tone: 'bad' },
 }
@@ -35,7 +43,9 @@ export function summarizeReversibility(steps: readonly ReversibleStep[]): StateL
     const subject = permanent.length === 1 ? `Step ${permanent[0]} has` : `Steps ${stepNumbers(permanent)} have`
     return { ...reversibilityLooks.none, word: 'Cannot be fully undone', detail: `${subject} no rollback.` }
   }
-  return changes.every((step) => getReversibility(step) === 'automatic')
-    ? { ...reversibilityLooks.automatic, detail: 'Cavra saves the previous state and can restore it.' }
-    : { ...reversibilityLooks.rollback, detail: 'Every change has a rollback, which can run until the run ends.' }
+  const kinds = new Set(changes.map(getReversibility))
+  if (kinds.has('partial')) return { ...reversibilityLooks.partial, detail: 'Cavra restores only what is listed. Other effects remain.' }
+  if (kinds.has('rollback')) return { ...reversibilityLooks.rollback, detail: 'Every change has a rollback, which can run until the run ends.' }
+  if (kinds.has('state')) return { ...reversibilityLooks.state, detail: 'Cavra saves the previous state, but cannot take back an interruption.' }
+  return { ...reversibilityLooks.automatic, detail: 'Cavra saves the previous state and can restore it.' }
 }

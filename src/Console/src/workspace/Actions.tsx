@@ -44,7 +44,7 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
     <>
       {holder}
       {next && !isElsewhere && (
-        <button type="button" className={`button small ${session.state === 'paused' ? 'primary' : ''}`} onClick={() => confirm(next.ask)}>
+        <button type="button" className={`button small ${session.state === 'paused' && !session.directives?.some((d) => d.conflict_id) ? 'primary' : ''}`} onClick={() => confirm(next.ask)}>
           {next.word}
         </button>
       )}

@@ -9,6 +9,7 @@ import { formatProfile, isGeneratedTicket } from '../executions/profiles'
 import { Actions } from './Actions'
 import { Asker } from './Asker'
 import { Cause } from './Cause'
+import { failedStep, hasError } from './failure'
 import { LeaseGaps } from './LeaseGaps'
 import { describeNextStep } from './nextStep'
 import type { SessionStream } from './stream'
@@ -33,6 +34,7 @@ export function Header({ session, stream, isPast, wait, comments, onError, onCom
   const look = wait?.locks.length ? blockedLook(session.state) : isAsking ? needsAnswer : runLook(session)
   const isInReview = !isPast && session.state === 'waiting_for_approval'
   const nextStep = isPast ? undefined : describeNextStep(session)
+  const hasFault = session.reason === 'rollback_failed' || hasError(failedStep(session))
   const isOffline = live(session) && stream.state !== 'ended' && stream.state !== 'live'
   return (
     <header className={isInReview ? 'workspace-header in-review' : 'workspace-header'}>
@@ -55,7 +57,7 @@ export function Header({ session, stream, isPast, wait, comments, onError, onCom
         {!isPast && <Tools session={session} comments={comments} onComment={onComment} />}
       </div>
       {!isInReview && (
-        <div className={nextStep ? `run-status note tone-${look.tone}` : 'run-status'}>
+        <div className={nextStep ? `run-status note tone-${hasFault ? 'bad' : look.tone}` : 'run-status'}>
           <Cause session={session} stream={stream} past={isPast} wait={wait} onError={onError} />
           {nextStep && <p><strong>Next:</strong> {nextStep}</p>}
         </div>
