@@ -53,7 +53,7 @@ internal sealed class RowLockScenario : IScenario
         var database = new JsonObject { ["environment"] = "dev", ["url"] = $"postgresql://127.0.0.1:{server.Port}/postgres", ["allow_previews"] = true };
         foreach (var use in (string[])["read", "write"])
         {
-            using var password = new StringContent(server.Password, Encoding.UTF8, "application/octet-stream");
+            using var password = new StringContent(server.Password) { Headers = { ContentType = new("application/octet-stream") } };
             using var stored = await admin.PutAsync(new Uri($"/api/v1/credentials/db-{use}?scope=dev", UriKind.Relative), password, cancellationToken);
             stored.EnsureSuccessStatusCode();
             database[$"{use}_user"] = "writer";
