@@ -1,6 +1,7 @@
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Targets;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Operations;
@@ -15,6 +16,7 @@ public sealed class HostEditor(
     IRegistryStore<InventoryHost> store,
     IRegistryDirectory<InventoryHost> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
+    IRegistryDirectory<InventoryDatabase> databases,
     TimeProvider time,
     IClusterFormat? format = null)
     : TargetEditor<InventoryHost>(HostFieldDefinitions.Kind, "host", Messages, store, directory, credentials, time, format)
@@ -61,6 +63,7 @@ public sealed class HostEditor(
     protected override Refusal? ValidateRemoval(InventoryHost target, Registry<InventoryHost> inventory)
     {
         var dependents = inventory.Items.Values.Where(h => h.JumpHost == target.Name).Select(h => h.Name)
+            .Concat(databases.GetItems(inventory.Tenant).Values.Where(d => d.JumpHost == target.Name).Select(d => "the database " + d.Name))
             .Order(NaturalStringComparer.Instance).ToList();
         if (dependents.Count == 0) return null;
         var more = dependents.Count > 1 ? $" and {dependents.Count - 1} more" : "";

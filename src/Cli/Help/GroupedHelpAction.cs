@@ -23,8 +23,8 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
     /// <summary>The commands that <c>cavra --help</c> lists. Each needs an entry in <see cref="CommandExamples"/>.</summary>
     internal static readonly string[] ListedCommands =
     [
-        "do", "sql", "run", "runbook", "approvals", "approve", "reject", "investigate", "login", "whoami", "context", "schedule", "notification", "hook",
-        "source", "host", "kube", "db", "credential", "worker", "policy", "evidence", "up", "setup", "doctor",
+        "do", "sql", "run", "runbook", "approvals", "approve", "reject", "investigate", "login", "whoami", "context", "schedule", "notification",
+        "hook", "host", "kube", "db", "credential", "worker", "policy", "evidence", "up", "setup", "doctor",
     ];
 
     /// <summary>Help must work even when required arguments are missing.</summary>

@@ -3,6 +3,7 @@ using System.Data;
 using System.Data.Common;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Connectors.Sql;
 
@@ -73,7 +74,7 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
     private async Task<(int Count, bool IsCut)> CopyRowsAsync(DbDataReader reader, CancellationToken cancellationToken)
     {
         var kinds = Enumerable.Range(0, reader.FieldCount).Select(column => session.GetColumnKind(reader, column)).ToArray();
-        _results.StartTable(null, kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToString().ToLowerInvariant())));
+        _results.StartTable(null, kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName())));
         var count = 0;
         for (; await reader.ReadAsync(cancellationToken); count++)
         {

@@ -176,6 +176,7 @@ public sealed class UpgradeCheckCommandTests
             .AddResponse("GET /api/v1/cluster", $$"""{"format":{{format}},"newest":{{format}} }""")
             .AddResponse("GET /api/v1/me", """{"subject":"admin","roles":["admin"],"source":"person"}""")
             .AddResponse("GET /api/v1/hosts", $$"""{"items":[{{FormatHost("web-1")}},{{FormatHost("web-2")}}]}""")
+            .AddResponse("GET /api/v1/databases", """{"items":[]}""")
             .AddResponse("GET /api/v1/kube-clusters", """{"items":[{"name":"main","environment":"prod","server":"https://192.0.2.1"}]}""")
             .AddResponse("GET /api/v1/schedules", Empty)
             .AddResponse("GET /api/v1/executions", Empty)

@@ -17,6 +17,7 @@ public sealed class DatabaseChangeTests(DatabaseInstallationFixture fixture)
 
         await fixture.Client.WaitForEndAsync(run);
 
+        ((string?)(await fixture.Client.GetSessionAsync(run))["steps"]![0]!["rollback"]!["command"]).ShouldStartWith("UPDATE customers");
         (await fixture.QueryAsync("SELECT name FROM customers WHERE id = 1")).ShouldBe("cavra_write undone");
         (await fixture.RunAsync("run", "result", $"{run}", "--rollback")).ShouldContain("cavra_write undone");
     }

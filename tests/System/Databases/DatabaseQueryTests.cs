@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Investigations;
+using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Databases;
 
@@ -74,6 +76,26 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
         (await fixture.RunFailingAsync("sql", "loose", "SELECT * FROM counted")).ShouldContain("cannot execute INSERT in a read-only transaction");
         await fixture.RunAsync("db", "remove", "loose");
         (await fixture.RunAsync("credential", "list")).ShouldNotContain("db-loose");
+    }
+
+    [SshHostsFact]
+    public async Task Query_DatabaseBehindJumpHost_ConnectsThroughIt()
+    {
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("bastion"));
+        await fixture.RunAsync("host", "add", $"bastion={hosts["bastion"].Address}", "--user", "deploy", "--env", "dev", "--yes", "--key-file", hosts.KeyFile);
+        await fixture.AddDatabaseAsync("inner", "postgresql://127.0.0.1:15432/shop", "dev", "--jump-host", "bastion", "--auto-approve-reads");
+        (await fixture.RunFailingAsync("sql", "inner", "SELECT 1")).ShouldContain("cannot connect to the database inner");
+        // The port exists only in the jump host's network, until the hosts stop.
+        using var forward = Process.Start(new ProcessStartInfo(
+            "ssh", ["-F", hosts.SshConfigPath, "-R", $"15432:{fixture.SocketPath}", "bastion", "echo ready; cat"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+        await forward.StandardOutput.ReadLineAsync();
+
+        (await fixture.RunAsync("sql", "inner", "SELECT count(*) FROM orders", "--csv")).ShouldBe("count\n2000\n");
+        (await fixture.RunFailingAsync("host", "remove", "bastion")).ShouldContain("inner");
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class RestrictedResultTests(DatabaseInstallationFixture fixture)
         await AssertAbsentFromRoutesAsync(run);
         await AssertAbsentFromCopiesAsync(run);
 
-        await fixture.RunAsync("db", "edit", "payroll", "--group", "viewer", "--remove-group", "operator");
+        await fixture.RunAsync("db", "edit", "payroll", "--group", "viewer");
 
         foreach (var formerOrLaterMember in new[] { "operator", "viewer" })
             (await fixture.RunFailingAsync("run", "result", $"{run}", "--as", formerOrLaterMember)).ShouldContain("Only the groups");

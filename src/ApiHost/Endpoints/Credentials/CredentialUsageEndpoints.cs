@@ -27,7 +27,8 @@ internal sealed record CredentialReference(string Kind, string Name);
 /// <summary>Handles <c>GET /api/v1/credentials/{id}/usage</c>, which shows what would stop working if a credential were removed.</summary>
 internal sealed class CredentialUsageEndpoints(
     IRegistryDirectory<ImmutableArray<Credential>> credentials, IRegistryDirectory<InventoryHost> hosts, ISourceDirectory sources,
-    IRegistryDirectory<KubernetesCluster> clusters, IRegistryDirectory<InventoryDatabase> databases, IGrainFactory grains, EnvironmentAuthorizer scope)
+    IRegistryDirectory<KubernetesCluster> clusters, IRegistryDirectory<InventoryDatabase> databases, IGrainFactory grains,
+    EnvironmentAuthorizer scope)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/api/v1/credentials/{id}/usage", ListUsesAsync, new RouteDoc("List the resources that refer to a credential")

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
@@ -52,7 +53,7 @@ internal sealed record PreviewSheet(
             Problems = [.. reply.Problems.Select(p => new PlanProblem(p.Code, p.Detail, p.Rules))],
             Warnings = warnings,
             StepCount = plan.Steps.Length,
-            RollbackPlan = [.. rollbackSteps.Select(s => new PlannedRollback(s.Number, s.Rollback!.ForDisplay.Command))],
+            RollbackPlan = [.. rollbackSteps.Select(s => new PlannedRollback(s.Number, s.GetDisplayRollback()!.Command))],
             Steps = [.. mergedSteps.Select(
                 s => new PreviewStep(s, PreviewGate.ForStep(s.Step, plan, reply), reply.Controls, budgets.GetBudgetUsage(s.Step)))],
         };

@@ -37,7 +37,7 @@ internal sealed record PreviewStep : ApprovalStep
         Rollout = step.Rollout;
         ActionBudget = budget;
         Rollback = step.Rollback is { } rollback
-            ? new(rollback.ForDisplay.Command, rollback.Become, rollback.Conditions, step.RollbackDecision?.Verdict, rollback.Automatic)
+            ? new(step.GetDisplayRollback()!.Command, rollback.Become, rollback.Conditions, step.RollbackDecision?.Verdict, rollback.Automatic)
             : null;
         Digest = step.Digest;
     }

@@ -32,17 +32,15 @@ internal sealed class TargetEndpoints<T>(
             QueryParameters = [EnvironmentParameter, .. options.FilterParameters, .. QueryParameterDoc.PagingParameters],
         });
         group.MapGet("/{id}", GetAsync, new RouteDoc($"Get a {options.Noun}") { ResponseType = typeof(T) });
-        group.MapPut("/{id}", PutAsync, new RouteDoc($"Create or replace a {options.Noun}")
+        group.MapTypedPut("/{id}", PutAsync, new RouteDoc($"Create or replace a {options.Noun}")
         {
-            ResponseType = typeof(T),
             Body = new(options.RequestName, body => TargetRequestReader.Read(editor.Kind, "", body)),
             BodyExample = options.BodyExample,
             ErrorCodes = options.PutErrorCodes,
         }).RequireAuthorization(AccessPolicies.Admin);
         var deleteRemark = options.DeleteRemark is null ? "" : ". " + options.DeleteRemark;
-        group.MapDelete("/{id}", DeleteAsync, new RouteDoc($"Delete a {options.Noun}{deleteRemark}")
+        group.MapTypedDelete("/{id}", DeleteAsync, new RouteDoc($"Delete a {options.Noun}{deleteRemark}")
         {
-            ResponseType = typeof(T),
             ErrorCodes = options.DeleteErrorCodes,
         }).RequireAuthorization(AccessPolicies.Admin);
         return group;
@@ -72,17 +70,23 @@ internal sealed class TargetEndpoints<T>(
             await NamedResourceHelper.WriteItemOrNotFoundAsync(context, target, editor.Kind.Noun);
     }
 
-    private async Task PutAsync(HttpContext context)
+    private async Task<ApiResult<T>> PutAsync(HttpContext context)
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
+        if (body is null)
+            return ApiResult<T>.ProblemWritten;
         var (target, version) = TargetRequestReader.Read(editor.Kind, NamedResourceHelper.GetResourceName(context), body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        await NamedResourceHelper.WriteEditResultAsync(context, await editor.PutAsync(target, NamedResourceHelper.GetAuthor(context, version)));
+        if (!await body.ValidateOrWriteProblemAsync(context))
+            return ApiResult<T>.ProblemWritten;
+        var edit = await editor.PutAsync(target, NamedResourceHelper.GetAuthor(context, version));
+        return new() { Body = edit.Item, Refusal = edit.Refusal, Status = edit.IsNew ? StatusCodes.Status201Created : null };
     }
 
-    private async Task DeleteAsync(HttpContext context) => await NamedResourceHelper.WriteEditResultAsync(
-        context, await editor.RemoveAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)));
+    private async Task<ApiResult<T>> DeleteAsync(HttpContext context)
+    {
+        var edit = await editor.RemoveAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context));
+        return new() { Body = edit.Item, Refusal = edit.Refusal };
+    }
 
     private async Task<long?> GetCurrentVersionAsync(HttpContext context) => (await Finder.FindLatestAsync(context))?.Version;
 }

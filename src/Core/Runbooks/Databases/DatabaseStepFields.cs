@@ -65,6 +65,15 @@ internal static class DatabaseStepFields
         ],
         "The address and the credentials come from the inventory.");
 
+    public static FieldShape RollbackSql =>
+        new(SqlField, new TextShape("The SQL that rolls back a database step. Use instead of 'command'.", 32 * 1024, Multiline: true))
+        {
+            MinFormatLevel = FormatLevel.Eighth,
+        };
+
+    public static SubstituteField RollbackSubstitute =>
+        new(SqlField, "command", ExclusiveFields: [], SharedFields: ["timeout", "conditions"], "The rollback uses the step's database.");
+
     /// <summary>Removes the runbook's database from a step without SQL.</summary>
     public static void RemoveInapplicableDefaults(RunbookStep step, RawMapReader reader)
     {

@@ -78,10 +78,7 @@ internal static class StepFieldSchemas
 
     private static readonly ValueShape RollbackCommandShape = new ObjectShape("How to roll back the step.",
         new FieldShape("command", CommandShape, true),
-        new FieldShape("sql", new TextShape("The SQL that rolls back a database step. Use instead of 'command'.", 32 * 1024, Multiline: true))
-        {
-            MinFormatLevel = FormatLevel.Eighth,
-        },
+        DatabaseStepFields.RollbackSql,
         new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
         new FieldShape("become", UserNameShape with { Description = "The user account that runs the rollback on the hosts. Default: the step's user." })
         {
@@ -105,10 +102,7 @@ internal static class StepFieldSchemas
     )
     {
         Substitutes =
-        [
-            new("ask", "command", ExclusiveFields: ["by"], SharedFields: ["timeout", "conditions"], "A manual rollback does not run a command."),
-            new("sql", "command", ExclusiveFields: [], SharedFields: ["timeout", "conditions"], "The rollback uses the step's database."),
-        ],
+            [new("ask", "command", ExclusiveFields: ["by"], SharedFields: ["timeout", "conditions"], "A manual rollback does not run a command."), DatabaseStepFields.RollbackSubstitute],
     };
 
     public static readonly ValueShape RollbackShape = new UnionShape(

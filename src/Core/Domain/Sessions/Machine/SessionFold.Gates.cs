@@ -60,7 +60,8 @@ internal static partial class SessionFold
             StepNumbers = e.StepNumbers,
             Attempts = attempts,
             Commands = [.. steps.Select(s => s.GetDisplayCommand())],
-            Steps = [.. RepeatedStepMerger.MergeRepeatedSteps(steps).Select(s => ApprovalStep.FromPlannedStep(s.Step, s.Fields))],
+            Steps = [.. RepeatedStepMerger.MergeRepeatedSteps(steps)
+                .Select(s => ApprovalStep.FromPlannedStep(s.Step, s.Fields) with { Rollback = s.Step.GetDisplayRollback() })],
             BlastRadius = steps.Max(s => s.BlastRadius),
             Quorum = e.Quorum,
             Digest = e.Digest,

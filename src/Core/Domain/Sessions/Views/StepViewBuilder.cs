@@ -39,7 +39,7 @@ public static class StepViewBuilder
         CompletedAt = row.CompletedAt,
         Rollback = planned.Rollback is not { } rollback ? null : new()
         {
-            Command = rollback.ForDisplay.Command,
+            Command = planned.GetDisplayRollback()!.Command,
             Ask = rollback.Question,
             Conditions = rollback.Conditions.IsDefault ? [] : rollback.Conditions,
             State = row.State == StepState.RolledBack ? StepState.Succeeded : null,

@@ -1,0 +1,74 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Tests.Plans;
+
+public sealed class DatabasePlanTests
+{
+    private const string Update = "UPDATE public.Orders SET n = 1 WHERE id = 2";
+
+    private static readonly InventoryDatabase Shop = new()
+    {
+        Name = "shop",
+        Environment = TargetEnvironment.Staging,
+        Url = "postgresql://db.example/shop",
+        ReadCredential = "cred-read",
+        WriteCredential = "cred-write",
+        Labels = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal).Add("tier", "gold"),
+    };
+
+    private static readonly InventoryDatabase[] Databases =
+        [Shop, Shop with { Name = "replica", WriteCredential = null }, Shop with { Name = "live", Environment = TargetEnvironment.Prod }];
+
+    [Theory]
+    [InlineData("SELECT 'UPDATE t SET n = 1'", "", "cred-read")]
+    [InlineData("SELECT requeue(1)", "", "cred-read")]
+    [InlineData("SELECT requeue(1)", "irreversible: true", "cred-write")]
+    [InlineData("SELECT 1; " + Update, "", "cred-write")]
+    [InlineData("BEGIN; " + Update + "; COMMIT;", "", "cred-write")]
+    [InlineData("WITH changed AS (" + Update + " RETURNING id) SELECT * FROM changed", "", "cred-write")]
+    public void Step_Planned_GetsOnlyTheCredentialItNeeds(string sql, string fields, string expected) =>
+        Compile(CreateStep(sql, fields)).Plan!.Steps[0].Credentials.ShouldHaveSingleItem().Id.ShouldBe(expected);
+
+    [Theory]
+    [InlineData("sql: SELECT 1, database: shpo", "Databases in staging: replica, shop")]
+    [InlineData("sql: SELECT 1, database: live", "belongs to prod")]
+    [InlineData("database: replica, sql: " + Update, "no write credential")]
+    [InlineData("sql: CALL requeue(), max_rows: 1", "max_rows works only")]
+    [InlineData("command: [env], credentials: [cred-read]", "never passed to commands")]
+    public void Step_CannotUseDatabase_IsRefused(string step, string expected) =>
+        PlanCompiler.Compile(CreateRequest(step)).Problems[0].Detail.ShouldContain(expected);
+
+    [Theory]
+    [InlineData("database.name == 'shop' && database.tier == 'gold'", "SELECT 1", "", true)]
+    [InlineData("'orders' in step.tables", Update, "", true)]
+    [InlineData("'orders' in step.tables", "SELECT * FROM a JOIN b ON a.x = b.x, (SELECT 1 FROM \"orders\") c", "", true)]
+    [InlineData("'orders' in step.tables", "SELECT orders FROM customers", "", false)]
+    [InlineData("'orders' in step.tables", "CALL requeue()", "", true)]
+    [InlineData("step.tables.exists(t, t == 'orders')", "CALL requeue()", "", true)]
+    [InlineData("step.rows > 1000", "SELECT 1", "", false)]
+    [InlineData("step.rows > 1000", Update, "max_rows: 1000", false)]
+    [InlineData("step.rows > 1000", Update, "max_rows: 1001", true)]
+    [InlineData("step.rows > 1000", Update, "", true)]
+    public void Requirement_OnDatabaseFacts_AppliesIfTrueOrUnknown(string when, string sql, string fields, bool applies) =>
+        Compile(CreateStep(sql, fields), when).Problems.Any(problem => problem.Code == "policy_denied").ShouldBe(applies);
+
+    [Fact]
+    public void Requirement_OnRowsOrTables_IgnoresCommands() =>
+        Compile("command: [uptime]", "step.rows > 0 || 'orders' in step.tables || database.name == 'shop'").Problems.ShouldBeEmpty();
+
+    private static string CreateStep(string sql, string fields) => $"sql: {JsonSerializer.Serialize(sql)}, {fields}";
+
+    private static CompiledPlan Compile(string step, string denyWhen = "false")
+    {
+        var policy = PolicyData.Load($"{PolicyData.Default.Text}\nrequirements: [{{id: r, when: \"{denyWhen}\", reads: true, deny: Frozen}}]", out var problems);
+        problems.ShouldBeEmpty();
+        return FleetPlanFixture.CompileWithRequirements(CreateRequest(step) with { Policy = policy! });
+    }
+
+    private static CompileRequest CreateRequest(string step) =>
+        KubePlanFixture.CreateRequest($"database: shop\nsteps: [{{name: S, {step}}}]") with { Databases = Databases.ToImmutableDictionary(d => d.Name) };
+}
