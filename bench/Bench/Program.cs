@@ -16,7 +16,7 @@ IScenario[] optional =
 [
     new FleetComparisonScenario(), new TenantGrainsScenario(), new ClusterThroughputScenario(), new SiloFailoverScenario(),
     new StreamFailoverScenario(), new ServerRestartScenario(), new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(),
-    new IdleUsageScenario(), new KubernetesProxyScenario(), new RepeatedCommandScenario(), new PlaybookScenario(),
+    new IdleUsageScenario(), new KubernetesProxyScenario(), new RepeatedCommandScenario(), new PlaybookScenario(), new SqlQueryScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(optional).Select(s => s.Name));

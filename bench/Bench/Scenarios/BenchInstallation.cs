@@ -23,6 +23,7 @@ internal static class BenchInstallation
                 ["CAVRA_BENCH_NOOP_EXECUTOR"] = noop ? "true" : "false",
                 ["CAVRA_RUNBOOKS"] = samples ? "" : RunningInstallation.NoSamplesPath,
                 ["DOTNET_TieredPGO"] = "1",
+                ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
                 ["DOTNET_STARTUP_HOOKS"] = startupHook ?? "",
             },
             noop ? ["--bench-noop-executor", "--max-concurrency", "256"] : ["--max-concurrency", "16"]

@@ -85,7 +85,7 @@ internal sealed class RepeatedCommandScenario : IScenario
             cancellationToken);
     }
 
-    private static ProcessStartInfo CreateCliStartInfo(string program, RunningInstallation installation, string role, params string[] arguments) =>
+    internal static ProcessStartInfo CreateCliStartInfo(string program, RunningInstallation installation, string role, params string[] arguments) =>
         new(program, arguments) { Environment = { ["CAVRA_API"] = installation.Dev.Api, ["CAVRA_TOKEN"] = installation.Dev.Tokens[role] } };
 
     private static async Task MeasureAsync(ProcessStartInfo startInfo, CommandTimes times, CancellationToken cancellationToken)
@@ -96,7 +96,7 @@ internal sealed class RepeatedCommandScenario : IScenario
         times.Exit.Add([exit.TotalMilliseconds]);
     }
 
-    private static async Task<(string Output, TimeSpan FirstByte, TimeSpan Exit)> RunProgramAsync(
+    internal static async Task<(string Output, TimeSpan FirstByte, TimeSpan Exit)> RunProgramAsync(
         ProcessStartInfo startInfo, CancellationToken cancellationToken)
     {
         (startInfo.RedirectStandardInput, startInfo.RedirectStandardOutput, startInfo.RedirectStandardError) = (true, true, true);

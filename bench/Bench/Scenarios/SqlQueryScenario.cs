@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using Cavra.Actors.Bench.Report;
+using Cavra.Actors.Testing;
+
+namespace Cavra.Actors.Bench.Scenarios;
+
+/// <summary>
+/// The <c>sql</c> scenario: alternates <c>cavra sql</c> with a fresh <c>psql -c</c>, which both log in with a password over TCP. Then it
+/// compares the peak memory after results of very different sizes.
+/// </summary>
+internal sealed class SqlQueryScenario : IScenario
+{
+    private const int Iterations = 30;
+    private const double MaxRatio = 3;
+    private const double MaxMemoryRatio = 1.25;
+    private const string Query = "SELECT * FROM orders WHERE id = 42";
+
+    public string Name => "sql";
+
+    public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
+    {
+        var program = await CliLatencyScenario.GetPackagedCliAsync(cancellationToken);
+        await using var installation = await BenchInstallation.StartAsync(noop: false, samples: false);
+        await BenchInstallation.WaitForWorkersAsync(installation, 1);
+        try
+        {
+            await RunDemoAsync(installation);
+            var psql = await CreatePsqlCommandAsync(installation, cancellationToken);
+            await CompareTimesAsync(context, CreateCommand("sql", "shop", Query), psql, cancellationToken);
+            await RepeatedCommandScenario.RunProgramAsync(CreateCommand("db", "edit", "shop", "--max-result-rows", "1000000"), cancellationToken);
+            await CompareMemoryAsync(context, installation, sql => CreateCommand("sql", "shop", sql, "--csv"), cancellationToken);
+        }
+        finally
+        {
+            await RunDemoAsync(installation, "--remove");
+        }
+
+        ProcessStartInfo CreateCommand(params string[] arguments) =>
+            RepeatedCommandScenario.CreateCliStartInfo(program, installation, arguments[0] == "db" ? "admin" : "operator", arguments);
+    }
+
+    private static async Task RunDemoAsync(RunningInstallation installation, params string[] options)
+    {
+        var cli = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
+        await RepeatedCommandScenario.RunProgramAsync(
+            new("dotnet", [cli, "demo", "db", .. options]) { Environment = { ["CAVRA_DATA"] = installation.Data.Root } }, CancellationToken.None);
+    }
+
+    private static async Task<ProcessStartInfo> CreatePsqlCommandAsync(RunningInstallation installation, CancellationToken cancellationToken)
+    {
+        var folder = new FileInfo(installation.Data.DemoDatabaseLink).LinkTarget!;
+        var port = (await File.ReadAllLinesAsync(Path.Combine(folder, "postmaster.pid"), cancellationToken))[3];
+        var password = Guid.NewGuid().ToString("N");
+        await RepeatedCommandScenario.RunProgramAsync(
+            new("psql", ["-h", folder, "-p", port, "-U", "postgres", "-c", $"CREATE ROLE peer LOGIN PASSWORD '{password}' IN ROLE cavra_read"]),
+            cancellationToken);
+        return new("psql", ["-X", $"postgresql://peer@127.0.0.1:{port}/shop", "-c", Query]) { Environment = { ["PGPASSWORD"] = password } };
+    }
+
+    private static double ReadPeakMebibytes(Process process)
+    {
+        process.Refresh();
+        return process.PeakWorkingSet64 / 1048576d;
+    }
+
+    private async Task CompareTimesAsync(BenchContext context, ProcessStartInfo cavra, ProcessStartInfo psql, CancellationToken cancellationToken)
+    {
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < context.WarmUpDuration;)
+            await MeasureAsync(cavra);
+        var cavraTimes = new LatencySamples();
+        var psqlTimes = new LatencySamples();
+        for (var n = 0; n < Iterations; n++)
+        {
+            cavraTimes.Add([await MeasureAsync(cavra)]);
+            psqlTimes.Add([await MeasureAsync(psql)]);
+        }
+
+        var ratio = cavraTimes.GetPercentile(50) / psqlTimes.GetPercentile(50);
+        context.AddMeasurement(Name, "repeated cavra sql, median", cavraTimes.GetPercentile(50), "ms");
+        context.AddMeasurement(Name, "fresh psql -c, median", psqlTimes.GetPercentile(50), "ms");
+        context.AddMeasurement(Name, "repeated cavra sql, time over fresh psql", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
+
+        async Task<double> MeasureAsync(ProcessStartInfo command)
+        {
+            var (output, _, exit) = await RepeatedCommandScenario.RunProgramAsync(command, cancellationToken);
+            return output.Contains("stuck", StringComparison.Ordinal) ? exit.TotalMilliseconds
+                : throw new InvalidOperationException($"{command.FileName} printed '{output}' instead of the order");
+        }
+    }
+
+    private async Task CompareMemoryAsync(
+        BenchContext context, RunningInstallation installation, Func<string, ProcessStartInfo> createQuery, CancellationToken cancellationToken)
+    {
+        const string Gigabyte = "SELECT repeat('x', 1000) FROM orders, customers";
+        // The small results add up to the size limit, so that both phases produce the same amount of garbage.
+        for (var n = 0; n < 16; n++)
+            await RepeatedCommandScenario.RunProgramAsync(createQuery(Gigabyte + " LIMIT 1000"), cancellationToken);
+        Process[] processes = [installation.ApiProcess, installation.WorkerProcesses.Values.Single()];
+        var before = Array.ConvertAll(processes, ReadPeakMebibytes);
+        foreach (var sql in new[] { Gigabyte, "SELECT repeat('x', 200000000)" })
+            await RepeatedCommandScenario.RunProgramAsync(createQuery(sql), cancellationToken);
+        foreach (var (process, peak, label) in processes.Zip(before, ["server", "worker"]))
+        {
+            var ratio = ReadPeakMebibytes(process) / peak;
+            context.AddMeasurement(Name, $"{label}: peak memory after 1 MB results", peak, "MiB");
+            context.AddMeasurement(Name, $"{label}: after a 1 GB query and a 200 MB value", ratio, "x", $"<= {MaxMemoryRatio}", ratio <= MaxMemoryRatio);
+        }
+    }
+}
