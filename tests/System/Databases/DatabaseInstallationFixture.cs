@@ -29,7 +29,7 @@ public sealed class DatabaseInstallationFixture : IAsyncLifetime
         Webhook = await NotificationProviderStandIn.StartAsync();
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
         var policy = Path.Combine(folder, "policy.yaml");
-        await File.WriteAllTextAsync(policy, "preset: team\nrequirements: [{id: many-rows, when: \"'seats' in step.tables && step.rows > 1000 && environment == 'prod'\", approval: 2 of approver}]\n");
+        await File.WriteAllTextAsync(policy, "preset: team\nrequirements: [{id: many-rows, when: \"environment == 'prod' && 'seats' in step.tables && step.rows > 1000\", approval: 2 of approver}]\n");
         Installation = await RunningInstallation.StartAsync(folder, 1, 1, new Dictionary<string, string>
         {
             ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
