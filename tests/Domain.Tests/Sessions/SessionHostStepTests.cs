@@ -52,6 +52,21 @@ public class SessionHostStepTests
     }
 
     [Fact]
+    public void Rollback_HostChangedByEarlierAttempt_IsIncluded()
+    {
+        var scenario = new SessionScenario(Plan(WithThreeHosts(WithRollback(Step(1)) with { OnFailure = OnFailure.Pause }))).AssignWorker();
+        ReportHostProgress(scenario, 1, ("web-1", StepState.Succeeded, StepOutcome.Succeeded), ("web-2", StepState.Failed, StepOutcome.Failed));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, 1));
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        ReportHostProgress(scenario, 1, ("web-2", StepState.Failed, StepOutcome.NotRun));
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.NotRun, null, StepReason.Unreachable));
+
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Rollback, "undo") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hosts.ShouldBe(["web-2", "web-1"]);
+    }
+
+    [Fact]
     public void HostStep_NoHostReached_FailsWithoutRollback()
     {
         var scenario = new SessionScenario(Plan(WithThreeHosts(WithRollback(Step(1))))).AssignWorker();

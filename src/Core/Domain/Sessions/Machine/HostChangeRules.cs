@@ -25,15 +25,10 @@ internal static class HostChangeRules
         return scope with
         {
             Steps = [.. ListRemainingRollbacks(session, step).TakeWhile(IsRestoredOnHosts).Select(other => other.Number)],
-            UnconfirmedHosts = [.. ListChangedHosts(step, progress).Where(host => !HasCertainlyStarted(progress, host))],
+            UnconfirmedHosts = [.. StepHostFold.ListChangedHosts(step, progress).Where(host => !HasCertainlyStarted(progress, host))],
             CheckStep = FindCheckToRepeat(session, step)?.Number,
         };
     }
-
-    /// <summary>Lists the hosts that may have changed. A retry forgets where earlier attempts failed, but the hosts remember.</summary>
-    public static IEnumerable<string> ListChangedHosts(PlannedStep step, StepProgress progress) => step.Hosts.Select(host => host.Name)
-        .Where(name => progress.Hosts.GetValueOrDefault(name) is var host
-            && (host is { MayHaveActed: true } || (progress.ActedBefore && host is not { State: StepState.RolledBack })));
 
     public static bool HasCertainlyStarted(StepProgress progress, string host) =>
         progress.Hosts.GetValueOrDefault(host) is { Outcome: StepOutcome.Succeeded or StepOutcome.Failed };

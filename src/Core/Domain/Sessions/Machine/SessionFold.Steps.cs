@@ -127,6 +127,7 @@ internal static partial class SessionFold
                     ShellChanges = ShellStateFold.KeepForRetry(session.Plan.Steps[s.Number - 1], s),
                     State = StepState.Pending,
                     ActedBefore = s.MayHaveActed,
+                    HostsChangedBefore = s.MayHaveActed ? [.. StepHostFold.ListChangedHosts(session.Plan.Steps[s.Number - 1], s)] : [],
                     Reason = null,
                     Outcome = null,
                     Attempt = e.Attempt,
@@ -168,6 +169,7 @@ internal static partial class SessionFold
         {
             State = succeeded ? StepState.RolledBack : s.State,
             ActedBefore = !succeeded && s.ActedBefore,
+            HostsChangedBefore = succeeded ? [] : s.HostsChangedBefore,
             RollbackState = succeeded ? StepState.Succeeded : StepState.Failed,
             RollbackOutcome = e.Outcome,
             RollbackExitCode = e.ExitCode,

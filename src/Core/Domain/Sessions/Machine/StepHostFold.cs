@@ -88,14 +88,24 @@ internal static class StepHostFold
     public static ImmutableArray<string> SelectHostsForCommand(Session session, PlannedStep step, bool isRollback)
     {
         if (step.Hosts.IsDefaultOrEmpty) return default;
-        if (isRollback && HostChangeRules.IsRestoredOnHosts(step))
-            return [.. HostChangeRules.ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse()];
+        if (isRollback)
+            return [.. ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse()];
         var hosts = session.Steps[step.Number - 1].Hosts;
         var failedHosts = WaveRules.GetFailedHosts(session, step);
-        return isRollback
-            ? [.. step.Hosts.Select(h => h.Name).Where(name => hosts.GetValueOrDefault(name) is { MayHaveActed: true }).Reverse()]
-            : [.. step.Hosts.Select(h => h.Name)
-                .Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded } && !failedHosts.Contains(name))];
+        return [.. step.Hosts.Select(h => h.Name)
+            .Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded } && !failedHosts.Contains(name))];
+    }
+
+    /// <summary>Lists the hosts that any attempt may have changed and that were not rolled back.</summary>
+    public static IEnumerable<string> ListChangedHosts(PlannedStep step, StepProgress progress)
+    {
+        var changedBefore = progress.HostsChangedBefore.ToHashSet(StringComparer.Ordinal);
+        return (step.Hosts.IsDefault ? [] : step.Hosts).Select(host => host.Name).Where(name => progress.Hosts.GetValueOrDefault(name) switch
+        {
+            { MayHaveActed: true } => true,
+            { State: StepState.RolledBack } => false,
+            _ => changedBefore.Contains(name),
+        });
     }
 
     /// <summary>Returns the progress of every host of the step, or a default array if it has no hosts.</summary>
@@ -130,7 +140,7 @@ internal static class StepHostFold
     /// </summary>
     private static HostProgress MergeRollbackProgress(ImmutableSortedDictionary<string, HostProgress> hosts, HostProgress reported)
     {
-        var before = hosts.GetValueOrDefault(reported.Host) ?? reported;
+        var before = hosts.GetValueOrDefault(reported.Host) ?? new HostProgress { Host = reported.Host };
         var explainsFailure = before.State == StepState.Failed && before.Detail?.StartsWith(RollbackFailedPrefix, StringComparison.Ordinal) == false;
         return reported.State switch
         {

@@ -54,7 +54,7 @@ internal static class UndoableChangeFinder
         step is { Rollback: { Automatic: true, LifetimeSeconds: > 0 }, EnforceReadOnly: false } && session.Steps[step.Number - 1].MayHaveActed;
 
     private static IEnumerable<string?> ListHosts(Session session, PlannedStep step) =>
-        step.HostChange is null ? [null] : [.. HostChangeRules.ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse()];
+        step.HostChange is null ? [null] : [.. StepHostFold.ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse()];
 
     private static PlannedUndo CreateUndo(Session session, string? host, ImmutableArray<int> steps) => new(
         session.Id,
