@@ -60,6 +60,9 @@ internal sealed class BenchFleet(SshHostFixture machine, IReadOnlyList<string> a
         FleetWorkload first, FleetWorkload second, CancellationToken cancellationToken)
     {
         string[] runbooks = [await AddWorkloadAsync(first, cancellationToken), await AddWorkloadAsync(second, cancellationToken)];
+        // The workloads use different code, which has to be compiled first.
+        foreach (var runbook in runbooks)
+            await MeasureSessionAsync(runbook, cancellationToken);
         var totals = new TimeSpan[2];
         foreach (var index in (int[])[0, 1, 1, 0])
             totals[index] += await MeasureSessionAsync(runbooks[index], cancellationToken);

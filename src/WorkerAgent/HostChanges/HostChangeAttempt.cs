@@ -7,7 +7,8 @@ using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 
 /// <summary>Saves a host's state before one attempt of a step, and records and verifies it afterward.</summary>
-internal sealed class HostChangeAttempt(HostScriptClient client)
+/// <param name="saveCall">The call that both saves and records, or null to use one call for each.</param>
+internal sealed class HostChangeAttempt(HostScriptClient client, HostSaveCall? saveCall = null)
 {
     private readonly StepExecution _step = client.Invocation.Step;
     private HostReport? _saved;
@@ -20,7 +21,7 @@ internal sealed class HostChangeAttempt(HostScriptClient client)
         if (FindUnplannedTarget() is { } target)
             return StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, _step.Redactor.MaskText(
                 $"with the values of earlier steps, the command changes {target}, which its automatic rollback does not cover"));
-        _saved = await client.SendAsync("save", cancellationToken);
+        _saved = await (saveCall?.SaveAsync(cancellationToken) ?? client.SendAsync("save", cancellationToken));
         if (_saved.HasFailed)
             return _saved.Result with
             {
@@ -41,7 +42,8 @@ internal sealed class HostChangeAttempt(HostScriptClient client)
         if (result.Outcome == StepOutcome.Unknown)
             return result;
         var entry = _saved!.GetValue("entry");
-        var recorded = await client.SendAsync($"record {entry}", CancellationToken.None);
+        var recorded = saveCall is null ? null : await saveCall.TryRecordAsync();
+        recorded ??= await client.SendAsync($"record {entry}", CancellationToken.None);
         await client.ReportChangesAsync(_saved, recorded);
         if (result.Outcome != StepOutcome.Succeeded)
             return result;

@@ -59,7 +59,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
                 : new() { Outcome = StepOutcome.Failed, Reason = StepReason.DigestMismatch, Detail = "a file has changed since the preview" };
         }
 
-        var attempt = new HostChangeAttempt(client);
+        await using var saveCall = client.CreateSaveCall();
+        var attempt = new HostChangeAttempt(client, saveCall);
         return await attempt.SaveAsync(cancellationToken)
             ?? await attempt.CompleteAsync(await commands.RunAsync(invocation with { KeepsConnection = true }, cancellationToken));
     }

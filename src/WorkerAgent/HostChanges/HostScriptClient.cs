@@ -12,7 +12,7 @@ namespace Cavra.Actors.WorkerAgent.HostChanges;
 /// <param name="invocation">The step's invocation for that host.</param>
 internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvocation invocation)
 {
-    private const int MaxReportBytes = 8 * 1024 * 1024;
+    internal const int MaxReportBytes = 8 * 1024 * 1024;
 
     /// <summary>A short timeout is meant for the step's command, and must not interrupt saving or restoring.</summary>
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(30);
@@ -40,22 +40,14 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
 
     internal async Task<HostReport> SendAsync(string request, CancellationToken cancellationToken)
     {
-        var step = invocation.Step;
         using var output = new MemoryStream();
-        var call = invocation with
-        {
-            Step = ReplaceStep(step, HostChangeScript.CreateStep(step.Planned!, step.ChangeScope!.RunKey, invocation.Host!)) with
-            {
-                SecretEnvironment = [new SecretVariable(HostChangeScript.RequestVariable, Encoding.ASCII.GetBytes(request))],
-                Timeout = step.Timeout < MinTimeout ? MinTimeout : step.Timeout,
-            },
-            Purpose = step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Change,
-            KeepsConnection = true,
-            CaptureOutput = source => source.CopyWithLimitAsync(output, MaxReportBytes),
-        };
+        var call = CreateCall(request) with { CaptureOutput = source => source.CopyWithLimitAsync(output, MaxReportBytes) };
         var result = await commands.RunAsync(call, cancellationToken);
         return new(Encoding.UTF8.GetString(output.GetBuffer(), 0, (int)output.Length), result);
     }
+
+    /// <summary>Returns null for a certificate login, whose launcher passes on no further input.</summary>
+    internal HostSaveCall? CreateSaveCall() => invocation.Host!.Certificate ? null : new(commands, CreateCall("save wait"));
 
     /// <summary>Restores saved entries, and reports each restored path. <c>restore.sh</c> describes the selection and the token.</summary>
     internal async Task<HostReport> RestoreAsync(string selection, string token, CancellationToken cancellationToken)
@@ -80,4 +72,19 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     }
 
     internal Task WriteAsync(string text) => invocation.WriteOutputAsync(text);
+
+    private CommandInvocation CreateCall(string request)
+    {
+        var step = invocation.Step;
+        return invocation with
+        {
+            Step = ReplaceStep(step, HostChangeScript.CreateStep(step.Planned!, step.ChangeScope!.RunKey, invocation.Host!, step.IsRollback)) with
+            {
+                SecretEnvironment = [new SecretVariable(HostChangeScript.RequestVariable, Encoding.ASCII.GetBytes(request))],
+                Timeout = step.Timeout < MinTimeout ? MinTimeout : step.Timeout,
+            },
+            Purpose = step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Change,
+            KeepsConnection = true,
+        };
+    }
 }

@@ -83,6 +83,13 @@ public sealed class HostChangeDifferentialTests(SandboxFixture sandbox, ChangeHo
         foreach (var step in rig.Steps.Where(step => !step.IsDryRun))
         {
             var result = await rig.RunAsync(step.Number);
+            // The documented limit of previews: an earlier step made private content readable, so the full diff needs a new approval.
+            if (result is { Outcome: StepOutcome.NotRun, Reason: StepReason.DigestMismatch } && started.Count > 0 && HidesContent(previews.Peek()))
+            {
+                outcome = "paused to show private content";
+                break;
+            }
+
             result.Reason.ShouldNotBe(StepReason.DigestMismatch, $"{result.Detail}\n{previews.Peek()}{rig.Observer.GetText("status")}");
             if (result.Outcome != StepOutcome.NotRun)
                 started.Push(step.Number);
@@ -126,6 +133,8 @@ public sealed class HostChangeDifferentialTests(SandboxFixture sandbox, ChangeHo
             (shown is null || linkedNames.Any(shown.Contains)).ShouldBeTrue($"{name} is not in the preview:\n{preview}");
         }
     }
+
+    private static bool HidesContent(string preview) => preview.Contains("content not shown", StringComparison.Ordinal);
 
     private static string? FormatState(FileVersion version)
     {

@@ -99,6 +99,21 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
     }
 
     [SshHostsFact]
+    public async Task Step_HostAllowsOneSessionPerConnection_IsRecordedAndRestored()
+    {
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("single") { ExtraSshdConfig = "MaxSessions 1" });
+        await using var rig = new HostChangeRig(sandbox, hosts, "single");
+        await rig.ShellAsync($"echo old >a; chown -R {ChangeHostsFixture.DeployId}:{ChangeHostsFixture.DeployId} .");
+        rig.Plan(null, FormatStep(Edit)).ShouldBeNull();
+
+        (await rig.RunAsync(1)).Detail.ShouldBeNull();
+        rig.Observer.Chunks.Count(chunk => chunk.FileChange is not null).ShouldBe(1);
+        (await rig.RollBackAsync(1)).Detail.ShouldBeNull();
+
+        (await rig.ShellAsync("cat a")).Trim().ShouldBe("old");
+    }
+
+    [SshHostsFact]
     public async Task Rollback_StepNeverReachedTheHost_Succeeds()
     {
         await using var rig = await StartAsync(FormatStep(Edit));

@@ -97,7 +97,7 @@ public sealed partial class LoginCertificateIssuer(
         var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
         if (request.Call is CertifiedCall.Change or CertifiedCall.Check || (step.HostChange is not null && usesOnlyScript))
         {
-            step = request.Call == CertifiedCall.Check ? permit.Check! : HostChangeScript.CreateStep(step, permit.RunKey!, host);
+            step = request.Call == CertifiedCall.Check ? permit.Check! : HostChangeScript.CreateStep(step, permit.RunKey!, host, isRollback);
             return new(step, step.Command, host, request.Nonce) { Become = step.Become };
         }
 

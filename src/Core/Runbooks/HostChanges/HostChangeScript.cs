@@ -14,8 +14,11 @@ public static class HostChangeScript
     public const string RequestVariable = "CAVRA_CHANGE";
 
     private static readonly string InspectFunctions = LoadScripts("files", "inspect");
+    private static readonly string JournalFunctions = LoadScripts("files", "journal");
+    private static readonly string ServiceFunctions = LoadScripts("services");
+    private static readonly string RestoreFunctions = LoadScripts("restore");
 
-    private static readonly string JournalFunctions = LoadScripts("files", "journal", "save", "services", "restore") + $$"""
+    private static readonly string SaveFunctions = LoadScripts("save") + $$"""
         protected_reason={{ShellQuoting.QuoteAlways(HostPaths.ProtectedReason)}}
         is_protected() { case $1/ in {{string.Join('|', HostPaths.ProtectedPaths.Select(path => path + "/*"))}}) return 0 ;; esac; return 1; }
         is_protected_service() { case $1 in {{string.Join('|', HostPaths.ProtectedServices)}}) return 0 ;; esac; return 1; }
@@ -24,17 +27,17 @@ public static class HostChangeScript
 
     /// <summary>Creates the SSH step that runs the script for a step with a <see cref="PlannedStep.HostChange"/>.</summary>
     /// <param name="runKey">See <see cref="HostChangeScope.RunKey"/>.</param>
-    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host)
+    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback)
     {
         var change = step.HostChange!;
         var isInspection = step is { IsDryRun: true, Undo: null };
-        var requests = step.Undo is null ? "save record restore" : step.IsDryRun ? "survey" : "restore";
+        var (requests, functions) = isInspection ? ("inspect", InspectFunctions) : SelectFunctions(step, isRollback);
         // Two inventory hosts can be one machine.
         var directory = $"{step.Undo?.RunKey ?? runKey}-{host.Name}";
         var script = string.Create(CultureInfo.InvariantCulture, $$"""
             run_key={{ShellQuoting.QuoteAlways(directory)}} step={{step.Number}} requests='{{requests}}'
             lifetime={{change.LifetimeSeconds}} max_bytes={{HostPaths.MaxSavedBytes}} automatic={{(step.Rollback is { Automatic: true } ? "yes" : "no")}}
-            {{(isInspection ? InspectFunctions : JournalFunctions)}}list_items() {
+            {{functions}}list_items() {
             {{string.Concat(change.Items.Select(item => $"item {FormatItem(item)}\n"))}}:
             }
             main
@@ -61,6 +64,17 @@ public static class HostChangeScript
 
     internal static string FormatItem(HostChangeItem item) => string.Join(
         ' ', new[] { item.Action, item.Target, item.Name, item.Source, item.KeepsLink ? "keep" : "follow" }.Select(ShellQuoting.QuoteAlways));
+
+    /// <summary>Returns only what the attempt can need, because a host parses the whole script for each request.</summary>
+    private static (string Requests, string Functions) SelectFunctions(PlannedStep step, bool isRollback)
+    {
+        if (isRollback || step.Undo is not null)
+            return (step.IsDryRun ? "survey" : "restore", JournalFunctions + ServiceFunctions + RestoreFunctions);
+        // A step that differs from its preview is restored at once.
+        if (step.Preview is { IsAuto: true })
+            return ("save record restore", JournalFunctions + SaveFunctions + ServiceFunctions + RestoreFunctions);
+        return ("save record", JournalFunctions + SaveFunctions + (step.HostChange!.HasServices ? ServiceFunctions : ""));
+    }
 
     private static string LoadScripts(params string[] names) => string.Concat(names.Select(name => EmbeddedShellScript.Load($"changes/{name}.sh")));
 }

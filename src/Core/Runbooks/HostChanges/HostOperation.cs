@@ -31,7 +31,7 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
     /// <summary>The file name to use if the target is a directory, sed's backup suffix, or the verb for a service.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>The letters of the program's switches. An appending redirection has <c>a</c>, and <c>sed --follow-symlinks</c> <c>L</c>.</summary>
+    /// <summary>The program's options as letters. <c>a</c> also marks an append, and <c>L</c> marks <c>sed --follow-symlinks</c>.</summary>
     public string Switches { get; init; } = "";
 
     public string? Mode { get; init; }

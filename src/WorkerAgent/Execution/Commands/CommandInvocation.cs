@@ -27,6 +27,9 @@ internal sealed record CommandInvocation(StepExecution Step, StepOutputPump Pump
     /// <summary>Reads standard output to its end, which then appears nowhere else.</summary>
     internal Func<Stream, Task>? CaptureOutput { get; init; }
 
+    /// <summary>Receives the process of a remote command that reads further input, and the source that enforces its timeout.</summary>
+    internal Action<ICommandProcess, CancellationTokenSource>? Interact { get; init; }
+
     /// <summary>The script that a login certificate must allow, if it is neither the step's command nor its preview.</summary>
     internal CertifiedCall? Purpose { get; init; }
 

@@ -29,6 +29,7 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var started = running.ConnectStartedAt ?? time.GetTimestamp();
+        invocation.Interact?.Invoke(process, deadline);
         process.Release();
         var inputTask = CommandInputWriter.WriteScriptAsync(running);
         var stopTask = stopper.StopOnCancellationAsync(

@@ -14,6 +14,7 @@ internal sealed class RemoteCommandProcess : ICommandProcess
 {
     private readonly SshHostConnection _connection;
     private readonly Lock _lock = new();
+    private Action<SshHostConnection>? _returnToPool;
 
     // Set once the host reports the exit code. Later connection failures are not attributed to this command.
     private volatile bool _hasExited;
@@ -22,11 +23,12 @@ internal sealed class RemoteCommandProcess : ICommandProcess
         SshHostConnection connection, StandardStreamPipes pipes, SshMultiplexChannel? channel, Action<SshHostConnection> returnToPool)
     {
         _connection = connection;
+        _returnToPool = returnToPool;
         Input = new AnonymousPipeClientStream(PipeDirection.Out, FileDescriptorHelper.ToPipeHandle(pipes.Input.Write));
         Output = new AnonymousPipeClientStream(PipeDirection.In, FileDescriptorHelper.ToPipeHandle(pipes.Output.Read));
         Error = new AnonymousPipeClientStream(PipeDirection.In, FileDescriptorHelper.ToPipeHandle(pipes.Error.Read));
         IsWaitingForRelease = channel is not null;
-        Completion = channel is null ? connection.Completion : WaitForExitAsync(channel, returnToPool);
+        Completion = channel is null ? connection.Completion : WaitForExitAsync(channel);
     }
 
     /// <inheritdoc/>
@@ -90,12 +92,16 @@ internal sealed class RemoteCommandProcess : ICommandProcess
         }
     }
 
-    private async Task<SandboxExitStatus> WaitForExitAsync(SshMultiplexChannel channel, Action<SshHostConnection> returnToPool)
+    /// <summary>Lets the next command use or close the connection while this one is still running.</summary>
+    internal void ShareConnection() => Interlocked.Exchange(ref _returnToPool, null)?.Invoke(_connection);
+
+    private async Task<SandboxExitStatus> WaitForExitAsync(SshMultiplexChannel channel)
     {
         int? exitCode;
         using (channel)
             exitCode = await channel.WaitForExitCodeAsync();
-        if (exitCode is null)
+        var returnToPool = Interlocked.Exchange(ref _returnToPool, null);
+        if (exitCode is null && returnToPool is not null)
         {
             // Never reuse a connection that delivered no exit code. The SSH client may not have detected yet that the connection is lost.
             await _connection.CloseAsync();
@@ -104,7 +110,7 @@ internal sealed class RemoteCommandProcess : ICommandProcess
 
         lock (_lock)
             _hasExited = true;
-        returnToPool(_connection);
+        returnToPool?.Invoke(_connection);
         return new SandboxExitStatus(exitCode, AllProcessesExited: true);
     }
 

@@ -3,7 +3,7 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
 /// <summary>Thrown when a command would fail, or its result cannot be calculated.</summary>
 internal sealed class PreviewException(string message) : Exception(message)
 {
-    /// <summary>Whether only the login user's view is too limited. Approvers are told so, and can still approve the command.</summary>
+    /// <summary>Whether the login user cannot read a required path. The preview then shows a warning instead of failing.</summary>
     internal bool IsInaccessible { get; init; }
 
     internal static PreviewException ForFailure(string path, string problem) => new($"the command would fail, because {path} {problem}");

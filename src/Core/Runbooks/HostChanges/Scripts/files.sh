@@ -73,13 +73,13 @@ clear_status() {
 # Reads the status of a resolved path and of its parents, from the top down. The kind is `blocked`, with the reason in `digest`, if the path must
 # not be used. Root uses a path only if no other user can replace a part of it, so the result stays true afterward.
 examine() {
-  local path="$1" part="$1" listing line parent='' shared='' IFS="$tab"
+  local path="$1" part="$1" listing depth=0 parent='' shared='' IFS="$tab"
   set --
   while [ -n "$part" ]; do
     set -- "$part" "$@"
     part=${part%/*}
   done
-  listing=$(stat -c "%n$tab%f$tab%a$tab%u$tab%g$tab%h$tab%s$tab%i/%w$tab%y$tab%U:%G" -- / "$@" 2>/dev/null)$newline
+  listing=$(stat -c "%n$tab%f$tab%a$tab%u$tab%g$tab%h$tab%s$tab%i/%w$tab%y$tab%U:%G" -- / "$@" 2>/dev/null)
   public=yes
   for part in / "$@"; do
     if [ -n "$parent" ]; then
@@ -97,15 +97,19 @@ examine() {
         if [ "$uid" != 0 ] || [ $((0$mode & 01000)) = 0 ]; then clear_status blocked "$shared"; return; fi
       fi
     fi
-    line=${listing%%"$newline"*}
-    listing=${listing#*"$newline"}
-    if [ "${line%%"$tab"*}" != "$part" ]; then
+    # Word splitting is much faster than removing patterns from long text.
+    IFS=$newline
+    # shellcheck disable=SC2086
+    set -- $listing ''
+    shift $(((depth += 1) - 1))
+    IFS=$tab
+    # shellcheck disable=SC2086
+    set -- $1
+    if [ "${1-}" != "$part" ]; then
       if [ -e "$part" ] || [ -L "$part" ]; then fail "stat -c failed for $part. The host needs GNU coreutils or BusyBox"; fi
       clear_status absent
       return
     fi
-    # shellcheck disable=SC2086
-    set -- $line
     case $2 in 8???) kind='file' ;; 4???) kind=directory ;; a???) kind='link' ;; *) kind=special ;; esac
     mode=$3 uid=$4 gid=$5 links=$6 size=$7 inode=$8 mtime=$9 owner=${10} digest=- attributes=-
     if [ -n "$shared" ] && [ "$uid" != 0 ]; then clear_status blocked "$shared"; return; fi

@@ -6,6 +6,10 @@ umask 077
 if [ "$me" = 0 ]; then base=/var/lib/cavra-saved; else base=/var/tmp/cavra-saved-$me; fi
 run=$base/$run_key
 
+has_systemd() {
+  [ -d /run/systemd/system ]
+}
+
 check_base() {
   if [ -L "$base" ] || [ ! -d "$base" ] || [ ! -O "$base" ]; then fail "$base must be a directory that belongs to the step's user"; fi
 }

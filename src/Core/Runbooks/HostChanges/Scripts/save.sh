@@ -198,6 +198,7 @@ remove_expired_runs() {
   done
 }
 
+# save [wait]: with `wait`, it also records when the worker sends a line after the step's command.
 save() {
   local number=1
   now=$(date +%s) || fail 'cannot read the time'
@@ -219,6 +220,10 @@ save() {
   write_lines "$entry/step" "$step $count"
   trap - EXIT
   say entry "$number"
+  [ "${1-}" = wait ] || return 0
+  say end
+  read -r _ || exit 0
+  record "$number"
 }
 
 # Records what the step left, which later tells its changes from those of others.
@@ -242,6 +247,6 @@ record() {
       write_record "$entry/$number.shared" "$entry/$number.link"
     fi
   done
-  record_enablement
+  [ ! -e "$entry/enabled" ] || list_enablement >"$entry/enabled.after" || fail "too little space in $base"
   write_lines "$entry/ended" ''
 }

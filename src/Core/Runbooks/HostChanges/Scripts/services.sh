@@ -1,10 +1,6 @@
 # shellcheck shell=dash disable=SC2034,SC2154
 # Saves and restores the state of services. An entry's file `services` has a line "NAME VERB STATE" for each use of a service.
 
-has_systemd() {
-  [ -d /run/systemd/system ]
-}
-
 # control VERB NAME
 control() {
   if has_systemd; then systemctl --no-ask-password "$1" -- "$2"; else env -u TZ -u LC_ALL service "$2" "$1"; fi </dev/null
@@ -65,10 +61,6 @@ list_enablement() {
   set +f
   find /etc/systemd/system /etc/rc[0-6S].d/ -type l -printf '%p\t%l\n' 2>/dev/null | sort
   set -f
-}
-
-record_enablement() {
-  [ ! -e "$entry/enabled" ] || list_enablement >"$entry/enabled.after" || fail "too little space in $base"
 }
 
 # Prints "remove|create PATH TARGET" for each link that a rollback changes.

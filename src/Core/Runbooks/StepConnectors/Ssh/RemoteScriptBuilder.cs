@@ -54,7 +54,7 @@ internal static class RemoteScriptBuilder
     /// <param name="folder">The archive of the step's folder, which is one of its files, or null.</param>
     public static string BuildScript(
         StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null,
-        InputFile? folder = null, bool loadsProfile = false)
+        InputFile? folder = null, bool loadsProfile = false, bool readsInput = false)
     {
         var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
@@ -66,11 +66,11 @@ internal static class RemoteScriptBuilder
                 .Append(ConnectorLaunch.FilesMarker);
         if (folder is not null)
             script.Append(BuildUnpackFolder(folder));
-        if (become is null)
-            AppendWatcher(script, hasFiles);
-        else
+        if (become is not null)
             script.Append(hasFiles && become.Account != "root" ? GrantReadScript : "")
                 .Append(EscalationScriptBuilder.BuildProgramLookup(become, QuoteForShell(command.Argv[0])));
+        else if (!readsInput)
+            AppendWatcher(script, hasFiles);
         // Load the profile before the secrets, so that it can neither read nor override them.
         if (loadsProfile)
             script.Append(LoginProfileScript.Build(marks, hasFiles ? RemoveDirScript : ""));
@@ -78,7 +78,7 @@ internal static class RemoteScriptBuilder
         script.Append("printf '%s\\n' ").Append(begin).Append("; printf '%s\\n' ").Append(begin).Append(" >&2\n");
         if (become is null)
             script.Append("( ").Append(changeDirectory).Append(BuildRunCommand(command, marks, hasFiles))
-                .Append("\n) </dev/null 3<&-\ncavra_status=$?\nkill $cavra_watcher 2>/dev/null\n");
+                .Append(readsInput ? "\n) 3<&-\ncavra_status=$?\n" : "\n) </dev/null 3<&-\ncavra_status=$?\nkill $cavra_watcher 2>/dev/null\n");
         else
             script.Append(EscalationScriptBuilder.BuildRunCommand(become, changeDirectory, QuoteArguments(command, hasFiles)));
         script.Append(hasFiles ? RemoveDirScript : "");

@@ -109,7 +109,8 @@ public sealed class SshConnector : StepConnector
             hasFiles: !call.Step.Files.IsDefaultOrEmpty,
             become: become is { UsesShell: false } ? become : null,
             folder: StepFolder.FindArchive(call.Step),
-            loadsProfile: GetRequiredHost(call).LoginProfile);
+            loadsProfile: GetRequiredHost(call).LoginProfile,
+            readsInput: call.ReadsInput);
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(
