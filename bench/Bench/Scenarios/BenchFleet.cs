@@ -55,7 +55,7 @@ internal sealed class BenchFleet(SshHostFixture machine, IReadOnlyList<string> a
         return (cavra, ssh + await MeasureSshAsync(workload with { Hosts = workload.Hosts - (workload.Hosts / 2) }, cancellationToken));
     }
 
-    /// <summary>Runs two workloads twice, in an order that spreads a change in the machine's speed over both, and returns their means.</summary>
+    /// <summary>Runs two workloads four times, in an order that spreads a change in the machine's speed over both, and returns their means.</summary>
     internal async Task<(TimeSpan First, TimeSpan Second)> CompareAsync(
         FleetWorkload first, FleetWorkload second, CancellationToken cancellationToken)
     {
@@ -64,9 +64,9 @@ internal sealed class BenchFleet(SshHostFixture machine, IReadOnlyList<string> a
         foreach (var runbook in runbooks)
             await MeasureSessionAsync(runbook, cancellationToken);
         var totals = new TimeSpan[2];
-        foreach (var index in (int[])[0, 1, 1, 0])
+        foreach (var index in (int[])[0, 1, 1, 0, 1, 0, 0, 1])
             totals[index] += await MeasureSessionAsync(runbooks[index], cancellationToken);
-        return (totals[0] / 2, totals[1] / 2);
+        return (totals[0] / 4, totals[1] / 4);
     }
 
     internal Task RunOnMachineAsync(string command) => machine.RunCommandAsync(MachineName, command);

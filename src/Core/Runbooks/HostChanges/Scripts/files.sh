@@ -10,7 +10,7 @@ export LC_ALL=C TZ=UTC0 PATH="$PATH:/usr/sbin:/sbin"
 tab='	'
 newline='
 '
-# Starting programs takes most of a call's time, so the shell does what it can itself.
+# Starting processes takes most of a call's time, so the shell does what it can itself.
 me=''
 { while read -r field _ me _ && [ "$field" != Uid: ]; do :; done </proc/self/status; } 2>/dev/null
 [ -n "$me" ] || me=$(id -u) || exit
@@ -124,7 +124,7 @@ examine() {
 
 hash_file() {
   hash=$(sha256sum <"$1") || fail "cannot read $1"
-  hash=${hash%% *}
+  hash=${hash%  -}
 }
 
 # Sets `attributes` to a checksum of the ACLs and extended attributes, as far as the host has tools to list them.

@@ -20,6 +20,10 @@ write_lines() {
   printf '%s\n' "$@" >"$file" || fail "too little space in $base"
 }
 
+mark() {
+  true >"$entry/$1" || fail "too little space in $base"
+}
+
 write_record() {
   write_lines "$1" "$2" "$state" "$stamp" "$details"
 }

@@ -230,14 +230,14 @@ restore_entry() {
     number=$((count + 1))
     while [ $((number -= 1)) -gt 0 ]; do
       read_change "$entry/$number" || continue
-      case $path in */systemd/*) write_lines "$entry/reload" '' ;; esac
+      case $path in */systemd/*) mark reload ;; esac
       case $pass/$saved_state in
         directories/directory* | others/absent* | others/file* | others/link*) restore_path "$entry/$number" ;;
       esac
     done
   done
   restore_enablement
-  write_lines "$entry/restored" ''
+  mark restored
 }
 
 stop_at_conflicts() {
@@ -278,7 +278,7 @@ restore() {
   if [ -n "$reload" ] && [ "$me" = 0 ] && has_systemd; then attempt 'the configuration of systemd' systemctl daemon-reload; fi
   for_each_service activate_service
   for entry in $entries; do
-    write_lines "$entry/done" ''
+    mark done
     set +f
     rm -f -- "$entry"/*.copy "$entry"/*.link
     set -f

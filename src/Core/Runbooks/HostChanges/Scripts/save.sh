@@ -207,7 +207,7 @@ save() {
   [ -d "$base" ] || { (umask 022; mkdir -p -- "${base%/*}"); mkdir -- "$base"; } 2>/dev/null
   check_base
   remove_expired_runs
-  problem=$(mkdir -p -- "$entry" 2>&1) || fail "cannot create $entry: ${problem##*: }"
+  mkdir -p -- "$entry" 2>/dev/null || problem=$(mkdir -p -- "$entry" 2>&1) || fail "cannot create $entry: ${problem##*: }"
   trap 'rm -rf -- "$entry"' EXIT
   if [ "$number" = 1 ]; then
     write_lines "$run/expires" $((now + lifetime))
@@ -216,7 +216,7 @@ save() {
     fi
   fi
   list_items
-  [ "$automatic" = yes ] || write_lines "$entry/manual" ''
+  [ "$automatic" = yes ] || mark manual
   write_lines "$entry/step" "$step $count"
   trap - EXIT
   say entry "$number"
@@ -248,5 +248,5 @@ record() {
     fi
   done
   [ ! -e "$entry/enabled" ] || list_enablement >"$entry/enabled.after" || fail "too little space in $base"
-  write_lines "$entry/ended" ''
+  mark ended
 }

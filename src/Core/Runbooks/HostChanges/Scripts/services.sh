@@ -31,7 +31,7 @@ show_unit() {
 # save_service NAME VERB
 save_service() {
   local name="$1" dependent
-  if [ "$2" = daemon-reload ]; then write_lines "$entry/reload" ''; return; fi
+  if [ "$2" = daemon-reload ]; then mark reload; return; fi
   if has_systemd; then
     name=$(show_unit "$1" Id) || fail "systemd does not know $1"
   fi
