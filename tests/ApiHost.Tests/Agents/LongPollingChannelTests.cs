@@ -163,8 +163,9 @@ public sealed class LongPollingChannelTests(ApiFixture fixture)
         await using var host = await TestApiServer.StartAsync(new() { ["WORKERS:PING"] = "1s", ["WORKERS:FAILOVER_GRACE"] = "200ms" });
         var tenant = new TestTenant(host, "silent");
         await tenant.SaveHarmlessRunbookAsync();
-        using var silent = await PollingWorker.ConnectAsync(host, "silent-1", tenant.Name);
+        // A server's first start can take longer than a worker may stay silent, so the run is queued first.
         var id = await tenant.StartSessionAsync("rb-harmless");
+        using var silent = await PollingWorker.ConnectAsync(host, "silent-1", tenant.Name);
         await silent.ReceiveFrameAsync("session.assign");
         await using var other = await tenant.ConnectWorkerAsync("other-1");
         _ = other.CompleteAllCommandsAsync();
