@@ -208,6 +208,8 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
     [InlineData("gnu", "echo new >b; chmod 444 a", "cp -f @/b @/a")]
     [InlineData("busybox", "echo new >b; chmod 444 a", "cp -f @/b @/a")]
     [InlineData("busybox", "ln -s a b", "mv @/b @/a")]
+    [InlineData("gnu", "echo new >b; ln a hard; ln -s a link", "cp -a @/b @/link")]
+    [InlineData("gnu", "echo new >b; ln a hard", "cp -a @/b @/a && cp @/hard @/new")]
     public async Task Step_UnusualDestination_MatchesItsPreviewAndIsRestored(string host, string setup, string command)
     {
         await using var rig = await StartAsync(FormatStep("true"), host);

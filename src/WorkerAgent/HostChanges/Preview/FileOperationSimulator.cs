@@ -139,6 +139,10 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         if (operation.Has("f") && !_user.IsRoot && tree[tree.Resolve(path, true)] is { Kind: HostFileKind.File } existing
             && existing.User.Id == _user.User.Id && (existing.Mode & UnixFileMode.UserWrite) == UnixFileMode.None)
             tree.Replace(path, HostFile.Absent);
+        // When GNU cp preserves links, it replaces a destination that has several names instead of changing them all.
+        if (operation.Has("ad") && !accounts.UsesBusyBox && source.Kind == HostFileKind.File
+            && tree[tree.Resolve(path, true)] is { Kind: HostFileKind.File, LinkCount: > 1 })
+            tree.Replace(path, HostFile.Absent);
         // Only BusyBox writes through a link whose target is missing, and empties the source if the link leads to it.
         if (source.Kind == HostFileKind.File && accounts.UsesBusyBox && tree[path].Kind == HostFileKind.Link)
         {

@@ -117,6 +117,8 @@ save_destination() {
   path=$resolved
   if [ "$1" = copy ]; then
     save_path "$path" write
+    # cp -a replaces a file that has several names.
+    if [ -n "$3" ] && examine "$path" && [ "$links" -gt 1 ]; then save_path "$path" replace; fi
     resolve "$path" follow
     save_path "$resolved" write
   else
