@@ -177,9 +177,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Idempotency);
         services.AddStore(s => s.SessionIds);
         services.AddStore(s => s.Credentials);
-        services.AddStore(s => s.Hosts);
-        services.AddStore(s => s.KubeClusters);
-        services.AddStore(s => s.Databases);
+        services.AddInventoryStores();
         services.AddStore(s => s.SqlResults);
         services.AddStore(s => s.Sources);
         services.AddStore(s => s.InputFiles);
@@ -202,6 +200,13 @@ public static class CavraSiloExtensions
         services.AddStore<IConsoleKeyStore>(s => s.ConsoleKeys);
         services.AddStore(s => s.Assurance);
         services.AddStore(s => s.AssuranceReader);
+    }
+
+    private static void AddInventoryStores(this IServiceCollection services)
+    {
+        services.AddStore(s => s.Hosts);
+        services.AddStore(s => s.KubeClusters);
+        services.AddStore(s => s.Databases);
     }
 
     private static void AddNotificationStores(this IServiceCollection services)

@@ -2,7 +2,6 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Domain.Sessions.Events;
 
 namespace Cavra.Actors.Cli.Databases;
 

@@ -105,9 +105,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         ConsoleKeys = new(connections);
         Credentials = new CredentialStore(Database);
         SealedRows = new SealedValueRowStore(Database);
-        Hosts = new RegistryStore<InventoryHost>(Database, "host_inventories", "hosts", "host");
-        KubeClusters = new RegistryStore<KubernetesCluster>(Database, "kube_inventories", "kube_clusters", "definition");
-        Databases = new RegistryStore<InventoryDatabase>(Database, "database_inventories", "inventory_databases", "definition");
+        CreateInventoryStores();
         Sources = new SourceStore(Database);
         Accounts = new AccountStore(Database);
         Schedules = new(Database);
@@ -209,11 +207,11 @@ public sealed class PostgresStorage : IAsyncDisposable
     /// <summary>Stores the encrypted secrets that all servers share.</summary>
     public ISealedRowStore SealedRows { get; }
 
-    public IRegistryStore<InventoryHost> Hosts { get; }
+    public IRegistryStore<InventoryHost> Hosts { get; private set; }
 
-    public IRegistryStore<KubernetesCluster> KubeClusters { get; }
+    public IRegistryStore<KubernetesCluster> KubeClusters { get; private set; }
 
-    public IRegistryStore<InventoryDatabase> Databases { get; }
+    public IRegistryStore<InventoryDatabase> Databases { get; private set; }
 
     public ISqlResultStore SqlResults { get; }
 
@@ -377,5 +375,13 @@ public sealed class PostgresStorage : IAsyncDisposable
         CapacityHistory = new CapacityHistoryStore(Database);
         HostHistory = new HostHistoryStore(Database);
         AccountRequests = new AccountRequestReader(Database, AuditSearch);
+    }
+
+    [MemberNotNull(nameof(Hosts), nameof(KubeClusters), nameof(Databases))]
+    private void CreateInventoryStores()
+    {
+        Hosts = new RegistryStore<InventoryHost>(Database, "host_inventories", "hosts", "host");
+        KubeClusters = new RegistryStore<KubernetesCluster>(Database, "kube_inventories", "kube_clusters", "definition");
+        Databases = new RegistryStore<InventoryDatabase>(Database, "database_inventories", "inventory_databases", "definition");
     }
 }

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

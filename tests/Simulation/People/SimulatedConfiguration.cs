@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
@@ -49,7 +50,9 @@ internal sealed class SimulatedConfiguration
     {
         _run = run;
         Policy = PolicyDataProvider.Open(null, run.Time);
-        Registries = new(Policy, new FixedDirectory<AcceptedPolicy>(), _hosts, new FixedDirectory<KubernetesCluster>(), isShared: false);
+        Registries = new(
+            Policy, new FixedDirectory<AcceptedPolicy>(), _hosts, new FixedDirectory<KubernetesCluster>(), new FixedDirectory<InventoryDatabase>(),
+            isShared: false);
         Apply(null);
     }
 

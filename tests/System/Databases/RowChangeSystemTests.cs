@@ -166,7 +166,7 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
     }
 
     private static JsonNode FindEvidence(List<JsonNode> events) =>
-        events.Single(e => $"{e["event"]}" == "execution.step.rows_changed")["payload"]!["change"]!;
+        events.Single(e => $"{e["event"]}" == "execution.step.rows_changed")["payload"]!["row_change"]!;
 
     private Task<long> StartAsync(string sql) => PostAsync("/api/v1/commands", new() { ["database"] = _name, ["ticket_id"] = _name, ["command"] = sql });
 

@@ -145,7 +145,7 @@ internal sealed record StepRowsChanged : SessionEvent
     /// The <c>database</c> and <c>table</c>, the numbers of <c>deleted</c>, <c>updated</c> and <c>inserted</c> rows, and their keyed
     /// <c>before_hash</c> and <c>after_hash</c>.
     /// </summary>
-    public required RowChangeRecord Change { get; init; }
+    public required RowChangeRecord RowChange { get; init; }
 }
 
 /// <summary>The result fields shared by all events that end a step attempt or a rollback.</summary>

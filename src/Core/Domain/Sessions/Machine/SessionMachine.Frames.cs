@@ -89,7 +89,7 @@ internal static partial class SessionMachine
             StreamSeq = frame.StreamSeq,
             Attempt = frame.Attempt,
             IsRollback = frame.IsRollback,
-            Change = change,
+            RowChange = change,
         });
         return turn.ToAcceptedDecision(frame.StreamSeq);
     }

@@ -41,7 +41,7 @@ internal static partial class SessionMachine
     {
         var progress = turn.Session.Steps[number - 1];
         if (progress.Reason != StepReason.DigestMismatch
-            || turn.Session.Plan.Steps[number - 1] is not { Preview.IsAuto: true } or { HostChange: null, Database: null })
+            || turn.Session.Plan.Steps[number - 1] is (not { Preview.IsAuto: true }) or { HostChange: null, Database: null })
             return false;
         turn.EmitEvent(new SessionPaused
         {

@@ -278,7 +278,7 @@ restore() {
   if [ -n "$reload" ] && [ "$me" = 0 ] && has_systemd; then attempt 'the configuration of systemd' systemctl daemon-reload; fi
   for_each_service activate_service
   for entry in $entries; do
-    mark done
+    mark 'done'
     set +f
     rm -f -- "$entry"/*.copy "$entry"/*.link
     set -f
