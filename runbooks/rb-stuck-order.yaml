@@ -2,6 +2,7 @@
 runbook_id: rb-stuck-order
 title: Requeue a stuck order
 owner: operations
+match: {ticket_prefix: "ORDER-"}
 environments: [dev, staging, prod]
 inputs:
   - {name: database, default: shop, pattern: "[a-z0-9][a-z0-9-]*", description: "Name of the database in Cavra's inventory"}

@@ -88,7 +88,7 @@ internal static class CommandExamples
         "db add shop --env prod --url postgresql://db-1/shop",
         "db grants shop",
         "db check shop",
-        "sql shop 'SELECT count(*) FROM orders'",
+        "sql shop \"SELECT count(*) FROM orders\"",
         "sql shop --file report.sql --csv",
         "credential put cred-ssh --env prod < id_ed25519",
         "credential list",

@@ -45,6 +45,7 @@ public sealed class RunbookSampleFileTests
                 Profile = profile.Profile,
                 Policy = PolicyData.Default,
                 Hosts = SampleInventory.ForEnvironment(profile.Environment),
+                Databases = SampleInventory.GetDatabases(profile.Environment),
                 KubeClusters = new Dictionary<string, KubernetesCluster>
                 {
                     ["demo"] = new() { Name = "demo", Environment = profile.Environment, Server = "https://k8s.example", Credential = "cred-kube" },

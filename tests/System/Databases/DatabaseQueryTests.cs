@@ -89,6 +89,7 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
         using var forward = Process.Start(new ProcessStartInfo(
             "ssh", ["-F", hosts.SshConfigPath, "-R", $"15432:{fixture.SocketPath}", "bastion", "echo ready; cat"])
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         })!;

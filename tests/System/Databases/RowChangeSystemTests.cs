@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Credentials;
-using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing.Postgres;
 
 namespace Cavra.Actors.SystemTests.Databases;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
 
@@ -20,4 +21,15 @@ internal static class SampleInventory
         Labels = ImmutableSortedDictionary<string, string>.Empty.Add("role", host.Item2).Add("site", "demo"),
         Environment = environment,
     }).ToDictionary(host => host.Name, StringComparer.Ordinal);
+
+    /// <summary>Returns the databases of one environment, keyed by name.</summary>
+    internal static IReadOnlyDictionary<string, InventoryDatabase> GetDatabases(TargetEnvironment environment) =>
+        ImmutableDictionary<string, InventoryDatabase>.Empty.Add("shop", new()
+        {
+            Name = "shop",
+            Environment = environment,
+            Url = "postgresql://db.example/shop",
+            ReadCredential = "cred-read",
+            WriteCredential = "cred-write",
+        });
 }

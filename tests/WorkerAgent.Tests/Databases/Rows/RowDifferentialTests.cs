@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Npgsql;
@@ -32,15 +33,15 @@ public sealed class RowDifferentialTests(ITestOutputHelper output)
             var generator = new RowScriptGenerator(seed, hasMerge: version >= 15);
             await ExecuteAsync(owner, generator.CreateSchema());
             await ExecuteAsync(owner, LogicalDecodingOracle.CreateSlotSql);
-            using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-            var writing = WriteConcurrentlyAsync(other, new Random(seed), timer);
+            var isDone = false;
+            var writing = WriteConcurrentlyAsync(other, new Random(seed), () => isDone);
             for (var index = 0; index < ScriptsPerSchema; index++)
             {
                 var script = generator.CreateScript();
                 rowCounts.Add(await CheckScriptAsync(session, owner, script, $"Seed {seed}: {string.Join("; ", script.Select(s => s.Text))}"));
             }
 
-            timer.Dispose();
+            isDone = true;
             (await writing).ShouldBePositive();
             await ExecuteAsync(owner, "SELECT 1 FROM pg_drop_replication_slot('oracle')");
         }
@@ -104,10 +105,10 @@ public sealed class RowDifferentialTests(ITestOutputHelper output)
     }
 
     /// <summary>Changes its own rows. It also locks and rewrites those of the scripts, which causes multixacts and serialization errors.</summary>
-    private static async Task<int> WriteConcurrentlyAsync(NpgsqlConnection connection, Random random, PeriodicTimer timer)
+    private static async Task<int> WriteConcurrentlyAsync(NpgsqlConnection connection, Random random, Func<bool> isDone)
     {
         var commits = 0;
-        while (await timer.WaitForNextTickAsync())
+        await new Poller(TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(10)).UntilAsync(async () =>
         {
             var table = random.GetItems(RowScriptGenerator.Tables, 1)[0];
             var error = await Record.ExceptionAsync(() => ExecuteAsync(connection, random.Next(10) switch
@@ -117,7 +118,8 @@ public sealed class RowDifferentialTests(ITestOutputHelper output)
                 _ => $"DELETE FROM {table} WHERE n = 1001; INSERT INTO {table} (n) VALUES (1001); UPDATE {table} SET v = v + 1 WHERE n = 1000",
             }));
             commits += error is null ? 1 : 0;
-        }
+            return isDone();
+        });
 
         return commits;
     }
