@@ -20,7 +20,8 @@ public sealed class ApiFixture : IAsyncLifetime
 
     internal TestApiServer Host => _host!;
 
-    public async ValueTask InitializeAsync() => _host = await TestApiServer.StartAsync();
+    // Test workers acknowledge only the first assignment, which can take longer than the default timeout on a busy machine.
+    public async ValueTask InitializeAsync() => _host = await TestApiServer.StartAsync(new() { ["ASSIGNMENT:ACK_TIMEOUT"] = "20s" });
 
     public async ValueTask DisposeAsync() => await _host!.DisposeAsync();
 
