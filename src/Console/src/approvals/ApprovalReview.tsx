@@ -30,7 +30,7 @@ interface ApprovalReviewProps {
 /** An approval request in reading order: the summary, the effect, the commands and the decision. */
 export function ApprovalReview({ item, isOpen, isDestructive = false, showsTicket = false, children }: ApprovalReviewProps): ReactNode {
   const previews = listPreviews(item)
-  // A diff of every change says what the programs do, whether or not they are on the allow-list.
+  // A complete diff shows what the programs do, whether or not they are on the allow-list.
   const isExplained =
     previews.length > 0 &&
     previews.every((step) => !/^(Warning:|Incomplete preview|This preview may be incomplete)/m.test(step.output)) &&

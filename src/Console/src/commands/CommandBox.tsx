@@ -22,7 +22,7 @@ interface CommandBoxProps {
   initialCommand?: string
 }
 
-/** Runs a command or query on a target, and says beforehand whether it needs approval and can be undone. */
+/** Runs a command or query on a target, and first shows whether it needs approval and can be undone. */
 export function CommandBox({ investigation, initialTarget = '', initialCommand = '' }: CommandBoxProps): ReactNode {
   const [target, setTarget] = useState(initialTarget)
   const [form, setForm] = useState({ ...emptyForm, command: initialCommand })

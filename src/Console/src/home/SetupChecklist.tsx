@@ -25,7 +25,7 @@ function useStoredFlag(name: string): [boolean, () => void] {
   return [isSet, set]
 }
 
-/** What an admin has left to do on a new installation. */
+/** Lists the remaining setup tasks of a new installation. */
 export function SetupChecklist(): ReactNode {
   const [isHidden, hide] = useStoredFlag('hidden')
   return !isHidden && <Checklist onHide={hide} />

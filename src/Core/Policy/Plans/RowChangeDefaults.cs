@@ -8,7 +8,7 @@ namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
 /// Gives an automatic preview and rollback to the row changes of commands and Markdown runbooks, if the database allows them. A step that has
-/// its own rollback, or says that it has none, runs as written.
+/// its own rollback, or is irreversible, runs as written.
 /// </summary>
 internal static class RowChangeDefaults
 {

@@ -13,7 +13,7 @@ internal static partial class MarkdownSqlReader
 
     public static bool IsSqlLanguage(string language) => Languages.Contains(language);
 
-    /// <summary>Returns whether the SQL only reads. A plan decides this again for the database's dialect.</summary>
+    /// <summary>Returns whether the SQL is read-only. Planning checks again for the database's dialect.</summary>
     public static bool IsQuery(string sql) => MarkdownPlaceholderParser.Replace(sql, _ => "1") is var filled
         && (ReadOnlySqlParser.IsReadOnly(filled, SqlDialect.Postgres) || ReadOnlySqlParser.IsReadOnly(filled, SqlDialect.MySql));
 

@@ -7,7 +7,7 @@ internal sealed record RowVersion(string Id, string?[] Values);
 /// <summary>A row's values before and after a change. One side is null for an inserted or deleted row.</summary>
 internal sealed record RowChange(string?[]? Old, string?[]? New)
 {
-    /// <summary>Stands for a value that differs each time. PostgreSQL's text cannot contain this character.</summary>
+    /// <summary>The placeholder for a generated value. PostgreSQL's text cannot contain this character.</summary>
     internal const string Generated = "\0";
 
     /// <summary>The location of the old version.</summary>
