@@ -122,33 +122,32 @@ examine() {
   fi
 }
 
-hash_file() {
-  hash=$(sha256sum <"$1") || fail "cannot read $1"
-  hash=${hash%  -}
+# Lists ACLs and extended attributes, as far as the host has tools for them. It ends the subshell that calls it.
+list_attributes() {
+  if has getfattr; then exec getfattr -h -d -m - -e hex -- "$1" 2>/dev/null; fi
+  if has getfacl; then exec getfacl -s -n -p -- "$1" 2>/dev/null; fi
 }
 
-# Sets `attributes` to a checksum of the ACLs and extended attributes, as far as the host has tools to list them.
-read_attributes() {
-  attributes=''
-  if has getfattr; then
-    attributes=$(getfattr -h -d -m - -e hex -- "$1" 2>/dev/null)
-  elif has getfacl; then
-    attributes=$(getfacl -s -n -p -- "$1" 2>/dev/null)
-  fi
-  [ -z "$attributes" ] || attributes=$(printf '%s\n' "${attributes#*"$newline"}" | sort | sha256sum)
-  attributes=${attributes:--}
+# Sets `attributes` to a checksum of such a list, without its first line, which has the path.
+hash_attributes() {
+  attributes=-
+  [ -z "$1" ] || attributes=$(printf '%s\n' "${1#*"$newline"}" | sort | sha256sum)
 }
 
 # Completes `examine` from the file or its copy. A different `state` is a conflict. A different `stamp` only shows that the file was written.
 summarize() {
+  local output
   stamp=-
-  if [ "$kind" = file ]; then
-    stamp="$inode@$mtime"
-    hash=-
-    [ ! -r "$1" ] || hash_file "${2:-$1}"
-    digest=$hash
+  [ "$kind" != file ] || stamp="$inode@$mtime"
+  if [ "$kind" = directory ]; then
+    hash_attributes "$(list_attributes "$1")"
+  elif [ "$kind" = file ] && [ -r "$1" ]; then
+    output=$(sha256sum <"${2:-$1}" && list_attributes "$1")
+    [ -n "$output" ] || fail "cannot read ${2:-$1}"
+    digest=${output%%  -*}
+    output=${output#*  -}
+    hash_attributes "${output#"$newline"}"
   fi
-  case $kind in file | directory) read_attributes "$1" ;; esac
   [ "$kind$digest" != file- ] || attributes="unreadable $size $mtime"
   state=$kind$tab$mode$tab$uid$tab$gid$tab$digest$tab$attributes
   details=$links$tab$size$tab$owner$tab$public

@@ -4,8 +4,8 @@
 visited='' directories=''
 
 # A preview does not show attributes.
-read_attributes() {
-  attributes=-
+list_attributes() {
+  :
 }
 
 visit() {

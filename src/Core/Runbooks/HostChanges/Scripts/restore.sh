@@ -176,8 +176,7 @@ rewrite_file() {
 
 restore_file() {
   if [ "$old_kind" = file ]; then
-    hash_file "$1.copy"
-    [ "$hash" = "$old_digest" ] || fail "$path was not restored: its saved copy $1.copy is damaged"
+    [ "$(sha256sum <"$1.copy")" = "$old_digest  -" ] || fail "$path was not restored: its saved copy $1.copy is damaged"
   fi
   [ "$kind" != directory ] || attempt "$path" rmdir -- "$path"
   if [ "$kind$old_kind" != filefile ] || [ "$inode" != "${saved_stamp%@*}" ]; then
