@@ -12,6 +12,9 @@ internal sealed record FleetWorkload(int Hosts, int Steps = 1, string? KeyExchan
 {
     /// <summary>The YAML fields of each step.</summary>
     internal string StepFields { get; init; } = "command: [\"true\"]";
+
+    /// <summary>The YAML fields of an extra step that runs first, if any.</summary>
+    internal string? SetupStepFields { get; init; }
 }
 
 /// <summary>
@@ -55,18 +58,20 @@ internal sealed class BenchFleet(SshHostFixture machine, IReadOnlyList<string> a
         return (cavra, ssh + await MeasureSshAsync(workload with { Hosts = workload.Hosts - (workload.Hosts / 2) }, cancellationToken));
     }
 
-    /// <summary>Runs two workloads four times, in an order that spreads a change in the machine's speed over both, and returns their means.</summary>
-    internal async Task<(TimeSpan First, TimeSpan Second)> CompareAsync(
-        FleetWorkload first, FleetWorkload second, CancellationToken cancellationToken)
+    /// <summary>Runs each workload four times, in an order that spreads a change in the machine's speed over all, and returns their means.</summary>
+    internal async Task<TimeSpan[]> CompareAsync(FleetWorkload[] workloads, CancellationToken cancellationToken)
     {
-        string[] runbooks = [await AddWorkloadAsync(first, cancellationToken), await AddWorkloadAsync(second, cancellationToken)];
+        var runbooks = new List<string>();
+        foreach (var workload in workloads)
+            runbooks.Add(await AddWorkloadAsync(workload, cancellationToken));
         // The workloads use different code, which has to be compiled first.
         foreach (var runbook in runbooks)
             await MeasureSessionAsync(runbook, cancellationToken);
-        var totals = new TimeSpan[2];
-        foreach (var index in (int[])[0, 1, 1, 0, 1, 0, 0, 1])
+        var totals = new TimeSpan[workloads.Length];
+        var forward = Enumerable.Range(0, workloads.Length);
+        foreach (var index in (int[])[.. forward, .. forward.Reverse(), .. forward.Reverse(), .. forward])
             totals[index] += await MeasureSessionAsync(runbooks[index], cancellationToken);
-        return (totals[0] / 4, totals[1] / 4);
+        return Array.ConvertAll(totals, total => total / 4);
     }
 
     internal Task RunOnMachineAsync(string command) => machine.RunCommandAsync(MachineName, command);
@@ -114,6 +119,8 @@ internal sealed class BenchFleet(SshHostFixture machine, IReadOnlyList<string> a
         await SendOrThrowAsync(HttpMethod.Post, $"/api/v1/hosts/import?source={name}", JsonSerializer.SerializeToUtf8Bytes(hosts), cancellationToken);
         var yaml = new StringBuilder($"runbook_id: rb-bench-{name}\ntitle: True on many hosts\nowner: bench\nenvironments: [dev]\n");
         yaml.Append($"hosts: fleet={name}\nrollout: {{at_once: {Parallelism}}}\nsteps:\n");
+        if (workload.SetupStepFields is { } setup)
+            yaml.Append($"  - {{name: setup, {setup}, confidence_score: 1.0}}\n");
         for (var step = 1; step <= workload.Steps; step++)
             yaml.Append($"  - {{name: s{step}, {workload.StepFields}, confidence_score: 1.0}}\n");
         await BenchInstallation.PutRunbookAsync(installation, $"rb-bench-{name}", yaml.ToString());

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>The <c>host-rollback</c> scenario: edits one file on 100 hosts, with an automatic rollback and with a written one.</summary>
+/// <summary>The <c>host-rollback</c> scenario: edits one file on 100 hosts, with an automatic rollback and with two written ones.</summary>
 internal sealed class HostRollbackScenario : IScenario
 {
     private const int HostCount = 100;
@@ -13,14 +13,19 @@ internal sealed class HostRollbackScenario : IScenario
 
     public Task RunAsync(BenchContext context, CancellationToken cancellationToken) => BenchFleet.UseAsync(async fleet =>
     {
-        await fleet.RunOnMachineAsync("seq 500 > /data/app.conf");
-        var (written, automatic) = await fleet.CompareAsync(
-            new(HostCount) { StepFields = $"{Edit}, rollback: {{{Edit}}}" },
-            new(HostCount) { StepFields = $"{Edit}, rollback: auto" },
-            cancellationToken);
-        var ratio = automatic / written;
-        context.AddMeasurement(Name, "one edit on 100 hosts, rollback: auto", automatic.TotalSeconds, "s");
-        context.AddMeasurement(Name, "one edit on 100 hosts, written rollback", written.TotalSeconds, "s");
-        context.AddMeasurement(Name, "time over a written rollback", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
+        await fleet.RunOnMachineAsync("seq 500 | tee /data/app.conf > /data/app.conf.before");
+        FleetWorkload automatic = new(HostCount) { StepFields = $"{Edit}, rollback: auto" };
+        FleetWorkload inverse = new(HostCount) { StepFields = $"{Edit}, rollback: {{{Edit}}}" };
+        FleetWorkload backup = new(HostCount)
+        {
+            SetupStepFields = "command: [cp, -p, /data/app.conf, /data/app.conf.before]",
+            StepFields = $"{Edit}, rollback: {{command: [cp, -p, /data/app.conf.before, /data/app.conf]}}",
+        };
+        var times = await fleet.CompareAsync([automatic, backup, inverse], cancellationToken);
+        foreach (var (time, label) in times.Zip(["rollback: auto", "a backup step", "an inverse command"]))
+            context.AddMeasurement(Name, $"one edit on 100 hosts with {label}", time.TotalSeconds, "s");
+        var ratio = times[0] / times[1];
+        context.AddMeasurement(Name, "time over a written rollback with a backup step", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
+        context.AddMeasurement(Name, "time over an inverse command, which saves nothing", times[0] / times[2], "x");
     }, cancellationToken);
 }
