@@ -90,13 +90,24 @@ internal sealed class SqlCommand
             ExitCodes.Usage);
     }
 
-    /// <summary>Returns the ticket of the investigation that the user has joined in the database's environment, if any.</summary>
+    /// <summary>Returns the ticket of the only investigation that the user has joined in the database's environment, if any.</summary>
     private async Task<string?> FindTicketAsync(ApiCommandContext call)
     {
         if ((await call.Client.Investigations.GetAsync(new() { State = "open", Limit = 1 }, call.CancellationToken)).Items.Count == 0)
             return null;
         var database = await call.Client.Databases.ListAsync(call.CancellationToken)
             .FirstOrDefaultAsync(candidate => candidate.Name == call.GetValue(_database), call.CancellationToken);
-        return database is null ? null : (await InvestigationResolver.FindOpenInvestigationAsync(call, null, database.Environment))?.TicketId;
+        if (database is null)
+            return null;
+        var tickets = (await InvestigationResolver.ListJoinedAsync(call, database.Environment)).ConvertAll(joined => joined.TicketId);
+        if (tickets is [var only])
+        {
+            call.Printer.PrintStatus($"using the ticket of your open investigation, {only}");
+            return only;
+        }
+
+        if (tickets.Count > 1)
+            call.Printer.PrintStatus($"using no ticket, because you are part of several investigations: {string.Join(", ", tickets)}");
+        return null;
     }
 }

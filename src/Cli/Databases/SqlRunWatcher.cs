@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
@@ -37,8 +38,8 @@ internal static class SqlRunWatcher
             await PrintStepAsync(call, run.Id, step);
         if (run.State != "completed" && (run.State != "failed" || step is null))
             run.PrintSummary(call.Printer.PrintStatus);
-        if (session.UndoableUntil is not null)
-            call.Printer.PrintStatus($"to undo it: {CliExecutable.Name} run undo {run.Id}");
+        else if (NextActionFormatter.FormatUndoHint(session) is { } undo)
+            call.Printer.PrintStatus(undo);
         return ExitCodes.FromSessionState(run.State);
     }
 
@@ -66,7 +67,11 @@ internal static class SqlRunWatcher
         internal override void PrintEvent(SessionEvent envelope)
         {
             if (envelope.Event == "approval.requested")
-                PrintStatus($"waiting for approval ({envelope.Payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
+            {
+                var subject = envelope.Payload.StepNumbers.Contains(run.StepCount) ? "" : " of the preview";
+                PrintStatus($"waiting for approval{subject} ({envelope.Payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
+            }
+
             if (envelope.Event != "execution.step.output" || envelope.StepNumber == run.StepCount)
                 return;
             foreach (var line in envelope.Payload.Data.Split('\n', StringSplitOptions.RemoveEmptyEntries))

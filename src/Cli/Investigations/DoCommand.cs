@@ -234,7 +234,9 @@ internal sealed class DoCommand
         var isInputDropped = false;
         try
         {
-            var watchTask = new SessionEventWatcher(call, watched, view, stopWhenPaused: true) { ShouldReloadCompletedRun = false }.WatchAsync();
+            var mayBeUndone = session.Steps.Any(step => step.Rollback.Automatic);
+            var watchTask = new SessionEventWatcher(call, watched, view, stopWhenPaused: true) { ShouldReloadCompletedRun = mayBeUndone }
+                .WatchAsync();
             if (idleStdin is not null) await Task.WhenAny(watchTask, idleStdin.FirstRead);
             isInputDropped = idleStdin?.FirstRead is { IsCompletedSuccessfully: true } arrival && await arrival > 0;
             if (isInputDropped) await CancelForLateInputAsync(call, watched);
@@ -251,7 +253,10 @@ internal sealed class DoCommand
         var isOutputDamaged = view is RemoteCommandView commandView && commandView.WarnIfOutputAltered();
         if (watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code)
             return code;
-        if (watched.State != "completed") watched.PrintSummary(call.Printer.PrintStatus);
+        if (watched.State != "completed")
+            watched.PrintSummary(call.Printer.PrintStatus);
+        else if (watched.UndoHint is { } undo)
+            call.Printer.PrintStatus(undo);
         return isInputDropped || (isOutputDamaged && watched.State == "completed") ? ExitCodes.Failed : ExitCodes.FromSessionState(watched.State);
     }
 

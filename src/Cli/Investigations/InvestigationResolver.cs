@@ -34,8 +34,7 @@ internal static class InvestigationResolver
                 : found;
         }
 
-        var joined = await SelectJoinedAsync(call, await ListOpenAsync(call, includeImplicit: false), environment);
-        return joined.FindAll(i => !GeneratedTicket.IsGenerated(i.TicketId)) switch
+        return await ListJoinedAsync(call, environment) switch
         {
             [var only] => only,
             [] => null,
@@ -63,6 +62,13 @@ internal static class InvestigationResolver
         {
             return await ListOpenAsync(call, includeImplicit: false);
         }
+    }
+
+    /// <summary>Lists the open investigations with a ticket that the user has joined.</summary>
+    internal static async Task<List<Investigation>> ListJoinedAsync(ApiCommandContext call, string? environment)
+    {
+        var joined = await SelectJoinedAsync(call, await ListOpenAsync(call, includeImplicit: false), environment);
+        return joined.FindAll(i => !GeneratedTicket.IsGenerated(i.TicketId));
     }
 
     internal static CliFailureException CreateNotFoundError(string? ticket, bool openOnly) => ticket is null

@@ -24,6 +24,12 @@ internal static class NextActionFormatter
         return choices.Count == 0 ? [$"to see how to continue: {CliExecutable.Name} run directive --help"] : ["to continue, run one of:", .. choices];
     }
 
+    /// <summary>Returns the command that undoes a finished run, or null if the run left no automatic changes in place.</summary>
+    internal static string? FormatUndoHint(SessionView session) => session.UndoableUntil is { } expiry
+        ? string.Create(
+            CultureInfo.InvariantCulture, $"to undo it before {expiry.UtcDateTime:yyyy-MM-dd}: {CliExecutable.Name} run undo {session.SessionId}")
+        : null;
+
     private static string FormatCommand(SessionView session, string directive) => directive switch
     {
         "resume" when RunResumeCommands.WouldResumeSkip(session) => $"skip   {session.SessionId}",

@@ -60,6 +60,8 @@ internal static class RunShowCommand
         PrintStepOutputs(printer, session, verbose);
         if (RunResultCommand.FormatHint(session) is { } hint)
             printer.PrintLine("--- " + hint);
+        if (NextActionFormatter.FormatUndoHint(session) is { } undo)
+            printer.PrintLine("--- " + undo);
     }
 
     private static void PrintAllHostResults(CliOutputPrinter printer, SessionView session)

@@ -59,6 +59,18 @@ public sealed class DoCommandStreamTests
         StdinEmbedder.MayReadStdin(command).ShouldBe(mayRead);
 
     [Fact]
+    public async Task Do_ChangeWithAutomaticRollback_SaysHowToUndoItOnStandardError()
+    {
+        await using var api = await StartApiAsync("done\n", """{"automatic":true}""");
+        api.AddResponse("GET /api/v1/executions/7", """{"session_id":7,"state":"completed","last_event_seq":3,"undoable_until":"2030-01-08T10:00:00Z"}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--run", "3", "--", "touch", "/etc/motd")).ShouldBe(0, cli.Error);
+
+        cli.Error.ShouldMention("2030-01-08 ... run undo 7");
+    }
+
+    [Fact]
     public async Task Do_PipedText_IsSentAsHereDocument()
     {
         await using var api = await StartApiAsync("");
@@ -137,8 +149,11 @@ public sealed class DoCommandStreamTests
         return body.RootElement.GetProperty("command").GetString();
     }
 
-    private static async Task<StandInApi> StartApiAsync(string output) => (await StandInApi.StartAsync())
-        .AddResponse("POST " + CommandsPath, """{"session_id":7,"state":"queued","last_event_seq":1,"steps":[{"step_number":1,"state":"pending"}]}""", 201)
+    private static async Task<StandInApi> StartApiAsync(string output, string rollback = "null") => (await StandInApi.StartAsync())
+        .AddResponse(
+            "POST " + CommandsPath,
+            $$"""{"session_id":7,"state":"queued","last_event_seq":1,"steps":[{"step_number":1,"rollback":{{rollback}},"state":"pending"}]}""",
+            201)
         .AddEventScript(async connection =>
         {
             await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "session.queued", """{"from":null,"to":"queued"}"""));

@@ -20,6 +20,17 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
     }
 
     [Fact]
+    public async Task Query_WithoutTicket_NamesTheOneItUsesAndNeverHasToChoose()
+    {
+        await fixture.AddDatabaseAsync("replica", fixture.Url, "staging", "--auto-approve-reads");
+
+        await fixture.RunAsync("sql", "replica", "SELECT 1", "-t", "SQL-1");
+        (await fixture.RunAsync("sql", "replica", "SELECT 6 * 7")).ShouldMatch("(?s)SQL-1.*42");
+        await fixture.RunAsync("sql", "replica", "SELECT 1", "-t", "SQL-2");
+        (await fixture.RunAsync("sql", "replica", "SELECT 6 * 7")).ShouldMatch("(?s)no ticket.*42");
+    }
+
+    [Fact]
     public async Task Query_FormulaAndEscapeSequence_StayText()
     {
         (await fixture.RunAsync("sql", "shop", "SELECT '=1+1' a, -5 b, NULL c, '' d, 'x,y' e", "--csv")).ShouldBe("a,b,c,d,e\n'=1+1,-5,,\"\",\"x,y\"\n");

@@ -92,6 +92,7 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
         using var early = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{run}/undo", []);
         early.StatusCode.ShouldBe(HttpStatusCode.Conflict);
         await _site.ApproveAsync(run, "completed");
+        (await _site.RunCliAsync("run", "show", $"{run}")).ShouldContain($"run undo {run}");
 
         var undo = await _site.UndoAsync(run);
         await _site.WaitForAsync(undo, "waiting_for_approval");

@@ -130,6 +130,8 @@ internal sealed class WatchedSession
     /// <summary>Whether a large run has more events that occurred before the watch started.</summary>
     internal bool IsCatchingUp => IsExcerpt && LastEventId < _lastPastEventId;
 
+    internal string? UndoHint { get; private set; }
+
     internal bool HasEnded => State is "completed" or "failed" or "cancelled";
 
     /// <summary>Replaces the current state with a session snapshot from the API.</summary>
@@ -141,6 +143,7 @@ internal sealed class WatchedSession
         StoppedBy = session.StoppedBy;
         WorkerId = session.WorkerId;
         _resultHint = RunResultCommand.FormatHint(session);
+        UndoHint = NextActionFormatter.FormatUndoHint(session);
         LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session)];
         NextActionHints = [.. Runs.NextActionFormatter.FormatNextActions(session)];
         CurrentStep = session.CurrentStep ?? 1;
@@ -199,7 +202,7 @@ internal sealed class WatchedSession
             CultureInfo.InvariantCulture,
             $"run {Id} {StateNameFormatter.FormatSessionState(State)}{reason}{stoppedBySuffix}, {succeededCount} of {_steps.Count} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}"
         ));
-        foreach (var hint in NextActionHints.Prepend(_resultHint).OfType<string>()) printLine(hint);
+        foreach (var hint in NextActionHints.Prepend(_resultHint).Append(UndoHint).OfType<string>()) printLine(hint);
     }
 
     private long CountSteps(string state) =>
