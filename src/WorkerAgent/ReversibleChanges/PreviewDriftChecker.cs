@@ -47,6 +47,8 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
             return null;
 
         await pump.WriteStatusAsync($"what would change now{(host is null ? "" : " on " + host)}:\n{current.StdoutTail.TrimEnd('\n')}\n");
+        if (_preview!.IsAuto)
+            await pump.WriteStatusAsync("the difference can be in a value that is masked or not shown here\n");
         var drift = StepExecutionResult.CreateNotRun(
             StepReason.DigestMismatch,
             "the preview has changed since it was approved; to see the approved version, check the output of the preceding preview step");

@@ -2,6 +2,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
@@ -59,6 +60,12 @@ public sealed class DatabasePlanTests
     [Fact]
     public void Requirement_OnRowsOrTables_IgnoresCommands() =>
         Compile("command: [uptime]", "step.rows > 0 || 'orders' in step.tables || database.name == 'shop'").Problems.ShouldBeEmpty();
+
+    [Theory]
+    [InlineData("DELETE\n  FROM orders", "DELETE FROM orders")]
+    [InlineData("SELECT 1; -- a note\nDELETE FROM orders", "SELECT 1; -- a note ↵ DELETE FROM orders")]
+    public void Title_SqlOnSeveralLines_ShowsWhereACommentEnds(string sql, string title) =>
+        AdHocRunbookBuilder.BuildRunbook(new(sql) { Database = "shop" }, out _)!.Title.ShouldBe(title);
 
     private static string CreateStep(string sql, string fields) => $"sql: {JsonSerializer.Serialize(sql)}, {fields}";
 

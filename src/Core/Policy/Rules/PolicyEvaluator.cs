@@ -278,7 +278,8 @@ public static class PolicyEvaluator
             return $"The {data.Preset} preset does not allow this use of {command.Program}. To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
         if (data.AllowList.FirstOrDefault(e => !e.WritableFiles.IsEmpty && !e.IsFromPreset && e.Programs.Contains(command.Program))
             is { } writeEntry)
-            return $"The files that this command is allowed to write are listed in {data.Source} (line {writeEntry.Line}). The command must use absolute paths.";
+            return $"The files that this command is allowed to write are listed in {data.Source} (line {writeEntry.Line}). "
+                + "Each file that it writes must be listed there, and be named by its absolute path.";
         if (SuggestAllowListEntry(data, question, command) is { } line)
             return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}). To allow this command, add `{line}` to "
                 + "`allow` in that file. That allows every use of the subcommand; `cavra policy suggest` proposes a narrower entry.";

@@ -133,9 +133,10 @@ public static class AdHocRunbookBuilder
         return line.Length <= MaxNameLength ? line : line[..(MaxNameLength - 4)] + " ...";
     }
 
-    // In SQL, a line break does not end a statement.
-    private static string GetTitleText(AdHocCommand command) =>
-        command.Database is null ? command.Text : string.Join(' ', command.Text.Split('\n', StringSplitOptions.TrimEntries));
+    // In SQL, a line break does not end a statement. It does end a comment, and what follows must not look commented out.
+    private static string GetTitleText(AdHocCommand command) => command.Database is null ? command.Text : string.Join(
+        command.Text.Contains("--", StringComparison.Ordinal) || command.Text.Contains('#', StringComparison.Ordinal) ? " ↵ " : " ",
+        command.Text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
 
     private static string BuildRunbookJson(AdHocCommand command)
     {
