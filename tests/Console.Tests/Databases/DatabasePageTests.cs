@@ -60,6 +60,45 @@ public sealed class DatabasePageTests(ConsoleFixture fixture) : IAsyncLifetime
         (await PageQualityChecker.FindProblemsAsync(approver, "console-rows")).ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task Approval_ThousandsOfRows_LoadsOnePageAtATime()
+    {
+        await using var person = await fixture.SignInAsync("operator");
+        var run = await SubmitAsync(person.Page, "INSERT INTO order_items SELECT 1, 'gift ' || n, 1 FROM generate_series(1, 10000) n");
+        await using var approver = await fixture.SignInAsync("approver");
+        var page = approver.Page;
+        var requestCount = 0;
+        page.Request += (_, request) => requestCount += request.Url.Contains("/result", StringComparison.Ordinal) ? 1 : 0;
+
+        await page.GotoAsync(run);
+
+        await page.GetByText("1 to 20 of 10,000 rows").WaitForAsync();
+        requestCount.ShouldBe(1);
+        await PageQualityChecker.SaveScreenshotAsync(page, "console-many-rows");
+        for (var click = 0; click < 50; click++)
+            await page.GetByRole(AriaRole.Button, new() { Name = "Next", Exact = true }).ClickAsync();
+        await GetCell(page, "gift 1010").WaitForAsync();
+        requestCount.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task DatabasePage_Admin_ShowsGrantsAndChecksTheConnection()
+    {
+        await using var person = await fixture.SignInWithRolesAsync("dora", "admin", "operator");
+        var page = person.Page;
+        // A check returns no rows.
+        person.IsExpectedError = error => error.Contains("/result", StringComparison.Ordinal);
+        await page.GotoAsync("/databases/shop");
+
+        await page.GetByRole(AriaRole.Button, new() { Name = "Show grants" }).ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByText("GRANT SELECT").First.WaitForAsync();
+        await page.Keyboard.PressAsync("Escape");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Check connection" }).ClickAsync();
+
+        await person.WaitForStateAsync("Completed");
+        await page.GetByRole(AriaRole.Log).GetByText("cavra_read can read 3 tables").WaitForAsync();
+    }
+
     private static ILocator GetCell(IPage page, string text) => page.GetByRole(AriaRole.Cell, new() { Name = text, Exact = true });
 
     /// <summary>Runs SQL from the database's page, and returns the URL of the run.</summary>

@@ -53,6 +53,14 @@ public sealed class CommandBoxTests(ConsoleFixture fixture)
         (await PageQualityChecker.FindProblemsAsync(person, "console-undo")).ShouldBeEmpty();
         await ApproveAsync(person, approver);
         (await ReadSettingsAsync()).ShouldBe("size=10\n");
+
+        // These runs have generated tickets, which mean nothing to a user.
+        foreach (var address in new[] { person.Page.Url, "/", "/executions", "/hosts/host-1" })
+        {
+            await person.Page.GotoAsync(address);
+            await person.WaitUntilLoadedAsync();
+            (await person.Page.TitleAsync() + await person.Page.InnerTextAsync("body")).ShouldNotContain("auto:");
+        }
     }
 
     private static Task ClickAsync(BrowserUser person, string button) =>

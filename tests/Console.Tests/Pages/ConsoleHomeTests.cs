@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using Cavra.Actors.ConsoleTests.Browser;
 using Cavra.Actors.ConsoleTests.Jobs;
 using Cavra.Actors.ConsoleTests.Runs;
+using Cavra.Actors.Testing;
 using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
@@ -117,9 +118,10 @@ public sealed class ConsoleHomeTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task SetupChecklist_NewTenant_OpensFormsAndTracksProgress()
+    public async Task SetupChecklist_NewTenant_OpensFormsAndDisappearsWhenDone()
     {
-        await using var admin = await fixture.SignInWithTokenAsync(fixture.CreateTenantToken("setup", "sam", "admin", "operator", "auditor"));
+        var token = fixture.CreateTenantToken("setup", "sam", "admin", "operator", "auditor");
+        await using var admin = await fixture.SignInWithTokenAsync(token);
         var checklist = admin.Page.GetByRole(AriaRole.Region, new() { Name = "Set up Cavra" });
         var preset = checklist.GetByRole(AriaRole.Button, new() { Name = "Choose a policy preset" });
         (await preset.InnerTextAsync()).ShouldNotContain("Done");
@@ -135,5 +137,24 @@ public sealed class ConsoleHomeTests(ConsoleFixture fixture)
         await checklist.GetByRole(AriaRole.Button, new() { Name = "Add a target" }).ClickAsync();
         await admin.Page.GetByRole(AriaRole.Button, new() { Name = "Add host" }).ClickAsync();
         await admin.Page.GetByRole(AriaRole.Dialog, new() { Name = "Add host" }).WaitForAsync();
+        await AddTargetAndColleagueAsync(token);
+        await admin.Page.ReloadAsync();
+
+        var dialog = admin.Page.GetByRole(AriaRole.Dialog);
+        // The instance's webhook counts as a channel.
+        await checklist.GetByText("4 of 5 done").WaitForAsync();
+        await checklist.GetByRole(AriaRole.Button, new() { Name = "Run a first command" }).ClickAsync();
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Run (read-only)" }).ClickAsync();
+
+        await admin.Page.Locator(".setup-tasks").WaitForAsync(new() { State = WaitForSelectorState.Detached });
+    }
+
+    private async Task AddTargetAndColleagueAsync(string adminToken)
+    {
+        using var http = new HttpClient { BaseAddress = fixture.Address };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", fixture.CreateTenantToken("setup", "anna", "approver"));
+        await http.GetStringAsync(new Uri("/api/v1/approvals", UriKind.Relative));
+        http.DefaultRequestHeaders.Authorization = new("Bearer", adminToken);
+        await LargeRolloutSeeder.ImportHostsAsync(http, 1);
     }
 }

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using Cavra.Actors.ConsoleTests.Browser;
 using Cavra.Actors.ConsoleTests.Pages;
 using Microsoft.Playwright;
@@ -41,5 +42,24 @@ public sealed class SchedulePageTests(ConsoleFixture fixture)
         await page.GetByRole(AriaRole.Heading, new() { Name = "Schedules", Exact = true }).WaitForAsync();
         await person.WaitUntilLoadedAsync();
         (await page.GetByText("counting", new() { Exact = true }).CountAsync()).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Health_RunWaitsForApproval_SaysThatItBlocksLaterRuns()
+    {
+        using var http = fixture.Installation.CreateClient("operator");
+        var address = new Uri("/api/v1/schedules/gated", UriKind.Relative);
+        using var saved = await http.PutAsJsonAsync(address, new { runbook_id = "rb-gated", environment_profile = "dev-flex", cron = "30 4 1 1 *" });
+        saved.IsSuccessStatusCode.ShouldBeTrue(await saved.Content.ReadAsStringAsync());
+        await using var person = await fixture.SignInAsync("operator");
+        await person.Page.GotoAsync("/schedules?name=gated");
+        var health = person.Page.GetByRole(AriaRole.Region, new() { Name = "Health" });
+        await health.GetByText("No recent runs").WaitForAsync();
+
+        using var started = await http.PostAsJsonAsync($"{address}/run", new { });
+
+        await health.GetByText("is waiting for approval. Later runs are skipped").WaitForAsync();
+        (await PageQualityChecker.FindProblemsAsync(person, "console-schedule-blocked")).ShouldBeEmpty();
+        using var removed = await http.DeleteAsync(address);
     }
 }

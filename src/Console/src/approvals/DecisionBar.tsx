@@ -13,6 +13,7 @@ import { obstacleText, quorumProgress, quorumText } from './quorum'
 import { RoleChoice, useRole } from './RoleChoice'
 import { SwitchIdentity } from './SwitchIdentity'
 import { count } from '../design/text'
+import { formatRunName } from '../executions/profiles'
 import { stepsOf } from './steps'
 
 /** Approve and Reject, which stay at the bottom of the screen while the request scrolls. */
@@ -20,7 +21,7 @@ export function DecisionBar({ item, showsTicket }: { item: ApprovalItem; showsTi
   return (
     <div className={item.eligible ? 'decision-bar sticky' : 'decision-bar'}>
       <p className="decision-status small">
-        {showsTicket && <><UserText>{item.ticket_id}</UserText> · </>}
+        {showsTicket && <><UserText>{formatRunName(item)}</UserText> · </>}
         {count(stepsOf(item).length, 'command')} · <strong>Needs {quorumText(item.quorum)}</strong>
         {item.votes.length > 0 && ` (${quorumProgress(item.quorum, item.votes)})`}
         {item.expires_at && <> · <Countdown to={item.expires_at} /> left</>}

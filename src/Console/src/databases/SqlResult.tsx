@@ -43,7 +43,7 @@ export function SqlResult({ run, step, version, isRollback = false, fallback }: 
       {messages && <pre className="command"><Visible>{messages}</Visible></pre>}
       {shown.toSorted((a, b) => rank(a) - rank(b)).map(({ table, change }) => (
         <Diff key={tables.indexOf(table)} action={change?.action} name={change?.name ?? table.title ?? ''}>
-          <RowGrid table={table} change={change} onLoadMore={table === tables.at(-1) ? loadMore : undefined} />
+          <RowGrid table={table} change={change} noun={table === counts ? 'table' : 'row'} onLoadMore={table === tables.at(-1) ? loadMore : undefined} />
         </Diff>
       ))}
       {error && <Note tone="bad" icon="failed">{error.message}</Note>}

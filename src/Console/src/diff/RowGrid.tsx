@@ -12,14 +12,16 @@ interface RowGridProps {
   change: { action: string; total: number } | undefined
   /** Set if the server may have more of this table. */
   onLoadMore: (() => void) | undefined
+  /** What each line stands for. */
+  noun: string
 }
 
 /** The rows of a result or a diff, one page at a time, so that the cost does not depend on their number. */
-export function RowGrid({ table: { title, columns, rows, truncated }, change, onLoadMore }: RowGridProps): ReactNode {
+export function RowGrid({ table: { title, columns, rows, truncated }, change, onLoadMore, noun }: RowGridProps): ReactNode {
   const [start, setStart] = useState(0)
   const end = Math.min(rows.length, start + linesPerPage)
   const linesPerRow = change?.action === 'update' ? 2 : 1
-  const total = `${!change && onLoadMore ? 'at least ' : ''}${count(change?.total ?? rows.length, 'row')}`
+  const total = `${!change && onLoadMore ? 'at least ' : ''}${count(change?.total ?? rows.length, noun)}`
   const isPaged = rows.length > linesPerPage
   const showNext = () => {
     if (end + 2 * linesPerPage >= rows.length) onLoadMore?.()

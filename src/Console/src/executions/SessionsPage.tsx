@@ -19,6 +19,7 @@ import { LastWords } from './LastWords'
 import { Progress } from './Progress'
 import { TimeRange } from './TimeRange'
 import { RunState } from './RunState'
+import { formatRunName } from './profiles'
 import './sessions.css'
 
 const route = getRouteApi('/executions')
@@ -145,8 +146,8 @@ function Run({ session }: { session: Session }) {
   return (
     <>
       <div className="run-name">
-        <Link to="/executions/$id" params={{ id: String(session.session_id) }} data-row className="row-link" aria-label={session.ticket_id}>
-          <KeepEnd>{session.ticket_id}</KeepEnd>
+        <Link to="/executions/$id" params={{ id: String(session.session_id) }} data-row className="row-link" aria-label={formatRunName(session)}>
+          <KeepEnd>{formatRunName(session)}</KeepEnd>
         </Link>{' '}
         <span className="run-title" title={session.title ?? undefined}>
           <UserText>{session.title ?? session.runbook_id}</UserText>

@@ -22,6 +22,10 @@ export const toRequestFields = (choice: string): { environment?: string; environ
 /** Whether Cavra generated the ticket. A request cannot repeat such a ticket. */
 export const isGeneratedTicket = (ticket: string): boolean => ticket.startsWith('auto:')
 
+/** Names a run by its ticket, or by its number if nobody gave it one. */
+export const formatRunName = ({ ticket_id: ticket, session_id: id }: { ticket_id?: string | null | undefined; session_id: number | null }): string =>
+  ticket && !isGeneratedTicket(ticket) ? ticket : `Run ${id}`
+
 /** The approval mode to request for a copy of a run, or '' for the policy's default. */
 export function modeToRepeat(run: { validation_mode: string; effective_approval_mode?: string | null } | undefined): string {
   const mode = run?.effective_approval_mode ?? run?.validation_mode ?? ''

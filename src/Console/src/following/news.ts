@@ -1,4 +1,5 @@
 import type { ApprovalItem, Session } from '../api/shapes'
+import { formatRunName, isGeneratedTicket } from '../executions/profiles'
 
 /** What is worth an interruption. */
 export interface News {
@@ -19,7 +20,8 @@ const words: Record<string, string> = {
 type Run = Pick<Session, 'session_id' | 'ticket_id' | 'title' | 'runbook_id' | 'state' | 'parent_id'>
 
 /** Names a run in a notice. One command ending does not end its ticket's investigation, so a command is not named after the ticket alone. */
-export const nameOf = (run: Pick<Run, 'ticket_id' | 'parent_id'>): string => (run.parent_id ? `A command for ${run.ticket_id}` : run.ticket_id)
+export const nameOf = (run: Pick<Run, 'session_id' | 'ticket_id' | 'parent_id'>): string =>
+  run.parent_id && !isGeneratedTicket(run.ticket_id) ? `A command for ${run.ticket_id}` : formatRunName(run)
 
 /** The run's news since it was last looked at; undefined when nothing happened that anybody waits for. A run seen for the first time is no news. */
 export function newsOf(run: Run, before: string | undefined): News | undefined {
@@ -31,6 +33,6 @@ export function newsOf(run: Run, before: string | undefined): News | undefined {
 export const approvalNews = (item: ApprovalItem): News => ({
   tag: `approval-${item.approval_id}`,
   run: item.session_id,
-  title: `${item.ticket_id} is waiting for your approval`,
+  title: `${formatRunName(item)} is waiting for your approval`,
   body: item.title,
 })

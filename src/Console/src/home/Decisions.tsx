@@ -7,6 +7,7 @@ import { Command } from '../design/Command'
 import { Chip } from '../design/Mark'
 import { commandLine, count } from '../design/text'
 import { Ago, Countdown } from '../design/Time'
+import { formatRunName } from '../executions/profiles'
 import { Asker } from '../workspace/Asker'
 import { askerOf, sourceNames } from '../workspace/origin'
 import { UserText } from '../workspace/UserText'
@@ -67,7 +68,7 @@ function DecisionLine({ item, commands }: { item: ApprovalItem; commands: Approv
   return (
     <Line
       environment={item.environment}
-      name={item.ticket_id}
+      name={formatRunName(item)}
       session={item.session_id}
       about={item.title}
       hint={commands.map(commandLine).join('\n')}

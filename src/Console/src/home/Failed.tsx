@@ -1,6 +1,7 @@
 import { useState } from 'react'
 import type { Session } from '../api/shapes'
 import { Ago } from '../design/Time'
+import { formatRunName } from '../executions/profiles'
 import { UserText } from '../workspace/UserText'
 import { causeOf, type Failures } from './attention'
 import { Line, Part } from './Line'
@@ -49,7 +50,7 @@ function FailedLine({ group: { newest, count }, see }: { group: Failures<Session
       environment={newest.environment}
       name={newest.title ?? newest.runbook_id}
       session={newest.session_id}
-      about={count > 1 ? `${count} times` : newest.ticket_id}
+      about={count > 1 ? `${count} times` : formatRunName(newest)}
       when={<Ago at={newest.completed_at ?? newest.created_at} />}
       action={
         see ? (

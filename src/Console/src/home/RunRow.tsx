@@ -4,6 +4,7 @@ import { Environment, Mark } from '../design/Mark'
 import { runLook } from '../design/states'
 import { Ago } from '../design/Time'
 import { LastWords } from '../executions/LastWords'
+import { formatRunName } from '../executions/profiles'
 import { UserText } from '../workspace/UserText'
 
 /** A run in a list of the first page: how it stands, and of a failure where and why. */
@@ -15,7 +16,7 @@ export function RunRow({ run }: { run: Session }) {
         <span className="need-what">
           <Mark look={runLook(run)} />
         </span>
-        <About ticket={run.ticket_id} title={<UserText>{run.title ?? run.runbook_id}</UserText>}>
+        <About ticket={formatRunName(run)} title={<UserText>{run.title ?? run.runbook_id}</UserText>}>
           {wentWrong && <LastWords session={run} />}
         </About>
         <Environment name={run.environment} />

@@ -7,6 +7,7 @@ import type { Session, Source, Why } from '../api/shapes'
 import { Chip } from '../design/Mark'
 import { isWaitingForLock } from '../design/states'
 import { Ago } from '../design/Time'
+import { formatRunName } from '../executions/profiles'
 import { confirm } from '../shell/confirm'
 import { actionsOf } from '../workspace/runActions'
 import { PausedBy } from '../workspace/PausedBy'
@@ -102,7 +103,7 @@ function Next({ run }: { run: Session }) {
   if (!whole) return null
   return (
     next && (
-      <button type="button" className="button small" aria-label={`${next.word}: ${run.ticket_id}`} onClick={() => confirm({ ...next.ask, title: `${run.ticket_id}: ${next.ask.title}` })}>
+      <button type="button" className="button small" aria-label={`${next.word}: ${formatRunName(run)}`} onClick={() => confirm({ ...next.ask, title: `${formatRunName(run)}: ${next.ask.title}` })}>
         {next.word}
       </button>
     )

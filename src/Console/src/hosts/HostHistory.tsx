@@ -8,6 +8,7 @@ import { hasFailed, hostResultLook, plain } from '../design/states'
 import { type Column, Table } from '../design/Table'
 import { duration } from '../design/text'
 import { Ago } from '../design/Time'
+import { formatRunName } from '../executions/profiles'
 import { More } from '../shell/ListPage'
 import { beyondExit } from '../workspace/failure'
 import { UserText } from '../workspace/UserText'
@@ -51,7 +52,7 @@ const columns: Column<HostStep>[] = [
           <UserText>{s.step_name}</UserText>
         </Link>
         <div className="small muted">
-          <UserText>{s.ticket_id}</UserText> · {s.runbook_id}
+          <UserText>{formatRunName(s)}</UserText> · {s.runbook_id}
         </div>
         {(hasFailed(s) || s.detail?.startsWith('its rollback failed:')) && (
           <div className="small tone-bad">

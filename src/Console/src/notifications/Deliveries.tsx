@@ -9,6 +9,7 @@ import { Panel } from '../design/Panel'
 import { lookOf, type StateLook } from '../design/states'
 import { count } from '../design/text'
 import { Ago } from '../design/Time'
+import { formatRunName } from '../executions/profiles'
 import { More } from '../shell/ListPage'
 import { UserText } from '../workspace/UserText'
 
@@ -66,7 +67,7 @@ function Delivery({ delivery }: { delivery: NotificationView }) {
         <span className="mono">{delivery.event}</span> to <strong>{delivery.connector}</strong>{' '}
         {delivery.session_id && (
           <Link to="/executions/$id" params={{ id: String(delivery.session_id) }}>
-            <UserText>{delivery.ticket_id ?? `Run ${delivery.session_id}`}</UserText>
+            <UserText>{formatRunName(delivery)}</UserText>
           </Link>
         )}
         {delivery.last_error && delivery.attempts > 0 && (

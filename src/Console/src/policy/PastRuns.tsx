@@ -2,6 +2,7 @@ import { Link } from '@tanstack/react-router'
 import type { PolicyTrialChange } from '../api/wire'
 import { Chip, Note } from '../design/Mark'
 import { count } from '../design/text'
+import { formatRunName } from '../executions/profiles'
 import { UserText } from '../workspace/UserText'
 import { useTrial } from './usePolicy'
 import { doubtOf, effectOf, tones } from './words'
@@ -48,7 +49,7 @@ const Effect = ({ change }: { change: PolicyTrialChange }) => (
     <div className="row wrap small">
       {change.examples.map((run) => (
         <Link key={run.session_id} to="/executions/$id" params={{ id: String(run.session_id) }} title={`run ${run.session_id}`}>
-          <UserText>{run.ticket_id}</UserText>
+          <UserText>{formatRunName(run)}</UserText>
         </Link>
       ))}
       {change.runs > change.examples.length && <span className="faint">and {change.runs - change.examples.length} more</span>}

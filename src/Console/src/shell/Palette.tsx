@@ -10,6 +10,7 @@ import { UserText } from '../workspace/UserText'
 import { confirm } from './confirm'
 import { useDoings } from './doing'
 import { Icon, type IconName } from '../design/Icon'
+import { formatRunName } from '../executions/profiles'
 import { pages } from './pages'
 import { setTheme } from './theme'
 
@@ -136,7 +137,7 @@ function useEntries(query: string): { entries: Entry[]; isSearching: boolean } {
       }),
       ...sessions.map((s): Entry => {
         const look = lookOf(sessionLooks, s.state)
-        return { isFound: true, id: `s${s.session_id}`, icon: look.icon, name: `${s.ticket_id} · ${s.title ?? s.runbook_id}`, hint: `run ${s.session_id} · ${look.word}`, run: open(s.session_id) }
+        return { isFound: true, id: `s${s.session_id}`, icon: look.icon, name: `${formatRunName(s)} · ${s.title ?? s.runbook_id}`, hint: `run ${s.session_id} · ${look.word}`, run: open(s.session_id) }
       }),
       ...(isSearching || !text.trim() ? [] : (hosts.data?.items ?? [])).map((h): Entry => ({ isFound: true, id: `h-${h.name}`, icon: 'hosts', name: h.name, hint: `host · ${h.environment}`, run: () => void navigate({ to: '/hosts/$name', params: { name: h.name } }) })),
       ...(isSearching || !text.trim() ? [] : (people.data?.items ?? [])).map((p): Entry => ({ isFound: true, id: `p-${p.name}`, icon: 'person', name: p.name, hint: 'user · view runs', run: () => void navigate({ to: '/executions', search: { by: p.name } }) })),

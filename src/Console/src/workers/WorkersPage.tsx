@@ -9,6 +9,7 @@ import { Empty, Mark, Note } from '../design/Mark'
 import { lookOf, plain, sentence, workerLooks } from '../design/states'
 import { count } from '../design/text'
 import { Ago } from '../design/Time'
+import { formatProfile, formatRunName } from '../executions/profiles'
 import { confirm } from '../shell/confirm'
 import { Add } from '../shell/ListPage'
 import { PageProblem } from '../shell/PageProblem'
@@ -93,7 +94,7 @@ function Card({ worker, running, failure }: CardProps) {
           <dt>Network segment</dt>
           <dd>{worker.network_segment}</dd>
           <dt>Sandbox</dt>
-          <dd>{worker.sandbox.join(', ') || 'none'}</dd>
+          <dd>{worker.sandbox.map(formatProfile).join(', ') || 'none'}</dd>
           <dt>Version</dt>
           <dd>{worker.version ?? 'unknown'}</dd>
         </dl>
@@ -118,7 +119,7 @@ function Running({ worker, running }: { worker: Worker; running: Session[] }) {
         <li key={r.session_id} className="clip">
           <Link to="/executions/$id" params={{ id: String(r.session_id) }}>
             <bdi>
-              <UserText>{r.ticket_id}</UserText>
+              <UserText>{formatRunName(r)}</UserText>
             </bdi>
           </Link>{' '}
           <bdi className="muted">

@@ -3,6 +3,7 @@ import { usePaused, useSession } from '../api/queries'
 import type { TargetLockView } from '../api/wire'
 import { lookOf, sessionLooks } from '../design/states'
 import { Elapsed } from '../design/Time'
+import { formatRunName } from '../executions/profiles'
 import { UserText } from './UserText'
 
 /** Leads to the run that has to end, or to go on, first. */
@@ -11,7 +12,7 @@ export function OpenHolder({ lock, look = '' }: { lock: TargetLockView; look?: s
   return (
     <Link to="/executions/$id" params={{ id: String(lock.held_by_session) }} className={`button small ${look}`}>
       <span>
-        Open <UserText>{holder?.ticket_id ?? `run ${lock.held_by_session}`}</UserText>
+        Open <UserText>{holder ? formatRunName(holder) : `run ${lock.held_by_session}`}</UserText>
       </span>
     </Link>
   )
@@ -23,7 +24,7 @@ export function Holder({ lock }: { lock: TargetLockView }) {
   const paused = usePaused(holder).data
   return (
     <>
-      Waiting for <UserText>{holder?.ticket_id ?? `run ${lock.held_by_session}`}</UserText>, which holds the lock on{' '}
+      Waiting for <UserText>{holder ? formatRunName(holder) : `run ${lock.held_by_session}`}</UserText>, which holds the lock on{' '}
       <UserText>{lock.target.replace(/^host:/, '')}</UserText>
       {holder?.state === 'paused' && paused && (
         <>

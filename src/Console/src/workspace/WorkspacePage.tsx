@@ -28,6 +28,7 @@ import { Waiting } from './Waiting'
 import { HostGrid } from './HostGrid'
 import { RunFacts } from './RunFacts'
 import { StepRows } from '../databases/StepRows'
+import { formatRunName } from '../executions/profiles'
 import { Events } from './Events'
 import { Evidence } from './Evidence'
 import { Plan } from './Plan'
@@ -204,10 +205,11 @@ function Workspace({ session, now, stream, problem, busy, onLoadAll }: Props) {
 /** The tab of a browser with thirty others says how it goes. */
 function useTitle(session: Session) {
   const mark = live(session) ? (session.state === 'waiting_for_approval' ? '●' : '…') : session.state === 'completed' ? '✓' : '✗'
+  const name = formatRunName(session)
   useEffect(() => {
-    document.title = `${mark} ${session.ticket_id} · Cavra`
+    document.title = `${mark} ${name} · Cavra`
     return () => {
       document.title = 'Cavra'
     }
-  }, [mark, session.ticket_id])
+  }, [mark, name])
 }

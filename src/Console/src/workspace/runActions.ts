@@ -132,7 +132,7 @@ const rollBack = (id: number, run: Commands, stuck: number | undefined, isRollou
 function restoreAnywayActions(id: number, run: Commands, { conflict_id: conflict, conflict_step: step }: Directive): RunAction[] {
   if (!conflict) return []
   const effect = `The output of step ${step} shows the changes by others that will be overwritten, as conflict ${conflict}. If the difference has changed, the run pauses again. Otherwise, the rollback continues and the run is marked as failed.`
-  const ask = { title: `Restore the objects of step ${step} anyway?`, effect, verb: 'Restore anyway', danger: true, run: (reason: string) => run.restoreAnyway(id, reason, conflict) }
+  const ask = { title: `Restore what step ${step} changed anyway?`, effect, verb: 'Restore anyway', danger: true, run: (reason: string) => run.restoreAnyway(id, reason, conflict) }
   return [{ word: 'Restore anyway', ask }]
 }
 

@@ -11,6 +11,7 @@ import { Ago } from '../../design/Time'
 import { PageProblem } from '../../shell/PageProblem'
 import { Took } from '../../workspace/Took'
 import { UserText } from '../../workspace/UserText'
+import { formatRunName, isGeneratedTicket } from '../profiles'
 import { factsOf, inputPairs, split, stepPairs, stepText, type Pair, type StepPair } from './differences'
 import { Lines } from './Lines'
 import { mostOutput, mostSteps, outputPairs } from './outputs'
@@ -65,7 +66,7 @@ function Run({ which, id, run, like }: { which: 'a' | 'b'; id: number | undefine
         {id !== undefined && !others.some((s) => s.session_id === id) && <option value={id}>#{id}</option>}
         {others.map((s) => (
           <option key={s.session_id} value={s.session_id}>
-            #{s.session_id} {s.ticket_id}, {lookOf(sessionLooks, s.state).word.toLowerCase()}
+            #{s.session_id}{!isGeneratedTicket(s.ticket_id) && ` ${s.ticket_id}`}, {lookOf(sessionLooks, s.state).word.toLowerCase()}
           </option>
         ))}
       </select>
@@ -73,7 +74,7 @@ function Run({ which, id, run, like }: { which: 'a' | 'b'; id: number | undefine
         <div className="row wrap">
           <Mark look={lookOf(sessionLooks, run.state)} />
           <Link to="/executions/$id" params={{ id: String(run.session_id) }}>
-            <UserText>{run.ticket_id}</UserText>
+            <UserText>{formatRunName(run)}</UserText>
           </Link>
           <span className="muted small">
             <Ago at={run.created_at} />, took <Took session={run} />
