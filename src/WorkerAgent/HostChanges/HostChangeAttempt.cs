@@ -8,7 +8,7 @@ namespace Cavra.Actors.WorkerAgent.HostChanges;
 
 /// <summary>Saves a host's state before one attempt of a step, and records and verifies it afterward.</summary>
 /// <param name="saveCall">The call that both saves and records, or null to use one call for each.</param>
-internal sealed class HostChangeAttempt(HostScriptClient client, TimeProvider time, HostSaveCall? saveCall = null)
+internal sealed class HostChangeAttempt(HostScriptClient client, HostSaveCall? saveCall = null)
 {
     private readonly StepExecution _step = client.Invocation.Step;
     private HostReport? _saved;
@@ -21,7 +21,7 @@ internal sealed class HostChangeAttempt(HostScriptClient client, TimeProvider ti
         if (FindUnplannedTarget() is { } target)
             return StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, _step.Redactor.MaskText(
                 $"with the values of earlier steps, the command changes {target}, which its automatic rollback does not cover"));
-        _saved = await (saveCall?.SaveAsync(cancellationToken) ?? client.SendAsync(client.FormatSaveRequest(time), cancellationToken));
+        _saved = await (saveCall?.SaveAsync(cancellationToken) ?? client.SendAsync("save", cancellationToken));
         if (_saved.HasFailed)
             return _saved.Result with
             {

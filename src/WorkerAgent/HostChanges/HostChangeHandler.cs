@@ -59,8 +59,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
                 : new() { Outcome = StepOutcome.Failed, Reason = StepReason.DigestMismatch, Detail = "a file has changed since the preview" };
         }
 
-        await using var saveCall = client.CreateSaveCall(time);
-        var attempt = new HostChangeAttempt(client, time, saveCall);
+        await using var saveCall = client.CreateSaveCall();
+        var attempt = new HostChangeAttempt(client, saveCall);
         return await attempt.SaveAsync(cancellationToken)
             ?? await attempt.CompleteAsync(await commands.RunAsync(invocation with { KeepsConnection = true }, cancellationToken));
     }
@@ -68,7 +68,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
     public async Task<IReadOnlyDictionary<string, StepExecutionResult>> ApplyToBatchAsync(
         CommandInvocation invocation, ImmutableArray<PlannedHost> hosts, CancellationToken cancellationToken)
     {
-        var attempts = hosts.ToDictionary(host => host.Name, host => new HostChangeAttempt(new(commands, invocation with { Host = host }), time));
+        var attempts = hosts.ToDictionary(host => host.Name, host => new HostChangeAttempt(new(commands, invocation with { Host = host })));
         var refusals = await ForEachHostAsync(hosts, host => attempts[host].SaveAsync(cancellationToken));
         // A playbook's hosts can depend on each other, so it runs on the whole batch or not at all.
         var refused = refusals.FirstOrDefault(entry => entry.Value is not null).Key;

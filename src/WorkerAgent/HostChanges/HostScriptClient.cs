@@ -47,11 +47,7 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     }
 
     /// <summary>Returns null for a certificate login, whose launcher passes on no further input.</summary>
-    internal HostSaveCall? CreateSaveCall(TimeProvider time) =>
-        invocation.Host!.Certificate ? null : new(commands, CreateCall(FormatSaveRequest(time) + " wait"));
-
-    internal string FormatSaveRequest(TimeProvider time) =>
-        $"save {time.GetUtcNow().ToUnixTimeSeconds() + invocation.Step.Planned!.HostChange!.LifetimeSeconds}";
+    internal HostSaveCall? CreateSaveCall() => invocation.Host!.Certificate ? null : new(commands, CreateCall("save wait"));
 
     /// <summary>Restores saved entries, and reports each restored path. <c>restore.sh</c> describes the selection and the token.</summary>
     internal async Task<HostReport> RestoreAsync(string selection, string token, CancellationToken cancellationToken)

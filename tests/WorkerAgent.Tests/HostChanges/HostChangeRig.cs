@@ -62,7 +62,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
             Policy = TeamPolicy,
             Hosts = new Dictionary<string, InventoryHost> { [hostName] = host },
         }).Plan!.Steps;
-        RunKey = $"{Interlocked.Increment(ref _runCount)}-{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}";
+        RunKey = $"{Interlocked.Increment(ref _runCount)}-0";
         return Steps.FirstOrDefault(step => step.Decision.Verdict == Verdict.Deny)?.Decision.Reason;
     }
 

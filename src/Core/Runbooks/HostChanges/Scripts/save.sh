@@ -188,10 +188,8 @@ item() {
   esac
 }
 
-# The time is the run's creation time from its key. The host's clock may be wrong, and a login certificate does not cover the request.
 remove_expired_runs() {
-  local other expires minute now="${run_key#*-}"
-  now=${now%%-*}
+  local other expires minute
   if read -r minute 2>/dev/null <"$base/.swept" && [ "$minute" = $((now / 60)) ]; then return; fi
   echo $((now / 60)) >"$base/.swept"
   set +f
@@ -202,9 +200,10 @@ remove_expired_runs() {
   done
 }
 
-# save EXPIRY [wait]: with `wait`, it also records when the worker sends a line after the step's command.
+# save [wait]: with `wait`, it also records when the worker sends a line after the step's command.
 save() {
   local number=1
+  now=$(date +%s) || fail 'cannot read the time'
   while [ -e "$run/$number" ]; do number=$((number + 1)); done
   entry=$run/$number
   [ -d "$base" ] || { (umask 022; mkdir -p -- "${base%/*}"); mkdir -- "$base"; } 2>/dev/null
@@ -213,7 +212,7 @@ save() {
   mkdir -p -- "$entry" 2>/dev/null || problem=$(mkdir -p -- "$entry" 2>&1) || fail "cannot create $entry: ${problem##*: }"
   trap 'rm -rf -- "$entry"' EXIT
   if [ "$number" = 1 ]; then
-    write_lines "$run/expires" "$1"
+    write_lines "$run/expires" $((now + lifetime))
     if [ "$me" = 0 ] && has_systemd; then
       systemd-run -q --unit="cavra-saved-${run##*/}" --on-active="$lifetime" rm -rf -- "$run" >/dev/null 2>&1
     fi
@@ -223,7 +222,7 @@ save() {
   write_lines "$entry/step" "$step $count"
   trap - EXIT
   say entry "$number"
-  [ "${2-}" = wait ] || return 0
+  [ "${1-}" = wait ] || return 0
   say end
   read -r _ || exit 0
   record "$number"
