@@ -206,6 +206,7 @@ public sealed class BuiltInRedactionRuleTests
     [InlineData("MHcCAQEE")]
     [InlineData("x")]
     [InlineData("ab")]
+    [Trait("Tier", "Slow")]
     public void E06_Append_HostileText_KeepsAttemptsAndBufferBounded(string fragment)
     {
         using var redactor = RedactorTestHelper.CreateRedactor(string.Concat(Enumerable.Repeat("ab", 500)), new string('x', 5000));

@@ -66,6 +66,7 @@ public sealed class ChunkedRedactionTests
 
     /// <summary>Uses random secrets, text and chunk boundaries on two interleaved streams.</summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void E01_Redact_RandomSplits_MatchesUnsplitOutput() =>
         Check.One(
             Reproducible.Cases(1500),

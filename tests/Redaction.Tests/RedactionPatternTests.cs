@@ -50,6 +50,7 @@ public sealed class RedactionPatternTests
 
     /// <summary>Compares the result with a .NET regular expression in which every quantifier is possessive.</summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Redact_RandomPattern_MatchesDotNetRegex()
     {
         for (var seed = 0; seed < 400; seed++)

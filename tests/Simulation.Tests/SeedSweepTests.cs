@@ -4,11 +4,12 @@ namespace Cavra.Actors.Simulation;
 public class SeedSweepTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// The seeds are fixed, so the situations that they reach do not depend on the machine. The sweep takes about 10 seconds on two cores.
+    /// The seeds are fixed, so the situations that they reach do not depend on the machine.
     /// </summary>
     private const int SeedCount = 1000;
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Sweep_ThousandSeeds_HoldsInvariantsAndReachesEverySituation()
     {
         var sweep = new ParallelSeedRunner(SimulationScope.Full, Environment.ProcessorCount);
@@ -21,6 +22,15 @@ public class SeedSweepTests(ITestOutputHelper output)
         output.WriteLine(text.ToString());
         sweep.FailureCount.ShouldBe(0, text.ToString());
         sweep.Situations.GetUnreachedSituations().ShouldBeEmpty(text.ToString());
+    }
+
+    [Fact]
+    public void Sweep_FiftyFurtherSeeds_HoldsInvariants()
+    {
+        var sweep = new ParallelSeedRunner(SimulationScope.Full, Environment.ProcessorCount);
+        sweep.RunSeeds(SeedCount + 1, 50, null);
+
+        sweep.Failures.ShouldBeEmpty();
     }
 
     [Fact]

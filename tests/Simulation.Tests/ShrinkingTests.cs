@@ -43,6 +43,7 @@ public class ShrinkingTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void FailureReport_FailingSeed_PrintsSeedShrunkHistoryAndTimeline()
     {
         var failed = Enumerable.Range(1, 200).Select(seed => SimulateWithFalsePositive(seed, SimulationScope.Full)).First(r => r.Failed);

@@ -20,6 +20,7 @@ public class SimulatorDeterminismTests
 
     /// <summary>String hash codes differ between processes, so this test detects any ordering that depends on them.</summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task Simulate_SameSeedsInTwoProcesses_ProducesSameTraces()
     {
         var (first, second) = (CollectTracesAsync(), CollectTracesAsync());
@@ -29,6 +30,7 @@ public class SimulatorDeterminismTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task Simulate_SameSeedInTwoProcesses_PrintsIdenticalTimeline()
     {
         var (first, second) = (RunSimulatorAsync("--seed", "2221"), RunSimulatorAsync("--seed", "2221"));

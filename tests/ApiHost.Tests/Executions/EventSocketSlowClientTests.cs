@@ -10,6 +10,7 @@ namespace Cavra.Actors.ApiHost.Tests.Executions;
 public sealed class EventSocketSlowClientTests(ApiFixture fixture)
 {
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task D08_EventSocket_SlowClient_ClosesOnlyThatClientWithResumableGap()
     {
         const int outputs = 900;

@@ -15,6 +15,7 @@ public sealed class LargePlanTests(ApiFixture fixture)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "Slow")]
     public async Task Assignment_LargePlan_IsCompressedOnlyForWorkerWithCapability(bool hasCapability)
     {
         var tenant = await CreateTenantWithRollingUpdateAsync();

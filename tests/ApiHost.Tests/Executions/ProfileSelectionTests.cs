@@ -25,6 +25,7 @@ public sealed class ProfileSelectionTests(ApiFixture fixture)
     [InlineData("strict", false)]
     [InlineData("team", false)]
     [InlineData("team", true)]
+    [Trait("Tier", "Slow")]
     public async Task DraftPreview_EveryRunbookAndEnvironment_PredictsTheStart(string preset, bool isSavedBeforeSwitch)
     {
         var tenant = fixture.CreateTenant();

@@ -12,6 +12,7 @@ public sealed class BackoutTests(ApiFixture fixture)
     private const string BackoutPath = "/api/v1/admin/backout";
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task F05_Backout_RepeatedUnderLoad_LeavesEverySessionConsistent()
     {
         var tenant = fixture.CreateTenant();

@@ -19,6 +19,7 @@ public class SessionPropertyTests
     /// state.
     /// </summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void HandleInput_RandomPlansAndInputs_PreservesInvariants() =>
         Check.One(
             Reproducible.Cases(1500),

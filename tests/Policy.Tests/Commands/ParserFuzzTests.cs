@@ -117,6 +117,7 @@ public sealed class ParserFuzzTests
     ];
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Evaluate_RandomScripts_DoesNotThrow()
     {
         var random = new Random(4711);

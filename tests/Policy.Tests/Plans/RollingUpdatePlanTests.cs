@@ -158,6 +158,7 @@ public sealed class RollingUpdatePlanTests
     [InlineData("1", 3001, 1)]
     [InlineData("20", 2051, 20)]
     [InlineData("20, canary: 1", 2052, 20)]
+    [Trait("Tier", "Slow")]
     public void MergeRepeatedSteps_ThousandHosts_ShowsEachStepOnce(string atOnce, int stepCount, int maxAtOnce)
     {
         var plan = CompilePlan(atOnce, EnvironmentProfile.StagingStandard, 1000);

@@ -69,6 +69,7 @@ public sealed class KnownValuePropertyTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Tier", "Slow")]
     public void Evaluate_AnyWordMovedIntoVariable_IsAtLeastAsStrict(int seed)
     {
         var random = new Random(seed);

@@ -15,6 +15,7 @@ public sealed partial class RunbookUseEquivalenceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("Tier", "Slow")]
     public void Compile_RandomRunbookIncludedOrInlined_ProducesSameSteps(int seed)
     {
 #pragma warning disable CA5394 // The same seeds must make the same runbooks.

@@ -60,6 +60,7 @@ public sealed class CredentialLeaseManagerTests : IAsyncLifetime, IDisposable
     [InlineData(300, 20)]
     [InlineData(60, 60)]
     [InlineData(5, 300)]
+    [Trait("Tier", "Slow")]
     public async Task Renewal_AnyStepTtlAndInitialLease_KeepsLeaseAlive(int ttl, int initialLeaseTtl)
     {
         _vault.DatabaseTtlSeconds = initialLeaseTtl;

@@ -54,6 +54,7 @@ public sealed class ArtifactSecretScannerTests
         ScanForSecret(CreateArchive("tar gzip", string.Join('\n', Enumerable.Range(0, 400_000))), MiB).ShouldBeNull();
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void ScanFile_TooManyZipEntries_RejectsIt()
     {
         var packed = new MemoryStream();

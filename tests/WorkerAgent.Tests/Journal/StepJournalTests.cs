@@ -181,6 +181,7 @@ public sealed class StepJournalTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task Compaction_ManyReleasedAssignments_KeepsOnlyActiveRecords()
     {
         var live = new StepKey(Assignment, 1, 1, false);
