@@ -137,6 +137,7 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
             TimeSpan time => FormatInvariant($"{(time < TimeSpan.Zero ? "-" : "")}{(int)time.Duration().TotalHours:00}:{time.Duration():mm\\:ss}")
                 + FormatFractionalSeconds((int)(time.Duration().Ticks / TimeSpan.TicksPerMicrosecond % 1_000_000)),
             byte[] bytes => Convert.ToHexStringLower(bytes),
+            ReadOnlyMemory<float> vector => "[" + string.Join(",", vector.ToArray().Select(n => n.ToString(CultureInfo.InvariantCulture))) + "]",
             Array list => "[" + string.Join(",", list.Cast<IFormattable>().Select(item => item.ToString(null, CultureInfo.InvariantCulture))) + "]",
             IFormattable value => value.ToString(type == "YEAR" ? "0000" : null, CultureInfo.InvariantCulture),
             var other => other.ToString() ?? "",
@@ -153,17 +154,18 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
         if (statementTimeout is not { } timeout)
             return;
         // MySQL's timeout applies only to read statements, unlike MariaDB's.
-        var (name, value) = TypedConnection.ServerVersion.Contains("MariaDB", StringComparison.OrdinalIgnoreCase)
+        var isMariaDb = TypedConnection.ServerVersion.Contains("MariaDB", StringComparison.OrdinalIgnoreCase);
+        var (name, value) = isMariaDb
             ? ("max_statement_time", Math.Ceiling(timeout.TotalSeconds))
             : ("max_execution_time", Math.Ceiling(timeout.TotalMilliseconds));
         var text = value.ToString("0", CultureInfo.InvariantCulture);
         try
         {
             // Apply the timeout only on a direct connection. Behind a pooling proxy, the setting would persist for the next client.
-            await using var command = new MySqlCommand(
-                $"SET SESSION {name} = IF(CONNECTION_ID() = {TypedConnection.ServerThread} AND (@@{name} = 0 OR @@{name} > {text}), {text}, @@{name})",
-                TypedConnection
-            );
+            var choice = $"IF(CONNECTION_ID() = {TypedConnection.ServerThread} AND (@@{name} = 0 OR @@{name} > {text}), {text}, @@{name})";
+            // In MySQL, a choice between a signed and an unsigned number is a decimal, which its setting rejects.
+            var setting = isMariaDb ? choice : $"CAST({choice} AS UNSIGNED)";
+            await using var command = new MySqlCommand($"SET SESSION {name} = {setting}", TypedConnection);
             await command.ExecuteNonQueryAsync(cancellationToken);
         }
         catch (MySqlException error) when (IsServerError(error))
