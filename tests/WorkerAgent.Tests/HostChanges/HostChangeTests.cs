@@ -259,6 +259,20 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
     }
 
     [SshHostsFact]
+    public async Task Preview_StepUsesItsOwnLinkToAnEarlierStepsFile_IsRefusedForThatReason()
+    {
+        await using var rig = await StartAsync(FormatStep(Edit));
+        rig.Plan("root", FormatStep(Edit, "preview: auto"), FormatStep("ln -s @/a @/l && echo more >>@/l", "preview: auto")).ShouldBeNull();
+        for (var number = 1; number < 4; number++)
+            await rig.RunAsync(number);
+
+        var result = await rig.RunAsync(4);
+
+        result.Outcome.ShouldBe(StepOutcome.NotRun);
+        result.Detail.ShouldMention("link ... two steps");
+    }
+
+    [SshHostsFact]
     public async Task Save_ExpiredCopiesOfAnotherRun_AreRemoved()
     {
         await using var rig = await StartAsync(FormatStep(Edit));

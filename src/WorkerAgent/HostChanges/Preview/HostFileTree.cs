@@ -9,6 +9,7 @@ internal sealed class HostFileTree
     private readonly Dictionary<string, Inode> _inodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _inspectedDirectories = new(StringComparer.Ordinal);
     private readonly HashSet<string> _changedPaths = new(StringComparer.Ordinal);
+    private HashSet<string>? _placedByStep;
 
     internal HostFileTree(Dictionary<string, HostFile> files)
     {
@@ -46,6 +47,7 @@ internal sealed class HostFileTree
         foreach (var inode in _changedPaths.Select(path => _inodes[path]).Where(inode => inode.File.Kind == HostFileKind.File))
             inode.File = login.CanRead(inode.File) ? inode.File : inode.File with { Content = null, Digest = null };
         _changedPaths.Clear();
+        _placedByStep = new(StringComparer.Ordinal);
     }
 
     /// <summary>Returns the path without symbolic links.</summary>
@@ -59,6 +61,9 @@ internal sealed class HostFileTree
             resolved = part switch { "." => resolved, ".." => HostPaths.GetParent(resolved), _ => Path.Join(resolved, part) };
             if ((rest.Count == 0 && !followsLastLink) || this[resolved] is not { Kind: HostFileKind.Link, Digest: { } target })
                 continue;
+            // The target is inspected only if another step uses it, so following the link could give a repeated preview another result.
+            if (_placedByStep?.Contains(resolved) == true)
+                throw new PreviewException($"the step makes the link {resolved} and then uses it") { IsInaccessible = true };
             if (++links > MaxLinks)
                 throw PreviewException.ForFailure(path, "has a loop of symbolic links");
             resolved = target.StartsWith('/') ? "/" : HostPaths.GetParent(resolved);
@@ -112,6 +117,7 @@ internal sealed class HostFileTree
         if (_inodes.TryGetValue(path, out var previous))
             previous.File = previous.File with { LinkCount = previous.File.LinkCount - 1 };
         _inodes[path] = inode;
+        _placedByStep?.Add(path);
         Update(path, inode.File with { LinkCount = inode.File.LinkCount + 1 });
     }
 
