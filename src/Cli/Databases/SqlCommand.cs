@@ -97,17 +97,9 @@ internal sealed class SqlCommand
             return null;
         var database = await call.Client.Databases.ListAsync(call.CancellationToken)
             .FirstOrDefaultAsync(candidate => candidate.Name == call.GetValue(_database), call.CancellationToken);
-        if (database is null)
+        if (database is null || await InvestigationResolver.FindOnlyJoinedAsync(call, database.Environment) is not { } joined)
             return null;
-        var tickets = (await InvestigationResolver.ListJoinedAsync(call, database.Environment)).ConvertAll(joined => joined.TicketId);
-        if (tickets is [var only])
-        {
-            call.Printer.PrintStatus($"using the ticket of your open investigation, {only}");
-            return only;
-        }
-
-        if (tickets.Count > 1)
-            call.Printer.PrintStatus($"using no ticket, because you are part of several investigations: {string.Join(", ", tickets)}");
-        return null;
+        call.Printer.PrintStatus($"using the ticket of your open investigation, {joined.TicketId}");
+        return joined.TicketId;
     }
 }

@@ -162,7 +162,12 @@ internal sealed class DoCommand
     private async Task<CommandParent?> FindParentAsync(ApiCommandContext call)
     {
         if (call.GetValue(_run) is { } sessionId) return new(sessionId, IsRun: true);
-        var investigation = await InvestigationResolver.FindOpenInvestigationAsync(call, GetTicket(call), call.GetValue(_environment));
+        // A selector can match other hosts in each investigation's environment, but a name cannot.
+        var hasNamedTarget = call.GetValue(_hosts) is [_, ..] hosts ? !hosts.Any(host => host.AsSpan().ContainsAny('=', '*'))
+            : call.GetValue(_cluster) is not null;
+        var investigation = hasNamedTarget && GetTicket(call) is null && call.GetValue(_comment) is null
+            ? await InvestigationResolver.FindOnlyJoinedAsync(call, call.GetValue(_environment))
+            : await InvestigationResolver.FindOpenInvestigationAsync(call, GetTicket(call), call.GetValue(_environment));
         return investigation is null ? null : new(investigation.InvestigationId, IsRun: false);
     }
 

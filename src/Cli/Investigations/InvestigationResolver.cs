@@ -64,8 +64,17 @@ internal static class InvestigationResolver
         }
     }
 
+    /// <summary>Returns the only investigation that the user has joined. If there are several, it says so and returns null.</summary>
+    internal static async Task<Investigation?> FindOnlyJoinedAsync(ApiCommandContext call, string? environment)
+    {
+        var joined = await ListJoinedAsync(call, environment);
+        if (joined.Count > 1)
+            call.Printer.PrintStatus($"using no ticket; to select one: --ticket {string.Join(" or ", joined.Select(i => i.TicketId))}");
+        return joined is [var only] ? only : null;
+    }
+
     /// <summary>Lists the open investigations with a ticket that the user has joined.</summary>
-    internal static async Task<List<Investigation>> ListJoinedAsync(ApiCommandContext call, string? environment)
+    private static async Task<List<Investigation>> ListJoinedAsync(ApiCommandContext call, string? environment)
     {
         var joined = await SelectJoinedAsync(call, await ListOpenAsync(call, includeImplicit: false), environment);
         return joined.FindAll(i => !GeneratedTicket.IsGenerated(i.TicketId));
