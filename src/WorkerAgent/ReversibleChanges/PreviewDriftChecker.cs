@@ -16,7 +16,8 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
     /// <summary>Returns the execution that repeats the step's preview, or null if there is none. It saves nothing.</summary>
     internal StepExecution? CreatePreviewExecution() => _preview is null ? null : step with
     {
-        Command = _preview.Command,
+        // A database previews the step's own SQL, whose parameters can come from earlier steps.
+        Command = step.Planned!.Database is null ? _preview.Command : step.Command,
         IsPreview = true,
         Uploader = null,
         SavedObjects = step.Planned!.Undo is null ? null : step.SavedObjects,

@@ -81,6 +81,28 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
     }
 
     [Fact]
+    public async Task MarkdownChange_ValueAskedDuringTheRun_IsPreviewedAndCanBeUndone()
+    {
+        await File.WriteAllTextAsync(
+            Path.Combine(fixture.Installation.Data.Root, $"rb-{_name}.md"),
+            $"---\nrunbook: {{database: {_name}}}\n---\n# Upgrade\n\n```sql\nUPDATE accounts SET plan = 'pro' WHERE id = <account>;\n```\n");
+        (await RunAsync("runbook", "apply", $"rb-{_name}.md")).ShouldNotContain("examples");
+        var run = await Client.StartSessionAsync(_name, $"rb-{_name}", "prod-standard");
+        await Client.WaitForPauseAsync(run);
+
+        await RunAsync("run", "answer", $"{run}", "--value", "account=1");
+
+        await WaitForApprovalAsync(run);
+        (await RunAsync("approvals", $"{run}")).ShouldContain(Planted);
+        await ApproveAsync(run, step: 3);
+        (await ReadAsync()).ShouldStartWith("(1,pro) (2,free)");
+        var undo = await PostAsync($"/api/v1/executions/{run}/undo", []);
+        await WaitForApprovalAsync(undo);
+        await ApproveAsync(undo);
+        (await ReadAsync()).ShouldBe(Original);
+    }
+
+    [Fact]
     public async Task RowEditedAfterThePreview_Approved_PausesUntilANewPreviewIsApproved()
     {
         var run = await StartAsync(Upgrade);
@@ -102,6 +124,7 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
     [InlineData("UPDATE accounts SET plan = '' WHERE id = 2", "violates check constraint")]
     [InlineData("UPDATE accounts SET nope = 1 WHERE id = 2", "column \"nope\"")]
     [InlineData("INSERT INTO accounts SELECT generate_series(3, 99999999)", "more than 10,000 rows")]
+    [InlineData("SELEC 1", "typos")]
     public async Task PreviewFails_CavraSql_PrintsTheReasonAndAsksNobody(string sql, string expected)
     {
         var printed = await fixture.RunFailingAsync("sql", _name, sql, "-t", _name);
@@ -190,9 +213,9 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
         return requests.Last();
     }
 
-    private async Task<List<JsonNode>> ApproveAsync(long run)
+    private async Task<List<JsonNode>> ApproveAsync(long run, int step = 2)
     {
-        await Client.ApproveStepAsync(run, 2);
+        await Client.ApproveStepAsync(run, step);
         var events = await Client.ReadEventsUntilAsync(run, e => $"{e["event"]}" == "session.completed");
         $"{events[^1]["event"]}".ShouldBe("session.completed", events[^1].ToJsonString());
         return events;

@@ -40,7 +40,7 @@ public static partial class MarkdownPlanReviewer
                 b => b.Code!.IsSql ? null : MarkdownTargetTracker.FindMachineDependency(b.Command!),
                 "Some commands may need a specific machine or its files, but they will run in an empty sandbox on the worker",
                 "To run them on a host, add `hosts:` under `runbook:` or `# hosts:` at the top of the block"),
-            new(unprepared, b => MarkdownExampleValueFinder.FindSpecificValues(b.Command!).FirstOrDefault(),
+            new(unprepared, FindSpecificValue,
                 "Some values look like examples, but they will be used exactly as written", "Replace each example with a placeholder, such as <name>"),
             new(commands, b => b.Code!.IsSql ? null : FindUnsetVariable(fields, code, b),
                 "Some variables are not set by an earlier block, so a step may fail", "Set each variable in an earlier block, or replace it with a placeholder"),
@@ -67,6 +67,10 @@ public static partial class MarkdownPlanReviewer
 
     private static bool HasRollback(List<MarkdownBlock> code, MarkdownBlock block) =>
         HasField(block, "rollback") || code.Find(b => b.Line > block.Line) is { Kind: MarkdownBlockKind.Rollback, Command.Length: > 0 };
+
+    // In SQL, a word in capitals is a keyword.
+    private static string? FindSpecificValue(MarkdownBlock block) => MarkdownExampleValueFinder.FindSpecificValues(block.Command!)
+        .FirstOrDefault(value => !block.Code!.IsSql || !value.All(c => char.IsAsciiLetterUpper(c) || c == '_'));
 
     private static bool HasField(MarkdownBlock block, string name) => block.Code!.Fields.Any(f => f.Name == name);
 

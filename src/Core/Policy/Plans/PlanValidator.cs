@@ -169,6 +169,7 @@ internal static class PlanValidator
             : $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
                 + "set irreversible: true if the step cannot be rolled back.";
         detail += HostRollbackAdvisor.AdviseOnMissingRollbacks(withoutRollback, request);
+        detail += RowChangeDefaults.AdviseOnMissingRollback(withoutRollback[0]);
         return Refusal.Create(ApiError.RollbackRequired, detail).WithExtra("step_numbers", numbers).WithExtra("runbook_id", request.Runbook.RunbookId);
     }
 }

@@ -1,8 +1,7 @@
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -21,9 +20,17 @@ internal static class RowChangeDefaults
         bool IsEligible(RunbookStep step) =>
             step is { Database: { } name, Rollback: null or { IsAutomatic: true }, Irreversible: false, Wave: null }
             && request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is { AllowPreviews: true }
-            && !StepOutputSubstitution.GetReferencedOutputs(step.Command).Any()
-            && DatabaseChangeKind.IsRowChange(StepConnectorRegistry.FindByName(step.Connector)!.SubstituteInputs(step.Command, inputs));
+            && DatabaseChangeKind.IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
     }
+
+    /// <summary>Says why SQL got no automatic rollback, in a sentence with a leading space, or returns an empty string.</summary>
+    public static string AdviseOnMissingRollback(PlannedStep step) => step.Database switch
+    {
+        null => "",
+        { IsPostgres: true, AllowPreviews: false, Name: var name } when DatabaseChangeKind.IsRowChange(step.Command) =>
+            $" For automatic rollbacks, an admin can run `cavra db edit {name} --allow-previews`.",
+        _ => DatabaseChangeKind.IsRowChange(step.Command) ? "" : " If you meant a query, check the SQL for typos and invisible characters.",
+    };
 
     private static RunbookStep AddDefaults(RunbookStep step) =>
         step with { Preview = new(step.Command, []) { IsAuto = true }, Rollback = AutomaticRollback.Command, RequiresRollback = true };

@@ -96,6 +96,6 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
     {
         var rows = changes.Where(change => !change.IsIndirect).Sum(change => change.Rows.Count);
         if (rows > context.Database.MaxRows)
-            throw new RowChangeException($"the SQL changes {rows} rows, but max_rows is {context.Database.MaxRows}");
+            throw new RowChangeException($"the SQL changes {RowChangeReporter.FormatCount(rows)}, but max_rows is {context.Database.MaxRows}");
     }
 }
