@@ -82,7 +82,7 @@ public sealed class DatabasePageTests(ConsoleFixture fixture) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task DatabasePage_Admin_ShowsGrantsAndChecksTheConnection()
+    public async Task NewDatabase_Admin_GetsGrantsChecksItAndTargetsItByName()
     {
         await using var person = await fixture.SignInWithRolesAsync("dora", "admin", "operator");
         var page = person.Page;
@@ -97,6 +97,11 @@ public sealed class DatabasePageTests(ConsoleFixture fixture) : IAsyncLifetime
 
         await person.WaitForStateAsync("Completed");
         await page.GetByRole(AriaRole.Log).GetByText("cavra_read can read 3 tables").WaitForAsync();
+
+        await page.GotoAsync("/");
+        await page.GetByLabel("Target").FillAsync("shop");
+        await page.GetByLabel("Command or query").FillAsync("SELECT 1");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Run (read-only)" }).WaitForAsync();
     }
 
     private static ILocator GetCell(IPage page, string text) => page.GetByRole(AriaRole.Cell, new() { Name = text, Exact = true });

@@ -43,7 +43,7 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
         </Diff>
       ))}
       {previews.filter((step) => hasRows(item, step)).map(({ step_number: step, ended_at: endedAt, output }) => (
-        <DeferredSqlResult key={step} run={item.session_id} step={step} version={endedAt} fallback={<Command command={output} />} />
+        <DeferredSqlResult key={step} run={item.session_id} step={step} version={endedAt} isProposed fallback={<Command command={output} />} />
       ))}
       {unpreviewed.length > 0 && <p className="small tone-wait">{formatSteps(unpreviewed)} may make other changes, which were not previewed.</p>}
       <p className="small faint">

@@ -1,5 +1,5 @@
 import type { CommandText } from '../api/shapes'
-import type { StateLook } from '../design/states'
+import { stepLooks, type StateLook } from '../design/states'
 import { stepNumbers } from './steps'
 
 /** The fields that approvals and plans share. */
@@ -14,6 +14,13 @@ export interface ReversibleStep {
 
 export type Reversibility = 'read' | 'automatic' | 'state' | 'partial' | 'rollback' | 'none'
 
+const restoresService = (fields: ReversibleStep['fields']) =>
+  fields?.some(({ name, value }) => name === 'restores' && /^the state of the service /m.test(value))
+
+/** A restart cannot be taken back, so its automatic rollback is labelled differently. */
+export const relabelRollback = (look: StateLook, step: Pick<ReversibleStep, 'fields'>): StateLook =>
+  look === stepLooks['rolled_back'] && restoresService(step.fields) ? { ...look, word: 'State restored' } : look
+
 export function getReversibility({ irreversible, read_only: isReadOnly, rollback, fields, command }: ReversibleStep): Reversibility {
   if (irreversible) return 'none'
   if (!rollback) return isReadOnly ? 'read' : 'none'
@@ -21,7 +28,7 @@ export function getReversibility({ irreversible, read_only: isReadOnly, rollback
   // These phrases come from `HostChangeItems.Describe` on the server.
   const restores = fields?.find((field) => field.name === 'restores')?.value ?? ''
   if (/^Only these are restored/m.test(restores)) return 'partial'
-  return /^the state of the service /m.test(restores) || /\brollout\s+restart\b/.test([command].flat().join(' ')) ? 'state' : 'automatic'
+  return restoresService(fields) || /\brollout\s+restart\b/.test([command].flat().join(' ')) ? 'state' : 'automatic'
 }
 
 export const reversibilityLooks: Record<Reversibility, StateLook> = {

@@ -139,6 +139,6 @@ const columns: Column<AuditEntry>[] = [
       </>
     ),
   },
-  { name: 'Outcome', cell: (e) => (e.outcome === 'ok' ? <span className="tone-ok">ok</span> : <Chip tone="bad">{plain(e.outcome)}</Chip>) },
+  { name: 'Outcome', cell: (e) => (e.outcome === 'ok' ? <span className="muted">ok</span> : <Chip tone="bad">{plain(e.outcome)}</Chip>) },
   { name: 'IP address', className: 'audit-address', look: 'mono faint small', cell: (e) => <span title={e.trace_id ? `trace ${e.trace_id}` : undefined}>{e.ip}</span> },
 ]

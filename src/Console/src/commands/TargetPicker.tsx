@@ -1,5 +1,5 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { useId, useState, type ReactNode } from 'react'
+import { useEffect, useId, useState, type ReactNode } from 'react'
 import { get } from '../api/request'
 import { usePause } from '../design/usePause'
 import { useDatabases } from '../databases/useDatabases'
@@ -8,19 +8,32 @@ import { useDatabases } from '../databases/useDatabases'
 export function TargetPicker({ value, onChange }: { value: string; onChange: (value: string) => void }): ReactNode {
   const listId = useId()
   const [enabled, setEnabled] = useState(false)
+  const [hasLeft, setLeft] = useState(false)
   const text = usePause(/^[\w.-]{0,100}$/.test(value) ? value : '')
-  const hosts = useQuery({
+  const hostQuery = useQuery({
     queryKey: ['hosts', 'suggested', text],
     queryFn: ({ signal }) => get('/api/v1/hosts', { params: { query: { text, limit: 20 } }, signal }),
     placeholderData: keepPreviousData,
     enabled,
-  }).data?.items
+  })
+  const hosts = hostQuery.data?.items
   const clusters = useQuery({
     queryKey: ['kube-clusters', 'suggested'],
     queryFn: ({ signal }) => get('/api/v1/kube-clusters', { params: { query: { limit: 100 } }, signal }),
     enabled,
   }).data?.items
   const databases = useDatabases(enabled)
+  // A bare name gets its prefix when the user moves on, if it can mean only one database or cluster.
+  const isNoHost = hasLeft && text === value && !hostQuery.isPlaceholderData && hosts?.every(({ name }) => name !== value)
+  const kinds = Object.entries({ database: databases, cluster: clusters }).filter(([, items]) => items?.some(({ name }) => name === value))
+  const completed = isNoHost && kinds.length === 1 ? `${kinds[0]![0]}:${value}` : undefined
+  useEffect(() => {
+    if (completed) onChange(completed)
+  }, [completed, onChange])
+  const enter = () => {
+    setEnabled(true)
+    setLeft(false)
+  }
   const labels = new Set(hosts?.flatMap((host) => Object.entries(host.labels).map((label) => label.join('='))))
   return (
     <>
@@ -34,7 +47,8 @@ export function TargetPicker({ value, onChange }: { value: string; onChange: (va
         spellCheck={false}
         data-first
         value={value}
-        onFocus={() => setEnabled(true)}
+        onFocus={enter}
+        onBlur={() => setLeft(true)}
         onChange={(event) => onChange(event.target.value)}
       />
       <datalist id={listId}>

@@ -14,12 +14,14 @@ interface SqlResultProps {
   /** Identifies the attempt, because a retry replaces the result. */
   version: string
   isRollback?: boolean
+  /** Whether the rows are a change that awaits approval. */
+  isProposed?: boolean
   /** Shown instead if the user cannot see the rows. */
   fallback?: ReactNode
 }
 
 /** The rows and messages of a database step that has ended. Each page is fetched once, because every read is audited. */
-export function SqlResult({ run, step, version, isRollback = false, fallback }: SqlResultProps): ReactNode {
+export function SqlResult({ run, step, version, isRollback = false, isProposed = false, fallback }: SqlResultProps): ReactNode {
   const { data, error, hasNextPage, isFetching, fetchNextPage } = useInfiniteQuery({
     queryKey: ['sql-result', run, step, isRollback, version],
     queryFn: ({ pageParam: page, signal }) =>
@@ -39,8 +41,8 @@ export function SqlResult({ run, step, version, isRollback = false, fallback }: 
   const rank = ({ change }: (typeof shown)[number]) => (!change ? 0 : change.action === 'delete' ? 1 : 2)
   return (
     <div className="stack tight">
-      {counts && <div className="row wrap"><DiffTotals totals={sumCounts(counts).map(([action, total]) => [action, count(total, 'row')])} /></div>}
-      {messages && <pre className="command"><Visible>{messages}</Visible></pre>}
+      {counts && isProposed && <div className="row wrap"><DiffTotals totals={sumCounts(counts).map(([action, total]) => [action, count(total, 'row')])} /></div>}
+      {messages && <pre className={counts ? 'command tone-wait' : 'command'}><Visible>{messages}</Visible></pre>}
       {shown.toSorted((a, b) => rank(a) - rank(b)).map(({ table, change }) => (
         <Diff key={tables.indexOf(table)} action={change?.action} name={change?.name ?? table.title ?? ''}>
           <RowGrid table={table} change={change} noun={table === counts ? 'table' : 'row'} onLoadMore={table === tables.at(-1) ? loadMore : undefined} />

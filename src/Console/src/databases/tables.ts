@@ -14,7 +14,8 @@ const actions: Record<string, string> = { deleted: 'delete', updated: 'update', 
 
 /** Reads a title such as `public.orders: 2 updated`. The result of a query has no title, so it cannot pass for a diff. */
 export function readRowChange({ title, columns }: SqlResultTable): { action: string; name: string; total: number } | undefined {
-  const [, name, total, verb] = /^(.*): ([\d,]+) (deleted|updated|inserted)$/s.exec(title ?? '') ?? []
+  const [, table, total, verb, byOthers] = /^(.*): ([\d,]+) (deleted|updated|inserted)( by others since)?$/s.exec(title ?? '') ?? []
+  const name = byOthers ? `${table} (already ${verb} by others)` : table
   return verb && columns[0]?.name === '±' ? { action: actions[verb]!, name: name!, total: Number(total!.replaceAll(',', '')) } : undefined
 }
 

@@ -63,7 +63,7 @@ const sameWords = (text: string): string =>
 function keyOf(run: Failed): string {
   const { failure } = run
   const why = failure ? [failure.step_number, failure.reason, failure.exit_code, sameWords(failure.detail ?? '')] : [run.reason, sameWords(run.detail ?? '')]
-  return [run.runbook_id, run.environment, ...why].join('|')
+  return [run.runbook_id === 'command' ? failure?.name : run.runbook_id, run.environment, ...why].join('|')
 }
 
 /** Failures by runbook and reason, production first, then the newest. */
@@ -80,6 +80,7 @@ export function failuresOf<T extends Failed>(newestFirst: readonly T[]): Failure
 
 /** Why a run failed in as few words as it takes: what it said last, or else where it ended. */
 export function causeOf({ failure, detail, reason }: Pick<Session, 'failure' | 'detail' | 'reason'>): string {
+  if (reason === 'rollback_failed' && detail) return plainLine(detail)
   const words = plainLine(beyondExit(failure?.detail) ?? detail ?? '')
   return words || (failure ? `${failure.name}: ${failureText(failure)}` : sentence(plain(reason ?? 'failed')))
 }

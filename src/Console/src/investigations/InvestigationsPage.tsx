@@ -8,7 +8,7 @@ import { Field, FormDialog } from '../design/Form'
 import { Chip, Empty } from '../design/Mark'
 import { type Column, Table } from '../design/Table'
 import { Ago } from '../design/Time'
-import { formatProfile } from '../executions/profiles'
+import { formatProfile, isGeneratedTicket } from '../executions/profiles'
 import { Add, ListPage } from '../shell/ListPage'
 import { UserText } from '../workspace/UserText'
 import './investigations.css'
@@ -24,7 +24,7 @@ export function InvestigationsPage() {
       name: 'Ticket',
       cell: (i) => (
         <Link to="/investigations/$id" params={{ id: String(i.investigation_id) }} data-row className="row-link">
-          <UserText>{i.ticket_id}</UserText>
+          <UserText>{isGeneratedTicket(i.ticket_id) ? 'No ticket' : i.ticket_id}</UserText>
         </Link>
       ),
     },

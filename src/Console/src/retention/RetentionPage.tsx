@@ -46,7 +46,7 @@ function Periods() {
       <Wrong className="inside">{(error ?? plans.error)?.message}</Wrong>
       {status?.enabled === false && (
         <p className="inside">
-          Cavra keeps all runs forever. To archive and remove old runs, set <code>CAVRA_RETENTION__OUTPUT</code>, <code>CAVRA_RETENTION__EVENTS</code> and <code>CAVRA_RETENTION__ARCHIVE</code> on the server.
+          Cavra keeps all runs forever. Only their SQL results and saved copies expire. To archive and remove old runs, set <code>CAVRA_RETENTION__OUTPUT</code>, <code>CAVRA_RETENTION__EVENTS</code> and <code>CAVRA_RETENTION__ARCHIVE</code> on the server.
         </p>
       )}
       {status?.enabled && <Table id={(rule) => rule.environment} rows={status.rules} columns={columns} label="Retention periods by environment" />}

@@ -1,6 +1,7 @@
 import { useMemo, type ReactNode } from 'react'
 import { live } from '../api/queries'
-import type { Session, StepHost } from '../api/shapes'
+import type { Session, Step, StepHost } from '../api/shapes'
+import { relabelRollback } from '../approvals/reversibility'
 import { Mark } from '../design/Mark'
 import { hasFailed, stepLooks } from '../design/states'
 import { groupBatches, type BatchedStep } from './batches'
@@ -21,6 +22,7 @@ interface HostGridProps {
 interface Cell {
   step: number
   isSkipped: boolean
+  fields: Step['fields']
   result: StepHost
 }
 
@@ -48,7 +50,7 @@ export function HostGrid({ session, selectedHost, selectedStep, onSelect }: Host
                   <td key={index}>
                     {cell && (
                       <button type="button" aria-pressed={host === selectedHost && cell.step === selectedStep} onClick={() => onSelect(host, cell.step)}>
-                        <Mark look={cell.isSkipped ? stepLooks['skipped']! : hostLook(cell.result, hasEnded)} />
+                        <Mark look={cell.isSkipped ? stepLooks['skipped']! : relabelRollback(hostLook(cell.result, hasEnded), cell)} />
                       </button>
                     )}
                   </td>
@@ -80,7 +82,7 @@ function listCells({ batches }: BatchedStep): Map<string, Cell> {
       // A host such as a load balancer is in every batch.
       const earlier = cells.get(result.host)?.result
       if (!earlier || earlier.state === 'succeeded' || hasFailed(result))
-        cells.set(result.host, { step: step.step_number, isSkipped: step.state === 'skipped', result })
+        cells.set(result.host, { step: step.step_number, isSkipped: step.state === 'skipped', fields: step.fields, result })
     }
   }
   return cells

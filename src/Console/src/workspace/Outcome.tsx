@@ -4,7 +4,7 @@ import type { Session, Step } from '../api/shapes'
 import { voteRight } from '../approvals/right'
 import { plain, sentence } from '../design/states'
 import { count } from '../design/text'
-import { errorLine, explanation, failedStep, failureText, orderOf, plainLine, type Order } from './failure'
+import { errorLine, explanation, failedStep, failureText, listRollbackNotes, orderOf, plainLine, type Order } from './failure'
 import type { SessionStream } from './stream'
 import { UserText } from './UserText'
 
@@ -38,6 +38,7 @@ export function Outcome({ session, stream }: { session: Session; stream: Session
         <span>
           {session.state === 'rollback' ? `Rolling back: ${count(undone, 'step')} rolled back so far` : `${count(undone, 'step')} rolled back`}
           <By order={cancelled ? undefined : order} />
+          {listRollbackNotes(session).map((note) => <strong key={note}> <UserText>{note}</UserText></strong>)}
         </span>
       )}
     </>

@@ -3,6 +3,7 @@ import { isExcerpt } from '../api/brief'
 import { live, openQuestion } from '../api/queries'
 import type { Approval, Session, SessionEvent, Step } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
+import { relabelRollback } from '../approvals/reversibility'
 import { nobodyAsked, voteRight } from '../approvals/right'
 import { Votes } from '../approvals/Votes'
 import { Command, Visible } from '../design/Command'
@@ -141,7 +142,7 @@ function StepRow({ session, step, batches, approvals, approval, current, over, i
             <UserText>{step.name}</UserText>
           </span>
           <span className="row wrap small">
-            <Mark look={look} />
+            <Mark look={relabelRollback(look, step)} />
             <HostsDone step={step} />
             {step.attempt > 1 && !isPartlyDone && <span className="faint">attempt {step.attempt}</span>}
             {step.started_at && step.state === 'running' && <Elapsed from={step.started_at} to={then} />}
@@ -163,6 +164,7 @@ function HostsDone({ step }: { step: Step }) {
   const counts = countStepHosts(step)
   const total = totalOf(counts)
   if (total === 0) return null
+  if (step.state === 'rolled_back' && counts.open > 0) return <span className="faint">{total - counts.open} of {count(total, 'host')}</span>
   return <span className="faint">{step.state === 'running' || (counts.succeeded > 0 && counts.succeeded < total) ? `${counts.succeeded.toLocaleString('en')} of ${count(total, 'host')} done` : count(total, 'host')}</span>
 }
 

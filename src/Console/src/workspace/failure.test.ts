@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Session, SessionEvent, Step } from '../api/shapes'
-import { explanation, failedStep, failureText, orderOf, plainLine } from './failure'
+import { explanation, failedStep, failureText, listRollbackNotes, orderOf, plainLine } from './failure'
 
 const step = (step_number: number, state: Step['state'], more: Partial<Step> = {}) =>
   ({ step_number, state, reason: null, hosts: [], ...more }) as Step
@@ -38,4 +38,10 @@ it('names who ordered a rollback, unless the session went on since', () => {
 
 it('the explanation of a failure on several hosts does not repeat their count', () => {
   expect(explanation({ detail: 'failed on 1 of 3 hosts (web-2). web-2: disk full' } as Step)).toBe('web-2: disk full')
+})
+
+it('reports what a rollback did not fix', () => {
+  const detail = 'rolled back steps 2, 3; the check in step 4 still fails after the rollback'
+  expect(listRollbackNotes({ detail })).toEqual(['The check in step 4 still fails after the rollback.'])
+  expect(listRollbackNotes({ detail: 'rolled back step 1' })).toEqual([])
 })

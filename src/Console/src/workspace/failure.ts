@@ -46,6 +46,12 @@ export const errorLine = (log: Log, step: Step): number => log.findError(step.st
 
 export const beyondExit = (detail: string | null | undefined) => detail?.replace(/^(?:([\w.-]+: )exit code \d+, expected 0: |exit code \d+, expected 0(?:: )?)/, '$1').trim() || undefined
 
+/** The sentences that follow the list of steps in the server's summary of a rollback, such as the result of a repeated check. */
+export const listRollbackNotes = ({ detail }: Pick<Session, 'detail'>): string[] =>
+  (detail?.startsWith('rolled back ') ? detail.split('; ').slice(1) : [])
+    .filter((note) => note !== 'waiting for an operator')
+    .map((note) => `${note.charAt(0).toUpperCase()}${note.slice(1)}.`)
+
 /** A line without its colours. */
 export const plainLine = (line: string): string =>
   spans(line)
