@@ -218,6 +218,6 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
             {
                 var stage = MountStagingArea.GetOrCreateShared();
                 using var opened = LinuxFileStatus.OpenPathHandle(_etcFolder, noLinks: false);
-                return stage.StageMount(opened, isFolder: true, ownerNamespace: null);
+                return stage.StageMount(opened, isFolder: true, ownerNamespace: null, isPermanent: true);
             });
 }

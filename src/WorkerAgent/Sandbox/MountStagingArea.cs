@@ -12,7 +12,10 @@ namespace Cavra.Actors.WorkerAgent.Sandbox;
 internal sealed class MountStagingArea
 {
     private const string StagingRoot = "/run/cavra-sandbox";
+    private const int MaxUnusedMountPoints = 1024;
     private static MountStagingArea? _shared;
+    private readonly HashSet<string> _temporaryMounts = new(StringComparer.Ordinal);
+    private readonly Queue<string> _unusedMountPoints = [];
     private long _lastMountId;
 
     private MountStagingArea(MountNamespaceHandles mountNamespace) => MountNamespace = mountNamespace;
@@ -26,7 +29,7 @@ internal sealed class MountStagingArea
 
     /// <summary>Mounts a folder or file in the staging area until <see cref="RemoveMount"/> is called, and returns the mount point.</summary>
     /// <param name="ownerNamespace">A user namespace that maps the path's owner to the step's user, or null if no mapping is needed.</param>
-    internal string StageMount(SafeFileHandle opened, bool isFolder, SafeFileHandle? ownerNamespace)
+    internal string StageMount(SafeFileHandle opened, bool isFolder, SafeFileHandle? ownerNamespace, bool isPermanent = false)
     {
         const uint clone = 1;
         const uint closeOnExec = LibC.CloseOnExec;
@@ -49,6 +52,8 @@ internal sealed class MountStagingArea
             var results = scope.ExecuteCalls();
             if (!isFolder)
                 new SafeFileHandle(results[createCallIndex], ownsHandle: true).Dispose();
+            if (!isPermanent)
+                _temporaryMounts.Add(mountPoint);
             return mountPoint;
         }
         catch (System.ComponentModel.Win32Exception)
@@ -61,10 +66,25 @@ internal sealed class MountStagingArea
     /// <summary>Removes a staged mount. Sandboxes that were already created keep their own mounts of it.</summary>
     internal void RemoveMount(string mountPoint)
     {
+        using (var scope = new ThreadIdentityScope().WithMountNamespace(MountNamespace))
+        {
+            scope.AddCall("umount", SystemCallNumbers.Umount2, [scope.AllocateCString(mountPoint), LibC.DetachMount], mayFail: true);
+            scope.ExecuteCalls();
+        }
+
+        // Deleting a mount point unmounts it in every namespace, which fails a sandbox that is just then binding the whole machine.
+        // Every such sandbox has a temporary mount until it is created.
+        _temporaryMounts.Remove(mountPoint);
+        _unusedMountPoints.Enqueue(mountPoint);
+        while (_unusedMountPoints.Count > (_temporaryMounts.Count == 0 ? 0 : MaxUnusedMountPoints))
+            DeleteMountPoint(_unusedMountPoints.Dequeue());
+    }
+
+    private void DeleteMountPoint(string mountPoint)
+    {
         const nint removeDirectory = 0x200;
         using var scope = new ThreadIdentityScope().WithMountNamespace(MountNamespace);
         var path = scope.AllocateCString(mountPoint);
-        scope.AddCall("umount", SystemCallNumbers.Umount2, [path, LibC.DetachMount], mayFail: true);
         scope.AddCall("rmdir", SystemCallNumbers.Unlinkat, [LibC.AtCurrentFolder, path, removeDirectory], mayFail: true);
         scope.AddCall("unlink", SystemCallNumbers.Unlinkat, [LibC.AtCurrentFolder, path, 0], mayFail: true);
         scope.ExecuteCalls();

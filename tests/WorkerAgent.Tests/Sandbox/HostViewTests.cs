@@ -63,6 +63,16 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         }
     }
 
+    [RootFact("only root stages mounts")]
+    [Trait("Tier", "Slow")]
+    public Task HostView_OtherSandboxesStartAtTheSameTime_StartsAndSeesNoneOfTheirMounts() =>
+        Parallel.ForAsync(0, 120, new ParallelOptions { MaxDegreeOfParallelism = 12 }, async (_, _) =>
+        {
+            var result = await SandboxFixture.RunInSandboxAsync(sandbox.Launcher, CreateRequest("test -e /run/cavra-sandbox || echo hidden"));
+
+            result.Output.ShouldBe("hidden\n", result.Error);
+        });
+
     [RootFact("only root makes a folder beside the machine's own")]
     public async Task HostView_PrivatePathIsSymlinkInTmp_HidesLinkTarget()
     {
