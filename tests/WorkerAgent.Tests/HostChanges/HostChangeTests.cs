@@ -273,6 +273,18 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
     }
 
     [SshHostsFact]
+    public async Task Preview_BusyBoxChownThroughLink_PredictsTheLinksGroup()
+    {
+        await using var rig = await StartAsync(FormatStep("chown nobody @/l", "preview: auto"), "busybox");
+        await rig.ShellAsync("chown 5:5 a; ln -s a l");
+
+        await rig.RunAsync(1);
+
+        rig.Output.ShouldContain("nobody:root");
+        (await rig.RunAsync(2)).Outcome.ShouldBe(StepOutcome.Succeeded);
+    }
+
+    [SshHostsFact]
     public async Task Save_ExpiredCopiesOfAnotherRun_AreRemoved()
     {
         await using var rig = await StartAsync(FormatStep(Edit));

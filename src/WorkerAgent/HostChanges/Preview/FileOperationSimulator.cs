@@ -236,12 +236,16 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
     private void ChangeOwner(string path, HostOperation operation)
     {
         var file = tree[path];
+        // BusyBox takes an omitted user or group from a symbolic link, although it changes the link's target.
+        var defaults = accounts.UsesBusyBox && operation.Kind == HostOperationKind.ChangeOwner
+            ? tree[tree.Resolve(operation.Target, followsLastLink: false)]
+            : file;
         tree.Update(path, file with
         {
-            User = operation.User is { } user ? accounts.GetIdentity("user", user) : file.User,
+            User = operation.User is { } user ? accounts.GetIdentity("user", user) : defaults.User,
             Group = operation.Group switch
             {
-                null => file.Group,
+                null => defaults.Group,
                 "" => accounts.GetUser(operation.User).Group,
                 var group => accounts.GetIdentity("group", group),
             },
