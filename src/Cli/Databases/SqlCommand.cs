@@ -97,9 +97,6 @@ internal sealed class SqlCommand
             return null;
         var database = await call.Client.Databases.ListAsync(call.CancellationToken)
             .FirstOrDefaultAsync(candidate => candidate.Name == call.GetValue(_database), call.CancellationToken);
-        if (database is null || await InvestigationResolver.FindOnlyJoinedAsync(call, database.Environment) is not { } joined)
-            return null;
-        call.Printer.PrintStatus($"using the ticket of your open investigation, {joined.TicketId}");
-        return joined.TicketId;
+        return database is null ? null : (await InvestigationResolver.FindOnlyJoinedAsync(call, database.Environment))?.TicketId;
     }
 }

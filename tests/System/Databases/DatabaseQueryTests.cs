@@ -20,12 +20,11 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
     }
 
     [Fact]
-    public async Task Query_WithoutTicket_NamesTheOneItUsesAndNeverHasToChoose()
+    public async Task Query_SeveralOpenInvestigations_RunsWithoutTicket()
     {
         await fixture.AddDatabaseAsync("replica", fixture.Url, "staging", "--auto-approve-reads");
 
         await fixture.RunAsync("sql", "replica", "SELECT 1", "-t", "SQL-1");
-        (await fixture.RunAsync("sql", "replica", "SELECT 6 * 7")).ShouldMatch("(?s)SQL-1.*42");
         await fixture.RunAsync("sql", "replica", "SELECT 1", "-t", "SQL-2");
         (await fixture.RunAsync("sql", "replica", "SELECT 6 * 7")).ShouldMatch("(?s)no ticket.*42");
         (await fixture.RunFailingAsync("do", "--hosts", "nowhere", "-e", "staging", "--", "uptime")).ShouldMatch("(?s)no ticket.*nowhere");
