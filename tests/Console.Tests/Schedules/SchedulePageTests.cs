@@ -60,6 +60,7 @@ public sealed class SchedulePageTests(ConsoleFixture fixture)
 
         await health.GetByText("is waiting for approval. Later runs are skipped").WaitForAsync();
         (await PageQualityChecker.FindProblemsAsync(person, "console-schedule-blocked")).ShouldBeEmpty();
+        await person.Page.GotoAsync("about:blank");
         using var removed = await http.DeleteAsync(address);
     }
 }
