@@ -64,7 +64,7 @@ internal static class InvestigationResolver
         }
     }
 
-    /// <summary>Returns the only investigation that the user has joined. If there are several, it says so and returns null.</summary>
+    /// <summary>Returns the only investigation that the user has joined. If there are several, prints a notice and returns null.</summary>
     internal static async Task<Investigation?> FindOnlyJoinedAsync(ApiCommandContext call, string? environment)
     {
         var joined = await ListJoinedAsync(call, environment);

@@ -12,7 +12,7 @@ interface RowGridProps {
   change: { action: string; total: number } | undefined
   /** Set if the server may have more of this table. */
   onLoadMore: (() => void) | undefined
-  /** What each line stands for. */
+  /** The unit in the footer, such as "row" or "table". */
   noun: string
 }
 

@@ -22,7 +22,7 @@ export const toRequestFields = (choice: string): { environment?: string; environ
 /** Whether Cavra generated the ticket. A request cannot repeat such a ticket. */
 export const isGeneratedTicket = (ticket: string): boolean => ticket.startsWith('auto:')
 
-/** Names a run by its ticket, or by its number if nobody gave it one. */
+/** Returns the ticket, or the run number if the ticket is missing or generated. */
 export const formatRunName = ({ ticket_id: ticket, session_id: id }: { ticket_id?: string | null | undefined; session_id: number | null }): string =>
   ticket && !isGeneratedTicket(ticket) ? ticket : `Run ${id}`
 

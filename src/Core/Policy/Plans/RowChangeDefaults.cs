@@ -23,7 +23,7 @@ internal static class RowChangeDefaults
             && DatabaseChangeKind.IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
     }
 
-    /// <summary>Says why SQL got no automatic rollback, in a sentence with a leading space, or returns an empty string.</summary>
+    /// <summary>Returns a hint to append to a missing-rollback error, with a leading space, or an empty string.</summary>
     public static string AdviseOnMissingRollback(PlannedStep step) => step.Database switch
     {
         null => "",
