@@ -100,7 +100,7 @@ public sealed class UpgradeCheckCommandTests
     [Fact]
     public async Task Check_AfterUpgrade_ComparesWithLastCompletedRun()
     {
-        await using var api = await StartAsync(Store(HiddenDelete), FormatPreview(null, "policy_denied"), format: 8);
+        await using var api = await StartAsync(Store(HiddenDelete), FormatPreview(null, "policy_denied"), format: 9);
         api.AddResponse("GET /api/v1/executions?limit=1&state=completed&runbook_id=rb-a",
             $$"""{"items":[{{FormatRun(FormatStep(1, "Work", "succeeded", "2 of approver"))}}]}""");
         using var cli = new CliTestHarness(api);

@@ -30,8 +30,11 @@ public static class FormatLevel
     /// <summary>Runs and steps carry the data that binds an approval to what happens when the step runs.</summary>
     public const int Eighth = 8;
 
+    /// <summary>Rollbacks reverse only what happened, and a waiting run can take over the locks of a paused run.</summary>
+    public const int Ninth = 9;
+
     /// <summary>The newest level that this release supports.</summary>
-    public const int Newest = Eighth;
+    public const int Newest = Ninth;
 
     /// <summary>The label in which a worker reports its newest level. A label is used because every release accepts labels.</summary>
     public const string Label = "format";
