@@ -95,6 +95,7 @@ internal sealed partial class StoredSession(
             Inventory = tenant is null ? null : registries?.GetInventory(tenant.Value),
             HasExternalPolicy = hasSecondEvaluator,
             CanReleaseTargetLocks = format is null or { Level: >= FormatLevel.Fifth },
+            HasNinthFormat = format is null or { Level: >= FormatLevel.Ninth },
             WallClockTime = context.WallClockNow,
         };
     }

@@ -57,7 +57,8 @@ internal static class StepFrameFactory
         // Truncate the detail, or the server would reject the whole frame.
         Detail = end.Detail is { Length: > MaxDetailLength } detail ? detail[..MaxDetailLength] : end.Detail,
         ExitCode = end.ExitCode,
-        IsUnchanged = step?.Database is not null && end is { IsUnchanged: true } or { Outcome: StepOutcome.NotRun },
+        IsUnchanged = end.IsUnchanged || (step?.Database is not null && end.Outcome == StepOutcome.NotRun),
+        IsPartial = end.IsPartial,
         ExecutionMs = end.ExecutionMs,
         Stdout = end.StdoutTail,
         Stderr = end.StderrTail,

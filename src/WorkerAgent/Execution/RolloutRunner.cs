@@ -135,6 +135,7 @@ internal sealed class RolloutRunner(
             Host = host!.Name,
             State = succeeded ? StepState.Succeeded : StepState.Failed,
             Outcome = result.Outcome,
+            IsUnchanged = result.IsUnchanged,
             Reason = result.Reason,
             ExitCode = result.ExitCode,
             ExecutionMs = result.ExecutionMs,

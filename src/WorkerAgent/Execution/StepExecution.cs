@@ -130,6 +130,9 @@ internal sealed record StepExecutionResult
     /// <summary>Whether the failed step certainly changed nothing, so that its rollback must not run.</summary>
     internal bool IsUnchanged { get; init; }
 
+    /// <summary>Whether the failed step applied only part of its change, so that the run must pause instead of rolling back.</summary>
+    internal bool IsPartial { get; init; }
+
     /// <summary>Whether all of the step's processes have exited. Only then are its credential leases confirmed as ended.</summary>
     internal bool AllProcessesExited { get; init; } = true;
 

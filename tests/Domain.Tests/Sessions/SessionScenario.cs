@@ -44,6 +44,7 @@ internal sealed class SessionScenario
     public bool StopsBetweenHosts { get; init; }
 
     public string? WorkerRelease { get; set; }
+    public bool HasNinthFormat { get; set; } = true;
 
     /// <summary>The result of the target lock request, or null if none was made.</summary>
     public TargetReply? Targets { get; set; }
@@ -72,6 +73,7 @@ internal sealed class SessionScenario
         Targets = Targets,
         WallClockTime = WallClockTime,
         CanReleaseTargetLocks = true,
+        HasNinthFormat = HasNinthFormat,
         Inventory = Inventory,
         ChangeLookup = ChangeLookup,
     };

@@ -130,10 +130,14 @@ public sealed record HostProgress
     [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ReusedLogin? ReusedLogin { get; init; }
 
+    /// <summary>True if the command failed and certainly changed nothing on this host, so that this attempt needs no rollback.</summary>
+    [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnchanged { get; init; }
+
     /// <summary>
     /// Whether the command may have made changes on this host. A disconnected worker may have started more hosts than it reported.
     /// </summary>
     [JsonIgnore]
     public bool MayHaveActed => State is StepState.Running || (State is StepState.Pending && Outcome is StepOutcome.Unknown)
-        || (State is StepState.Succeeded or StepState.Failed && Outcome is not StepOutcome.NotRun);
+        || (State is StepState.Succeeded or StepState.Failed && Outcome is not StepOutcome.NotRun && !IsUnchanged);
 }

@@ -248,6 +248,9 @@ public sealed record StepView
     /// <summary>The number of hosts in each state. Present only if the response lists just some of the step's hosts (additive).</summary>
     [Id(70), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public HostCounts? HostCounts { get; init; }
 
+    /// <summary>True if the step failed and certainly changed nothing, so that its rollback is skipped (additive).</summary>
+    [Id(140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsUnchanged { get; init; }
+
     /// <summary>The step's changes to shell variables, for the next block of a notebook. Not part of the API.</summary>
     [Id(115), JsonIgnore] public ImmutableArray<ShellState> ShellChanges { get; init; }
 

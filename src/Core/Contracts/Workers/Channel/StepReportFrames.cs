@@ -115,9 +115,13 @@ public sealed record StepResultFrame : SessionFrame
     /// </summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ProcessesStopped { get; init; }
 
-    /// <summary>Used when a database step has failed. True if its transaction was rolled back, so that there is nothing to undo.</summary>
+    /// <summary>True if the step failed and certainly changed nothing. A step on hosts reports this for each host instead.</summary>
     [Id(130), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUnchanged { get; init; }
+
+    /// <summary>True if the step failed after applying part of its change, so that a rollback of the whole change would be wrong.</summary>
+    [Id(140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
 
     /// <summary>The shell variables that the step changed and that later steps need. Secret values are encrypted.</summary>
     [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<ShellState> ShellChanges { get; init; }

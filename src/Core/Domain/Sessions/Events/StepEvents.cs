@@ -194,6 +194,10 @@ internal sealed record StepFailed : RunEnded
 {
     public override string Type => EventTypes.StepFailed;
     public required StepReason Reason { get; init; }
+
+    /// <summary>True if this attempt certainly changed nothing, so that it needs no rollback.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnchanged { get; init; }
 }
 
 /// <summary>The approval that a retry requires.</summary>

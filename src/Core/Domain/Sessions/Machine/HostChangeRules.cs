@@ -31,7 +31,7 @@ internal static class HostChangeRules
     }
 
     public static bool HasCertainlyStarted(StepProgress progress, string host) =>
-        progress.Hosts.GetValueOrDefault(host) is { Outcome: StepOutcome.Succeeded or StepOutcome.Failed };
+        progress.Hosts.GetValueOrDefault(host) is { Outcome: StepOutcome.Succeeded or StepOutcome.Failed, IsUnchanged: false };
 
     /// <summary>Returns the failed check that the step's rollback repeats. A check on the worker waits for the last automatic rollback.</summary>
     public static PlannedStep? FindCheckToRepeat(Session session, PlannedStep step)

@@ -5,6 +5,8 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Summarizes a finished rollback: which steps were rolled back, which changes remain, and which outcomes are unknown.</summary>
 internal static class RollbackSummaryFormatter
 {
+    private const int MaxSkippedRollbacks = 5;
+
     internal static string FormatSummary(SessionTurn turn)
     {
         var session = turn.Session;
@@ -20,8 +22,27 @@ internal static class RollbackSummaryFormatter
             + (services is null ? "" : $" (service state restored for {services})")
             + (partial is null ? "" : $"; only the listed files of {partial} were restored")
             + string.Concat(checks.Select(result => $"; {result}"))
+            + FormatSkippedRollbacks(session)
             + (remaining is null ? "" : $"; changes made by {remaining} remain")
             + (unknown is null ? "" : $"; the effects of {unknown} are unknown");
+    }
+
+    /// <summary>Names the steps and hosts whose rollback is not needed, or returns an empty string.</summary>
+    internal static string FormatSkippedRollbacks(Session session)
+    {
+        var reversible = session.Steps.Where(s => session.Plan.Steps[s.Number - 1].Rollback is not null);
+        return string.Concat(reversible.Select(FormatSkippedRollback).OfType<string>().Take(MaxSkippedRollbacks));
+    }
+
+    private static string? FormatSkippedRollback(StepProgress step)
+    {
+        if (step.IsUnchanged)
+            return $"; step {step.Number} changed nothing, so its rollback was skipped";
+        var unchanged = step.Hosts.Values.Where(h => h is { IsUnchanged: true, State: StepState.Failed });
+        var hosts = unchanged.Select(h => h.Host).Except(step.HostsChangedBefore).ToList();
+        if (hosts.Count == 0)
+            return null;
+        return $"; step {step.Number} changed nothing on {PauseMessages.FormatNameList(hosts)}, so its rollback was skipped there";
     }
 
     private static string? FormatMatchingSteps(Session session, Func<StepProgress, bool> predicate)

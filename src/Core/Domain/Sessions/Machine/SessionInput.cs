@@ -79,4 +79,7 @@ internal readonly record struct DecisionContext(
 
     /// <summary>Whether all servers support releasing target locks while an approval is pending.</summary>
     public bool CanReleaseTargetLocks { get; init; }
+
+    /// <summary>Whether all servers can replay steps that changed nothing, and lock takeovers.</summary>
+    public bool HasNinthFormat { get; init; }
 }

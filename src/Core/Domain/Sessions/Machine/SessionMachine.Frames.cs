@@ -122,7 +122,7 @@ internal static partial class SessionMachine
                 StreamSeq = streamSeq,
                 Attempt = key.Attempt,
                 IsRollback = key.IsRollback,
-                Hosts = [.. hosts.Select(StepHostFold.NormalizeReportedProgress)],
+                Hosts = [.. StepHostFold.FilterUnchangedReports(hosts, turn.DecisionContext).Select(StepHostFold.NormalizeReportedProgress)],
             }
         );
 
@@ -181,6 +181,8 @@ internal static partial class SessionMachine
         // says where it may still be running.
         if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))
             HandleUnknownOutcome(turn, number, isStopRequested: stop is not null);
+        else if (frame.IsPartial && verdict.Outcome == StepOutcome.Failed && (stop is not null || CouldReverseOrRepeat(turn.Session, number)))
+            PauseAtPartialChange(turn, number);
         else if (stop is { Pauses: false })
             StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
         else if (verdict.Reason is null)
@@ -218,6 +220,7 @@ internal static partial class SessionMachine
                     Redactions = frame.Redactions,
                     Detail = frame.Detail,
                     Reason = reason,
+                    IsUnchanged = verdict.IsUnchanged && turn.DecisionContext.HasNinthFormat,
                     ShellChanges = shellChanges,
                 }
                 : new StepCompleted
@@ -368,6 +371,7 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         var verdict = StepExecutionVerdict.FromResultFrame(result, session.Plan.Steps[key.Step - 1], key.IsRollback, session.Steps[key.Step - 1]);
+        var hosts = StepHostFold.FilterUnchangedReports(result.Hosts, turn.DecisionContext);
         turn.EmitEvent(new WorkerRecovered
         {
             Step = key.Step,
@@ -379,7 +383,7 @@ internal static partial class SessionMachine
             Attempt = key.Attempt,
             IsRollback = key.IsRollback,
             // Do not update hosts once the session has moved on: dispatched commands chose their hosts from the earlier state.
-            Hosts = session.Run is null && session.Cursor == key.Step && !key.IsRollback ? result.Hosts : default,
+            Hosts = session.Run is null && session.Cursor == key.Step && !key.IsRollback ? hosts : default,
             ProcessesStopped = hasStopped,
         });
         if (hasStopped && turn.Now <= session.RollbackIfStoppedBy)

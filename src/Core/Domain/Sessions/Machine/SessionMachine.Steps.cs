@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.StepChecks;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -225,11 +226,35 @@ internal static partial class SessionMachine
     {
         var (session, number) = (turn.Session, step.Number);
         var rollbackSteps = step.OnFailure == OnFailure.Rollback ? RollbackStepSelector.SelectStepsAfterFailure(session, number) : [];
+        var detail = $"step {number} ({step.Name}) failed{RollbackSummaryFormatter.FormatSkippedRollbacks(session)}";
         if (!rollbackSteps.IsEmpty) StartRollback(turn, rollbackSteps, AfterRollback.Fail, reason);
-        else if (step.OnFailure == OnFailure.Fail || (step.OnFailure == OnFailure.Rollback && session.Plan.Environment == TargetEnvironment.Dev))
-            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = $"step {number} ({step.Name}) failed" });
-        else turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = $"step {number} ({step.Name}) failed" });
+        else if (step.OnFailure == OnFailure.Fail || (step.OnFailure == OnFailure.Rollback && EndsWithoutRollback(session, step)))
+            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
+        else turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = detail });
     }
+
+    /// <summary>Returns whether a failure that leaves nothing to roll back ends the run instead of pausing it.</summary>
+    private static bool EndsWithoutRollback(Session session, PlannedStep step)
+    {
+        if (session.Plan.Environment == TargetEnvironment.Dev)
+            return true;
+        var progress = session.Steps[step.Number - 1];
+        if (session.Plan.RunbookId == AdHocCommand.RunbookId)
+            return !progress.MayHaveActed;
+        // The run ends as it would have after the skipped rollback.
+        return step.Rollback is not null && progress is { IsUnchanged: true, Outcome: StepOutcome.Failed };
+    }
+
+    /// <summary>Returns whether the runbook's handling of a failed step can lead to a rollback or a retry.</summary>
+    private static bool CouldReverseOrRepeat(Session session, int number) => session.Plan.Steps[number - 1]
+        is { MaxRetries: > 0 } or { OnFailure: OnFailure.Rollback } or { OnFailure: not OnFailure.Fail, Rollback: not null };
+
+    private static void PauseAtPartialChange(SessionTurn turn, int number) => turn.EmitEvent(new SessionPaused
+    {
+        To = SessionState.Paused,
+        Reason = SessionReason.StepFailed,
+        Detail = $"step {number} failed and may be partly applied, so no rollback has started. Check its effects before you retry it or roll it back",
+    });
 
     private static bool IsRetryable(StepReason? reason) => reason is StepReason.ExitCode or StepReason.Timeout or StepReason.ExpectationFailed
         or StepReason.CredentialError or StepReason.SandboxError or StepReason.Unreachable;

@@ -60,7 +60,7 @@ internal static class SessionTargetRules
     /// </summary>
     public static IEnumerable<string> GetAffectedTargets(PlannedStep step, StepProgress progress)
     {
-        if (step.Targets.IsDefaultOrEmpty || progress.Outcome is null or StepOutcome.NotRun) return [];
+        if (step.Targets.IsDefaultOrEmpty || progress.IsUnchanged || progress.Outcome is null or StepOutcome.NotRun) return [];
         // A playbook can delegate tasks to any host of the step, including hosts that have not started yet.
         if (step.Hosts.IsDefaultOrEmpty || StepConnectorRegistry.FindByName(step.Connector ?? "") is { HandlesMultipleHosts: true })
             return step.Targets;

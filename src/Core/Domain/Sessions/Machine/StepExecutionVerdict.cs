@@ -7,6 +7,9 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>The validated outcome of a step execution, with a reason if it did not succeed.</summary>
 internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Reason)
 {
+    /// <summary>Whether the attempt failed and certainly changed nothing.</summary>
+    public bool IsUnchanged { get; private init; }
+
     /// <summary>
     /// Determines the outcome from a worker's result. A reported success is verified where possible, for example against the expected exit
     /// code.
@@ -24,11 +27,13 @@ internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Rea
             StepOutcome.Unknown => new(StepOutcome.Unknown, IsCausedByWorkerLoss(frame.Reason) ? StepReason.WorkerLost : frame.Reason),
             StepOutcome.NotRun => new(StepOutcome.NotRun, frame.Reason ?? StepReason.SandboxError),
             // A rollback such as `SET balance = balance - 10` must not follow a transaction that was not committed.
-            _ when frame.IsUnchanged && step.Database is not null => new(StepOutcome.NotRun, frame.Reason ?? StepReason.ExitCode),
+            _ when frame.IsUnchanged && step.Database is not null => CreateUnchanged(StepOutcome.NotRun, frame),
+            _ when StepHostFold.AreAllUnchanged(progress.Hosts) => CreateUnchanged(StepOutcome.Failed, frame),
             _ when !step.Hosts.IsDefaultOrEmpty => new(
                 isRollback || progress.Hosts.Values.Any(h => h.MayHaveActed) ? StepOutcome.Failed : StepOutcome.NotRun,
                 frame.Reason ?? StepReason.ExitCode
             ),
+            _ when frame.IsUnchanged && !IsFailureBeforeStart(frame.Reason) => CreateUnchanged(StepOutcome.Failed, frame),
             _ => new(IsFailureBeforeStart(frame.Reason) ? StepOutcome.NotRun : StepOutcome.Failed, frame.Reason ?? StepReason.ExitCode),
         };
     }
@@ -52,6 +57,9 @@ internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Rea
     private static bool HasExpectedArtifacts(StepResultFrame frame, PlannedStep step) =>
         step.Keep.IsDefault || !step.Hosts.IsDefaultOrEmpty
         || step.Keep.All(k => KeptFile.ContainsWildcard(k) || (!frame.KeptFiles.IsDefault && frame.KeptFiles.Any(f => f.Name == k)));
+
+    private static StepExecutionVerdict CreateUnchanged(StepOutcome outcome, StepResultFrame frame) =>
+        new(outcome, frame.Reason ?? StepReason.ExitCode) { IsUnchanged = true };
 
     private static bool IsFailureBeforeStart(StepReason? reason) => reason
         is StepReason.PolicyDenied

@@ -72,6 +72,21 @@ internal static class StepHostFold
             ? reported with { State = StepState.Pending, Reason = null }
             : reported;
 
+    /// <summary>Returns whether the command ran on at least one host and changed none.</summary>
+    public static bool AreAllUnchanged(ImmutableSortedDictionary<string, HostProgress> hosts) =>
+        hosts.Values.Any(h => h.IsUnchanged) && hosts.Values.All(h => h.IsUnchanged || h.Outcome == StepOutcome.NotRun);
+
+    /// <summary>Keeps a report that a host is unchanged only if its command has failed and every server can replay the report.</summary>
+    public static ImmutableArray<HostProgress> FilterUnchangedReports(ImmutableArray<HostProgress> hosts, DecisionContext context)
+    {
+        if (hosts.IsDefault || !hosts.Any(h => h.IsUnchanged))
+            return hosts;
+        return [.. hosts.Select(h => h with
+        {
+            IsUnchanged = context.HasNinthFormat && h is { IsUnchanged: true, State: StepState.Failed, Outcome: StepOutcome.Failed },
+        })];
+    }
+
     public static List<string> GetUnstartedHosts(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
         step.Hosts.IsDefaultOrEmpty
             ? []

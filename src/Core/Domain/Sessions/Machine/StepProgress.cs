@@ -93,8 +93,14 @@ internal sealed record StepProgress
     /// Whether any attempt may have made changes that were not rolled back. False while the step is running, because the effect is not
     /// known yet.
     /// </summary>
-    public bool MayHaveActed => State != StepState.Running
+    public bool MayHaveActed => State != StepState.Running && !IsUnchanged
         && (ActedBefore || (Dispatched && State is StepState.Succeeded or StepState.Failed && Outcome is not (null or StepOutcome.NotRun)));
+
+    /// <summary>Whether the last result said that its attempt changed nothing.</summary>
+    public bool WasReportedUnchanged { get; init; }
+
+    /// <summary>Whether the step failed and no attempt left a change. The hosts' results prove this even if the step's result was lost.</summary>
+    public bool IsUnchanged => State == StepState.Failed && !ActedBefore && (WasReportedUnchanged || StepHostFold.AreAllUnchanged(Hosts));
 
     /// <summary>Whether the step is still waiting to run.</summary>
     public bool IsAhead => State is StepState.Pending or StepState.AwaitingApproval or StepState.Approved;

@@ -105,6 +105,7 @@ internal static class SessionViewBuilder
         return view with
         {
             Detail = step.Detail,
+            IsUnchanged = step.IsUnchanged,
             Hosts = StepHostFold.GetAllHostProgress(planned, step.Hosts),
             Outputs = step.Outputs.IsEmpty ? default : step.Outputs,
             KeptFiles = step.KeptFiles.IsEmpty ? default : step.KeptFiles,
