@@ -70,7 +70,7 @@ internal sealed class CommitResolver(Func<CancellationToken, Task<NpgsqlConnecti
         await connection.ExecuteAsync("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
         var matches = await SavedRowMatcher.MatchAsync(connection, new(connection), saved);
         await connection.RollBackAsync();
-        if (matches.TrueForAll(match => match.IsOriginal))
+        if (SavedRowMatcher.IsOriginal(matches))
             return CommitOutcome.NotCommitted;
         return matches.TrueForAll(match => match.Conflicts.Rows.Count == 0) ? CommitOutcome.Committed : CommitOutcome.Unknown;
     }

@@ -6,6 +6,7 @@ internal static class GeneratedValueMasker
     /// <summary>
     /// Replaces each new value that the other execution did not write to the same column. This applies only to times, UUIDs, columns with a
     /// generating default, copies of those values, and rows that triggers insert. Any other difference remains, and fails the comparison.
+    /// A time keeps its value after the placeholder.
     /// </summary>
     internal static List<TableChange> Mask(IEnumerable<TableChange> changes, IEnumerable<TableChange> other)
     {
@@ -15,23 +16,36 @@ internal static class GeneratedValueMasker
         var differing = ListNewCells(masked).Where(cell => !repeated.Contains((cell.Change.Table.Name, cell.Column, cell.Value))).ToList();
         var generated = differing.Where(CanBeGenerated).Select(cell => cell.Value).ToHashSet();
         foreach (var cell in differing.Where(cell => generated.Contains(cell.Value)))
-            cell.Row.New![cell.Column] = RowChange.Generated;
+            cell.Row.New![cell.Column] = RowChange.Generated + (cell.Definition.IsTime ? cell.Value : "");
         return masked;
     }
 
     /// <summary>Returns whether the change writes times that are rounded, so that two executions in a row could get the same one.</summary>
-    internal static bool HasRoundedTimes(IEnumerable<TableChange> changes) => ListNewCells(changes).Any(
-        cell => cell.Change.Table.Columns[cell.Column] is { IsTime: true } column && column.Type.AsSpan().ContainsAny('0', '1', '2'));
+    internal static bool HasRoundedTimes(IEnumerable<TableChange> changes) =>
+        ListNewCells(changes).Any(cell => cell.Definition.IsTime && (cell.Definition.Type.AsSpan().ContainsAny('0', '1', '2') || IsTruncated(cell)));
 
-    private static bool CanBeGenerated(Cell cell) => (cell.Change.IsIndirect && cell.Row.Old is null)
-        || cell.Change.Table.Columns[cell.Column] is { IsTime: true } or { HasGenerator: true } or { Type: "uuid" };
+    /// <summary>Returns whether a time could be the clock's, truncated to seconds and moved by whole minutes.</summary>
+    private static bool IsTruncated(Cell cell)
+    {
+        var second = cell.Change.Clock.Start / TimeSpan.TicksPerSecond * TimeSpan.TicksPerSecond;
+        var distance = (GeneratedTimes.ParseTicks(cell.Value) - second) % TimeSpan.TicksPerMinute;
+        return distance is 0 or TimeSpan.TicksPerSecond or TimeSpan.TicksPerSecond - TimeSpan.TicksPerMinute;
+    }
 
-    private static IEnumerable<Cell> ListNewCells(IEnumerable<TableChange> changes) =>
+    private static bool CanBeGenerated(Cell cell) => cell.IsInsertedIndirectly
+        || cell.Definition is { IsTime: true } or { HasGenerator: true } or { Type: "uuid" };
+
+    internal static IEnumerable<Cell> ListNewCells(IEnumerable<TableChange> changes) =>
         from change in changes
         from row in change.Rows
         from column in change.Table.Positions
         where row.New?[column] is not null && row.HasChanged(column)
         select new Cell(change, row, column, row.New![column]!);
 
-    private readonly record struct Cell(TableChange Change, RowChange Row, int Column, string Value);
+    internal readonly record struct Cell(TableChange Change, RowChange Row, int Column, string Value)
+    {
+        internal RowColumn Definition => Change.Table.Columns[Column];
+
+        internal bool IsInsertedIndirectly => Row is { IsDerived: true, Old: null };
+    }
 }

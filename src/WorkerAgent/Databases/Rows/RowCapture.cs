@@ -54,9 +54,11 @@ internal sealed class RowCapture(RowTransaction transaction)
         }
 
         await CollectAsync(keys);
-        var named = prepared.SelectMany(statement => statement.Targets).Select(table => table.Root).ToHashSet();
-        var changes = (await ListChangesAsync()).ConvertAll(change => change with { IsIndirect = !named.Contains(change.Table.Root) });
-        return changes.Sum(change => change.Rows.Count) <= MaxRows ? changes : throw RowChangeException.ForTooManyRows();
+        var clock = await transaction.ReadClockAsync();
+        var changes = (await ListChangesAsync()).ConvertAll(change => change with { Clock = clock });
+        if (changes.Sum(change => change.Rows.Count) > MaxRows)
+            throw RowChangeException.ForTooManyRows();
+        return await RowOriginClassifier.ClassifyAsync(transaction.Writer, changes, prepared, keys);
     }
 
     /// <summary>Makes the current rows the state that later changes are compared with.</summary>

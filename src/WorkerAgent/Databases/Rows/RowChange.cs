@@ -13,11 +13,20 @@ internal sealed record RowChange(string?[]? Old, string?[]? New)
     /// <summary>The location of the old version.</summary>
     internal string? OldId { get; init; }
 
+    /// <summary>Whether a trigger or function made the change. Changes by a statement or its foreign keys are direct.</summary>
+    public bool IsDerived { get; init; }
+
+    /// <summary>Whether this edit of an undo replaces a value that was written after the saved change.</summary>
+    internal bool IsOverwriting { get; init; }
+
     internal bool IsUpdate => Old is not null && New is not null;
 
     internal bool IsEmpty => Old.AsSpan().SequenceEqual(New) && (Old is null) == (New is null);
 
     internal IEnumerable<string?[]> Sides => new[] { Old, New }.OfType<string?[]>();
+
+    /// <summary>Returns whether a value starts with the placeholder, which a sample can follow.</summary>
+    internal static bool IsGenerated(string? value) => value is ['\0', ..];
 
     /// <summary>Returns a text that is equal for two rows exactly if these columns are.</summary>
     internal static string Format(string?[]? row, IEnumerable<int> columns) =>

@@ -30,7 +30,9 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
     internal string ComputeHash(string text) => Convert.ToHexStringLower(HMACSHA256.HashData(_key.Span, Encoding.UTF8.GetBytes(text)));
 
     /// <summary>Shows a preview, and returns its result with the value that approvals are bound to.</summary>
-    internal async Task<StepExecutionResult> CompletePreviewAsync(List<TableChange> changes, List<TableChange> conflicts, List<string> warnings)
+    /// <param name="computeDigest">Returns the digest of the effect and of the given output.</param>
+    internal async Task<StepExecutionResult> CompletePreviewAsync(
+        List<TableChange> changes, List<TableChange> conflicts, List<string> warnings, Func<string, string> computeDigest)
     {
         // The preview that is repeated before the step must not take the place of the step's own result.
         if (!_step.IsPreview)
@@ -43,7 +45,7 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
         var text = (changes.Count == 0 ? "no changes\n" : FormatCounts(changes)) + string.Concat(warnings.Select(warning => warning + "\n"));
         var shown = await context.Invocation.WriteOutputAsync(text);
         var tables = changes.SelectMany(change => new[] { change.Table.Name, change.Table.Root }).Select(RowTable.RemoveSchema);
-        var effect = SqlEffect.Format(ComputeHash(text + TableChange.FormatEffect(changes)), changes.Sum(change => change.Rows.Count), tables);
+        var effect = SqlEffect.Format(computeDigest(text), changes.Sum(change => change.Rows.Count), tables);
         return new()
         {
             Outcome = StepOutcome.Succeeded,
@@ -95,7 +97,7 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
         var table = change.Table;
         var columns = table.Positions.Where(column => change.IsIdentifying(column) || change.Rows.Any(row => row.HasChanged(column))).ToList();
         var names = columns.Select(column =>
-            table.Columns[column].Name + (change.Rows.Any(row => row.New?[column] == RowChange.Generated) ? " " + GeneratedLabel : ""));
+            table.Columns[column].Name + (change.Rows.Any(row => RowChange.IsGenerated(row.New?[column])) ? " " + GeneratedLabel : ""));
         context.Results.StartTable(title, names.Prepend("±").Select(name => new SqlResultColumn(name, "text")));
         var key = table.FindPositions(table.Key);
         var ordered = change.Rows.Select(row => (Row: row, Key: RowChange.Format(row.Old ?? row.New, key)))
@@ -109,6 +111,6 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
         return true;
 
         async ValueTask<bool> TryAddAsync(string sign, string?[]? values) => values is null || await context.Results.TryAddRowAsync(
-            [sign, .. columns.Select(column => values[column] == RowChange.Generated ? GeneratedLabel : values[column])]);
+            [sign, .. columns.Select(column => values[column] == RowChange.Generated ? GeneratedLabel : values[column]?.TrimStart('\0'))]);
     }
 }

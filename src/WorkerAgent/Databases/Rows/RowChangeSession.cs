@@ -6,12 +6,16 @@ using Npgsql;
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 
 /// <summary>The rows that statements would change.</summary>
-/// <param name="Changes">The changes, with generated values masked.</param>
-/// <param name="Sample">The unmasked changes of one execution.</param>
-internal sealed record RowPreview(List<TableChange> Changes, List<TableChange> Sample, UndoExemptions Exemptions) : IChangePreview
+/// <param name="Sample">The changes of one execution.</param>
+/// <param name="Repetition">Those of a later one.</param>
+internal sealed record RowPreview(List<TableChange> Sample, IReadOnlyList<TableChange> Repetition, UndoExemptions Exemptions) : IChangePreview
 {
-    internal bool Matches(IEnumerable<TableChange> changes) =>
-        TableChange.FormatEffect(GeneratedValueMasker.Mask(changes, Sample)) == TableChange.FormatEffect(Changes);
+    /// <summary>The changes for approvers, with generated values masked and generated times labeled.</summary>
+    internal List<TableChange> Changes { get; } = GeneratedValueMasker.Mask(Sample, Repetition);
+
+    internal GeneratedTimes Times { get; } = GeneratedTimes.FromChanges(Sample, Repetition);
+
+    internal bool Matches(IReadOnlyList<TableChange> changes) => GeneratedTimes.FromChanges(changes, Sample).Follows(Times);
 }
 
 /// <summary>Previews, commits and undoes changes to rows on two connections. No transaction stays open between calls.</summary>
@@ -40,7 +44,7 @@ internal sealed class RowChangeSession(
             var second = rehearsesUndo
                 ? await RehearseAsync(statements)
                 : new(await RunTransactionAsync(capture => capture.RunAsync(statements)), new());
-            var preview = new RowPreview(GeneratedValueMasker.Mask(sample, second.Changes), sample, second.Exemptions);
+            var preview = new RowPreview(sample, second.Changes, second.Exemptions);
             if (preview.Matches(second.Changes))
                 return preview;
         }
@@ -57,7 +61,7 @@ internal sealed class RowChangeSession(
             throw RowChangeException.ForTooManyBytes();
         try
         {
-            var undo = await new RowUndoer(capture, saved).UndoAsync();
+            var undo = await new RowUndoer(capture, saved, isRehearsal: true).UndoAsync();
             return undo.Conflicts is [var conflict, ..]
                 ? throw new RowChangeException($"the change cannot be undone without changing other rows of {conflict.Table.Name}")
                 : saved with { Exemptions = undo.Exemptions };
@@ -95,7 +99,7 @@ internal sealed class RowChangeSession(
         {
             var undos = new List<RowUndo>();
             foreach (var saved in committed)
-                undos.Add(await new RowUndoer(capture, saved).UndoAsync());
+                undos.Add(await new RowUndoer(capture, await RowOriginClassifier.UpgradeAsync(capture.Transaction.Writer, saved)).UndoAsync());
             if (!confirm(undos))
                 return (undos, null);
             var exemptions = undos.LastOrDefault()?.Exemptions ?? new();

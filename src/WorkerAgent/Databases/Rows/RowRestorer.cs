@@ -46,7 +46,10 @@ internal sealed class RowRestorer(DatabaseStepContext context, RowChangeSession 
         var warnings = undos.SelectMany(undo => undo.Exemptions.FormatWarnings()).Distinct().ToList();
         if (conflicts.Count > 0)
             warnings.Insert(0, $"Warning: {RowChangeReporter.FormatConflicts(conflicts)}. Approving restores anyway.");
-        var result = await _reporter.CompletePreviewAsync(ListChanges(undos), conflicts, warnings);
+        var changes = ListChanges(undos);
+        var computed = changes.Where(change => change.Rows.Any(row => row.IsDerived)).Select(change => change.Table.Root).Distinct();
+        warnings.AddRange(computed.Select(table => $"Triggers compute values in {table} when the undo runs, so those can differ from this preview."));
+        var result = await _reporter.CompletePreviewAsync(changes, conflicts, warnings, text => _reporter.ComputeHash(text + FormatEffect(undos)));
         return result with { Preview = new UndoPreview(records, Describe(undos)) };
     }
 
@@ -67,10 +70,14 @@ internal sealed class RowRestorer(DatabaseStepContext context, RowChangeSession 
 
     private static List<TableChange> ListConflicts(List<RowUndo> undos) => [.. undos.SelectMany(undo => undo.Conflicts)];
 
+    /// <summary>Omits what triggers compute, or a busy total would invalidate every approval.</summary>
+    private static string FormatEffect(List<RowUndo> undos) =>
+        TableChange.FormatEffect(ListChanges(undos).Select(change => change.Filter(row => !row.IsDerived)));
+
     /// <summary>Identifies what an undo overwrites, without values.</summary>
     private string Describe(List<RowUndo> undos)
     {
-        var hash = _reporter.ComputeHash(RowChangeReporter.FormatConflicts(ListConflicts(undos)) + TableChange.FormatEffect(ListChanges(undos)));
+        var hash = _reporter.ComputeHash(RowChangeReporter.FormatConflicts(ListConflicts(undos)) + FormatEffect(undos));
         return RowChangeReporter.FormatCounts(ListChanges(undos))
             + $"To see the values (hash {hash[..16]}), run 'cavra run result {_step.SavedObjects!.Session} --step {_step.Planned!.Number} --rollback'.\n";
     }

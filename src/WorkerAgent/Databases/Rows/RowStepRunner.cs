@@ -46,7 +46,23 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
         var previewed = _step.PreviewedStep ?? _step.LaterSteps.First(later => later.Preview?.PreviewStepId == _step.Planned!.StepId);
         var preview = await session.PreviewAsync(context.Statements, rehearsesUndo: previewed.Rollback is { Automatic: true });
         CheckRowLimit(preview.Changes);
-        return await _reporter.CompletePreviewAsync(preview.Changes, [], [.. preview.Exemptions.FormatWarnings()]) with { Preview = preview };
+        var warnings = preview.Exemptions.FormatWarnings().ToList();
+        var result = await _reporter.CompletePreviewAsync(preview.Changes, [], warnings, text => ComputeDigest(text, preview.Times));
+        return result with { Preview = preview };
+    }
+
+    /// <summary>A repeated preview keeps the approved digest if only time has passed.</summary>
+    private string ComputeDigest(string text, GeneratedTimes times)
+    {
+        var hash = _reporter.ComputeHash(text + times.Effect);
+        if (_step.PreviewedStep is { Preview: { } preview } step)
+        {
+            var approved = step.Values.First(value => value.Name == preview.Found).Value.Split(';')[0];
+            if (approved.StartsWith(hash, StringComparison.Ordinal) && times.FollowsStamp(approved[hash.Length..], _reporter.ComputeHash))
+                return approved;
+        }
+
+        return hash + times.FormatStamp(_reporter.ComputeHash);
     }
 
     private async Task<StepExecutionResult> ApplyAsync()
@@ -94,7 +110,7 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
 
     private void CheckRowLimit(IEnumerable<TableChange> changes)
     {
-        var rows = changes.Where(change => !change.IsIndirect).Sum(change => change.Rows.Count);
+        var rows = changes.Where(change => !change.IsIndirect).Sum(change => change.Rows.Count(row => !row.IsDerived));
         if (rows > context.Database.MaxRows)
             throw new RowChangeException($"the SQL changes {RowChangeReporter.FormatCount(rows)}, but max_rows is {context.Database.MaxRows}");
     }

@@ -32,5 +32,7 @@ internal sealed record RowTable(string Name, string Root, RowColumn[] Columns, s
         return name[(dot + 1)..] is ['"', .. var quoted, '"'] ? quoted.Replace("\"\"", "\"", StringComparison.Ordinal) : name[(dot + 1)..];
     }
 
+    internal string FormatKey(string?[] row) => RowChange.Format(row, FindPositions(Key));
+
     internal int[] FindPositions(IEnumerable<string> names) => [.. names.Select(name => Array.FindIndex(Columns, column => column.Name == name))];
 }

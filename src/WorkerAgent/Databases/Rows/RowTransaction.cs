@@ -18,6 +18,7 @@ internal sealed class RowTransaction(RowConnection writer, RowConnection observe
     private const string BeginSql = "BEGIN ISOLATION LEVEL REPEATABLE READ";
 
     private bool _hasEnded;
+    private long _zoneOffset;
 
     internal RowConnection Writer => writer;
 
@@ -47,12 +48,21 @@ internal sealed class RowTransaction(RowConnection writer, RowConnection observe
             {BeginSql}; SET TRANSACTION SNAPSHOT '{snapshot}'; {limits};
             SET LOCAL idle_in_transaction_session_timeout = '{Math.Max(seconds, 10)}s';
             SET LOCAL standard_conforming_strings = on;
-            SELECT concat_ws(' ', pg_current_xact_id(), pg_current_xact_id()::xid, (mxid_age('1')::bigint + 1) & 4294967295)
+            SELECT concat_ws(' ', pg_current_xact_id(), pg_current_xact_id()::xid, (mxid_age('1')::bigint + 1) & 4294967295,
+                extract(timezone FROM now())::int)
             """))!.Split(' ');
         Id = ids[0];
+        _zoneOffset = long.Parse(ids[3], CultureInfo.InvariantCulture) * TimeSpan.TicksPerSecond;
         // If another transaction has locked the row too, xmax is a multixact ID.
         RemovedCondition = $"xmax <> '0' AND (age(xmax) BETWEEN -{MaxLaterTransactions} AND age('{ids[1]}'::xid) "
             + $"OR mxid_age(xmax) BETWEEN 1 AND mxid_age('{ids[2]}'))";
+    }
+
+    internal async Task<ExecutionClock> ReadClockAsync()
+    {
+        var rows = await writer.QueryAsync($"SELECT {ExecutionClock.FormatTicksSql("now()")}, {ExecutionClock.FormatTicksSql("clock_timestamp()")}");
+        var ticks = Array.ConvertAll(rows[0], value => long.Parse(value!, CultureInfo.InvariantCulture));
+        return new(ticks[0], ticks[1], _zoneOffset);
     }
 
     /// <inheritdoc cref="RowConnection.TryCommitAsync"/>

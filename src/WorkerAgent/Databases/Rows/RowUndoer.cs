@@ -1,60 +1,53 @@
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 
 /// <summary>What an undo did in its transaction.</summary>
-/// <param name="Changes">The rows that it changed, with the values that triggers set masked.</param>
+/// <param name="Changes">The rows that it changed, with exempt columns masked. Those left to triggers are marked as derived.</param>
 /// <param name="Conflicts">What others did to the saved rows since, and the rows that they made depend on them.</param>
 internal sealed record RowUndo(List<TableChange> Changes, List<TableChange> Conflicts, UndoExemptions Exemptions);
 
 /// <summary>
-/// Reverses a saved change in an open transaction, whether or not there are conflicts. The undo fires triggers and cascades too, so it is
-/// captured, and repaired until the rows are as intended.
+/// Reverses the direct rows of a saved change in an open transaction, whether or not there are conflicts, and keeps what triggers compute from
+/// that. It repairs only what triggers also failed to reverse in the rehearsal, and never deletes a row that a trigger added.
 /// </summary>
-internal sealed class RowUndoer(RowCapture capture, SavedRows saved)
+internal sealed class RowUndoer(RowCapture capture, SavedRows saved, bool isRehearsal = false)
 {
     private const int MaxRepairs = 5;
 
     private readonly UndoExemptions _exemptions = saved.Exemptions.Copy();
-    private Dictionary<string, TableChange> _plan = [];
+    private readonly RowConnection _writer = capture.Transaction.Writer;
 
-    /// <summary>Changes to other rows that follow from a foreign key. They cannot be repaired, so they are conflicts.</summary>
-    private List<TableChange> _sideEffects = [];
+    /// <summary>The tables whose derived rows are being repaired.</summary>
+    private readonly HashSet<string> _repairing = [];
+
+    private UndoPlan _plan = null!;
 
     internal async Task<RowUndo> UndoAsync()
     {
-        var matches = await SavedRowMatcher.MatchAsync(capture.Transaction.Writer, capture.Transaction.Tables, saved);
-        if (matches.TrueForAll(match => match.IsOriginal))
+        var matches = await SavedRowMatcher.MatchAsync(_writer, capture.Transaction.Tables, saved);
+        await MovedRowDetector.ThrowIfMovedAsync(_writer, matches, _exemptions);
+        if (SavedRowMatcher.IsOriginal(matches))
             return new([], [], _exemptions);
 
-        _plan = matches.ToDictionary(match => match.Edits.Table.Name, match => match.Edits);
+        _plan = new(capture, matches.ConvertAll(match => match.Edits), _exemptions);
         await capture.SetCheckpointAsync();
-        await WriteAsync([.. _plan.Values.Where(edit => !MayBeHistory(edit))]);
-        var others = (await capture.ListChangesAsync()).ConvertAll(SelectUnplannedRows);
-        if (others.Exists(change => change.Rows.Any(row => IsCascade(change.Table, row))))
-            _sideEffects = others;
+        await WriteAsync(_plan.Edits.ConvertAll(edit => edit.Filter(row => !row.IsDerived)));
+        var dependents = await AcceptDependentsAsync();
         await RepairAsync();
+        // Deleted rows come first, because their triggers may restore the other tables.
+        await RepairDerivedRowsAsync(table => _plan.ListEdits(table).Exists(row => row is { IsDerived: true, Old: null }));
+        await RepairDerivedRowsAsync(_ => true);
+        dependents.AddRange(await AcceptDependentsAsync());
+        await CheckKeptRowsAsync();
 
-        var dependents = _sideEffects.Select(change => change with
-        {
-            Rows = [.. change.Rows.Where(row => IsCascade(change.Table, row)).Select(row => new RowChange(null, row.Old))],
-        });
-        var conflicts = matches.Select(match => match.Conflicts).Concat(dependents);
-        return new(DescribeChanges(), [.. conflicts.Where(change => change.Rows.Count > 0)], _exemptions);
+        var added = dependents.Select(change => change with { Rows = [.. change.Rows.Select(row => new RowChange(null, row.Old))] });
+        var conflicts = matches.Select(match => match.Conflicts).Concat(added).Where(change => change.Rows.Count > 0);
+        return new(DescribeChanges(await capture.ListChangesAsync(), dependents), [.. conflicts], _exemptions);
     }
 
-    private static bool IsCascade(RowTable table, RowChange row) =>
-        row.New is null || (row.IsUpdate && table.FindPositions(table.ForeignKeys.SelectMany(key => key.Columns)).Any(row.HasChanged));
+    private static string?[]? Mask(string?[]? row, Func<int, bool> isMasked) =>
+        row?.Select((value, column) => isMasked(column) ? RowChange.Generated : value).ToArray();
 
-    /// <summary>Returns whether triggers only inserted into the table, and its rows could stay without violating a foreign key.</summary>
-    private bool MayBeHistory(TableChange edit) => edit.IsIndirect && edit.Deleted == edit.Rows.Count
-        && !edit.Table.ForeignKeys.Any(key => _plan.Values.Any(parent => parent.Table.Root == key.Parent && parent.Deleted > 0));
-
-    private bool IsHistory(RowTable table) => _exemptions.HistoryTables.Contains(table.Root);
-
-    private TableChange SelectUnplannedRows(TableChange change)
-    {
-        var planned = (_plan.GetValueOrDefault(change.Table.Name)?.Rows ?? []).Select(row => row.OldId).ToHashSet();
-        return change with { Rows = [.. change.Rows.Where(row => row.OldId is not null && !planned.Contains(row.OldId))] };
-    }
+    private bool IsRestored(RowTable table, RowChange row) => !row.IsDerived || (_repairing.Contains(table.Root) && row.New is not null);
 
     private async Task WriteAsync(List<TableChange> edits)
     {
@@ -66,6 +59,67 @@ internal sealed class RowUndoer(RowCapture capture, SavedRows saved)
         await capture.CollectAsync(edits.SelectMany(edit => edit.Rows.SelectMany(row => row.Sides), (edit, row) => (edit.Table, row)));
     }
 
+    /// <summary>Adds cascades to other rows to the plan, and returns them. Throws if one deletes a row that a trigger added.</summary>
+    private async Task<List<TableChange>> AcceptDependentsAsync()
+    {
+        var effects = await capture.ListChangesAsync();
+        var dependents = _plan.SelectDependents(effects);
+        var erased = RowOriginClassifier.ListCascades(effects).Select(pair => pair.Child).Where(row => row.New is null).ToHashSet();
+        foreach (var change in effects)
+        {
+            var added = _plan.ListEdits(change.Table).Where(row => row is { IsDerived: true, New: null }).Select(row => row.OldId).ToHashSet();
+            if (change.Rows.Any(row => erased.Contains(row) && added.Contains(row.OldId)))
+                throw RowChangeException.ForTriggerRows(change.Table);
+        }
+
+        foreach (var table in dependents.Where(change => change.Rows.Any(erased.Contains)).Select(change => change.Table))
+        {
+            var triggers = await TriggerCatalog.ReadAsync(_writer, effects);
+            if (_exemptions.HistoryTables.Contains(table.Root) || triggers.MayInsertInto(table.Root))
+                throw RowChangeException.ForTriggerRows(table);
+        }
+
+        _plan.Edits.AddRange(dependents);
+        return dependents;
+    }
+
+    private async Task RepairDerivedRowsAsync(Predicate<RowTable> isSelected)
+    {
+        var tables = _plan.ListTables().FindAll(isSelected);
+        await ClassifyAsync(tables);
+        foreach (var table in tables.Where(table => _exemptions.RepairedTables.Contains(table.Root)))
+        {
+            if (_plan.ListEdits(table).Exists(row => row is { IsDerived: true, IsOverwriting: true, New: not null }))
+                throw RowChangeException.ForComputedValues(table);
+            _repairing.Add(table.Root);
+        }
+
+        await RepairAsync();
+    }
+
+    private async Task ClassifyAsync(List<RowTable> tables)
+    {
+        if (saved.Exemptions.RepairedColumns is not null || tables.Count == 0)
+            return;
+        var classifier = new TriggerEffectClassifier(_plan, await capture.ListChangesAsync(), _exemptions, isRehearsal);
+        _exemptions.RepairedTables.UnionWith(tables.Where(classifier.NeedsRepair).Select(table => table.Root));
+    }
+
+    /// <summary>A total must not be restored while the rows that it counts stay.</summary>
+    private async Task CheckKeptRowsAsync()
+    {
+        if (_repairing.Count == 0)
+            return;
+        // The repairs have fired further triggers.
+        await RepairDerivedRowsAsync(_ => true);
+        var triggers = await TriggerCatalog.ReadAsync(_writer, _plan.Edits);
+        foreach (var table in _plan.ListTables().Where(table => _repairing.Contains(table.Root)))
+        {
+            if (_exemptions.HistoryTables.Concat(_exemptions.GrowingTables).Any(log => triggers.MayComputeFrom(table.Root, log)))
+                throw RowChangeException.ForComputedValues(table);
+        }
+    }
+
     private async Task RepairAsync()
     {
         for (var round = 0; ListRepairs() is [var first, ..] repairs; round++)
@@ -75,6 +129,25 @@ internal sealed class RowUndoer(RowCapture capture, SavedRows saved)
             await WriteAsync(repairs);
             foreach (var remaining in ListRepairs())
                 ExemptTriggerColumns(remaining, repairs.Find(repair => repair.Table.Name == remaining.Table.Name), isRepeated: round > 1);
+            repairs.ForEach(CheckRepair);
+        }
+    }
+
+    /// <summary>Throws if a repair has replaced a value that a trigger may have computed from later changes.</summary>
+    private void CheckRepair(TableChange repair)
+    {
+        var table = repair.Table;
+        var isOverwriting = _plan.CreateMatcher(table, row => row.IsOverwriting);
+        foreach (var column in _exemptions.ListRestoredColumns(table))
+        {
+            var rows = repair.Rows.Where(row => row.HasChanged(column)).ToList();
+            if (rows.Count == 0)
+                continue;
+            var name = UndoExemptions.FormatColumn(table, column);
+            var isExpected = table.Columns[column].IsTime || saved.Exemptions.RepairedColumns?.Contains(name) != false;
+            if (!isExpected || rows.Any(isOverwriting))
+                throw RowChangeException.ForComputedValues(table);
+            _exemptions.RepairedColumns!.Add(name);
         }
     }
 
@@ -94,55 +167,29 @@ internal sealed class RowUndoer(RowCapture capture, SavedRows saved)
             select UndoExemptions.FormatColumn(table, column));
     }
 
-    private List<TableChange> ListRepairs()
+    private List<TableChange> ListRepairs() =>
+    [
+        .. _plan.ListTables().Select(table => new TableChange(table, _plan.Compare(table).FindAll(row => IsRestored(table, row))))
+            .Where(repair => repair.Rows.Count > 0),
+    ];
+
+    /// <summary>Describes the undo. Only the values of derived rows would differ if it were repeated.</summary>
+    private List<TableChange> DescribeChanges(List<TableChange> effects, List<TableChange> dependents)
     {
-        var tables = _plan.Values.Select(edit => edit.Table).Concat(capture.Trackers.Values.Select(tracker => tracker.Table))
-            .DistinctBy(table => table.Name).ToList();
-        foreach (var table in tables)
+        var cascaded = dependents.SelectMany(change => change.Rows).ToHashSet();
+        var changes = new List<TableChange>();
+        foreach (var table in _plan.ListTables().Where(table => !_exemptions.HistoryTables.Contains(table.Root)))
         {
-            var isAppended = capture.Trackers.GetValueOrDefault(table.Name) is { Removed.Count: 0, Written.Count: > 0 };
-            if ((isAppended || (!table.CanDelete && _plan.ContainsKey(table.Name)))
-                && _plan.Values.Where(edit => edit.Table.Root == table.Root).All(MayBeHistory))
-                _exemptions.HistoryTables.Add(table.Root);
+            var exempt = table.Positions.Where(column => _exemptions.TriggerColumns.Contains(UndoExemptions.FormatColumn(table, column))).ToList();
+            var isRestored = _plan.CreateMatcher(table, row => IsRestored(table, row));
+            var restored = _plan.ListEdits(table).Where(row => IsRestored(table, row)).Select(row =>
+                new RowChange(row.Old, Mask(row.New, column => table.Columns[column].IsTime && row.HasChanged(column) && cascaded.Contains(row))));
+            var computed = TableChange.ListRows(effects, table).Where(row => !isRestored(row)).Select(row => row with { IsDerived = true });
+            var rows = restored.Concat(computed)
+                .Select(row => row with { Old = Mask(row.Old, exempt.Contains), New = Mask(row.New, exempt.Contains) });
+            changes.Add(new(table, [.. rows.Where(row => !row.IsEmpty)]));
         }
 
-        return [.. tables.Where(table => !IsHistory(table)).Select(CompareWithPlan).Where(repair => repair.Rows.Count > 0)];
-    }
-
-    /// <summary>Returns the edits that would bring planned rows to their targets, and every other row back to what it was.</summary>
-    private TableChange CompareWithPlan(RowTable table)
-    {
-        var planned = _plan.Values.Concat(_sideEffects).Where(edit => edit.Table.Name == table.Name).SelectMany(edit => edit.Rows).ToList();
-        var tracker = capture.Trackers.GetValueOrDefault(table.Name);
-        var removed = tracker?.Removed ?? [];
-        var actual = planned.Where(row => row.Old is not null).Select(row => new RowVersion(row.OldId!, row.Old!))
-            .ExceptBy(removed.Select(version => version.Id), version => version.Id).Concat(tracker?.Written ?? []);
-        var intended = removed.ExceptBy(planned.Select(row => row.OldId), version => version.Id).Select(version => version.Values)
-            .Concat(planned.Select(row => row.New).OfType<string?[]>());
-        var replacements = actual.Select(version => new RowChange(version.Values, null) { OldId = version.Id })
-            .Concat(intended.Select(values => new RowChange(null, values)));
-        var differences = RowChange.Pair(replacements, _exemptions.ListRestoredColumns(table)).FindAll(row => !row.IsUpdate);
-        return new(table, table.Key.Length == 0 ? differences : RowChange.Pair(differences, table.FindPositions(table.Key)));
-    }
-
-    /// <summary>Describes the undo without the values that would differ if it were repeated.</summary>
-    private List<TableChange> DescribeChanges()
-    {
-        var sideEffects = _sideEffects.Select(change => change with
-        {
-            Rows = [.. change.Rows.Select(row => row with { New = Mask(row.New, i => change.Table.Columns[i].IsTime && row.HasChanged(i)) })],
-        });
-        var changes = _plan.Values.Where(edit => !IsHistory(edit.Table)).Concat(sideEffects).GroupBy(edit => edit.Table.Name).Select(group =>
-        {
-            var table = group.First().Table;
-            var exempt = table.Positions.Where(column => _exemptions.TriggerColumns.Contains(UndoExemptions.FormatColumn(table, column))).ToList();
-            var rows = group.SelectMany(edit => edit.Rows)
-                .Select(row => new RowChange(Mask(row.Old, exempt.Contains), Mask(row.New, exempt.Contains)));
-            return new TableChange(table, [.. rows.Where(row => !row.IsEmpty)]);
-        });
-        return [.. changes.Where(change => change.Rows.Count > 0)];
-
-        static string?[]? Mask(string?[]? row, Func<int, bool> isMasked) =>
-            row?.Select((value, column) => isMasked(column) ? RowChange.Generated : value).ToArray();
+        return changes.FindAll(change => change.Rows.Count > 0);
     }
 }

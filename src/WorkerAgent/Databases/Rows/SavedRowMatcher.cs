@@ -4,9 +4,16 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 
 /// <summary>How a table's current rows relate to a saved change.</summary>
 /// <param name="Edits">From each current row to the row that an undo must leave.</param>
-/// <param name="Conflicts">From each row that the change left to the current row, where they differ.</param>
+/// <param name="Conflicts">From each direct row that the change left to the current row, where they differ.</param>
 /// <param name="IsOriginal">Whether all rows are as they were before the change.</param>
-internal sealed record TableMatch(TableChange Edits, TableChange Conflicts, bool IsOriginal);
+internal sealed record TableMatch(TableChange Edits, TableChange Conflicts, bool IsOriginal)
+{
+    /// <summary>Whether the undo writes none of the rows itself.</summary>
+    internal required bool IsLeftToTriggers { get; init; }
+
+    /// <summary>The locations of the rows that match either side of the change.</summary>
+    internal required List<string> FoundIds { get; init; }
+}
 
 /// <summary>Finds the current versions of saved rows: by key or, in a table without one, by their values.</summary>
 internal static class SavedRowMatcher
@@ -35,28 +42,59 @@ internal static class SavedRowMatcher
         foreach (var change in saved.RestoredChanges)
         {
             var table = await tables.ReadAsync(change.Table.Name);
-            if (!table.Columns.Select(column => column.Name).SequenceEqual(change.Table.Columns.Select(column => column.Name))
-                || !table.Key.SequenceEqual(change.Table.Key))
-                throw new RowChangeException($"the columns or the key of {table.Name} have changed, so its rows cannot be restored automatically");
+            CheckDefinition(table, change.Table);
             var columns = saved.Exemptions.ListRestoredColumns(table);
             var current = await ReadRowsAsync(connection, change with { Table = table }, columns);
             var pairs = change.Rows.Zip(FindVersions(change, current, columns), (row, version) => (Row: row, Version: version)).ToList();
-            var conflicts = pairs.Select(pair => new RowChange(pair.Row.New, pair.Version?.Values))
+            var conflicts = pairs.Where(pair => !pair.Row.IsDerived).Select(pair => new RowChange(pair.Row.New, pair.Version?.Values))
                 .Where(row => RowChange.Format(row.Old, columns) != RowChange.Format(row.New, columns));
+            var edits = pairs.Select(pair => Reverse(pair.Row, pair.Version, columns)).Where(row => row.Sides.Any());
             matches.Add(new(
-                change with { Table = table, Rows = [.. pairs.Select(pair => Reverse(pair.Row, pair.Version)).Where(row => row.Sides.Any())] },
+                change with { Table = table, Rows = [.. edits] },
                 new(table, [.. conflicts]),
-                ComputeHash(current.Select(version => version.Values), columns) == saved.OriginalHashes.GetValueOrDefault(table.Name)));
+                ComputeHash(current.Select(version => version.Values), columns) == saved.OriginalHashes.GetValueOrDefault(table.Name))
+            {
+                IsLeftToTriggers = change.Rows.All(row => row.IsDerived) && !saved.Exemptions.RepairedTables.Contains(table.Root),
+                FoundIds = current.ConvertAll(version => version.Id),
+            });
         }
 
         return matches;
     }
 
+    /// <summary>Returns whether the change is not in effect. What triggers compute may have moved on.</summary>
+    internal static bool IsOriginal(List<TableMatch> matches)
+    {
+        var hasRestoredRows = matches.Exists(match => !match.IsLeftToTriggers);
+        return matches.TrueForAll(match => match.IsOriginal || (hasRestoredRows && match.IsLeftToTriggers));
+    }
+
+    private static void CheckDefinition(RowTable table, RowTable saved)
+    {
+        if (!table.Columns.Select(column => column.Name).SequenceEqual(saved.Columns.Select(column => column.Name))
+            || !table.Key.SequenceEqual(saved.Key))
+            throw new RowChangeException($"the columns or the key of {table.Name} have changed, so its rows cannot be restored automatically");
+        if (table.Root != saved.Root)
+            throw new RowChangeException($"{table.Name} was attached or detached as a partition, so its rows cannot be restored automatically");
+        foreach (var (column, old) in table.Columns.Zip(saved.Columns))
+        {
+            if (column.Type != old.Type)
+                throw new RowChangeException(
+                    $"the type of {table.Name}.{column.Name} has changed from {old.Type} to {column.Type}, so its rows cannot be restored automatically");
+        }
+    }
+
     /// <summary>Reverts only the columns that the change wrote, so that later edits to other columns survive.</summary>
-    private static RowChange Reverse(RowChange row, RowVersion? current)
+    private static RowChange Reverse(RowChange row, RowVersion? current, int[] columns)
     {
         var target = row.Old?.Select((value, column) => current is null || row.HasChanged(column) ? value : current.Values[column]);
-        return new(current?.Values, target?.ToArray()) { OldId = current?.Id };
+        var written = Array.FindAll(columns, row.HasChanged);
+        return new(current?.Values, target?.ToArray())
+        {
+            OldId = current?.Id,
+            IsDerived = row.IsDerived,
+            IsOverwriting = RowChange.Format(row.New, written) != RowChange.Format(current?.Values, written),
+        };
     }
 
     private static RowVersion?[] FindVersions(TableChange change, List<RowVersion> current, int[] columns)

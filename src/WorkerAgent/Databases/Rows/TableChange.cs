@@ -3,8 +3,10 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 /// <summary>The changed rows of one table.</summary>
 internal sealed record TableChange(RowTable Table, IReadOnlyList<RowChange> Rows)
 {
-    /// <summary>Whether no statement names the table, so that a trigger, function or foreign key changed it.</summary>
+    /// <summary>Whether no statement names the table or one that it inherits from, so that a trigger, function or foreign key changed it.</summary>
     internal bool IsIndirect { get; init; }
+
+    internal ExecutionClock Clock { get; init; }
 
     internal int Deleted => Rows.Count(row => row.New is null);
 
@@ -17,6 +19,11 @@ internal sealed record TableChange(RowTable Table, IReadOnlyList<RowChange> Rows
     /// </summary>
     internal static string FormatEffect(IEnumerable<TableChange> changes) =>
         string.Join('\n', changes.Select(change => change.FormatEffect()).Order(StringComparer.Ordinal));
+
+    internal static List<RowChange> ListRows(IEnumerable<TableChange> changes, RowTable table) =>
+        [.. changes.Where(change => change.Table.Name == table.Name).SelectMany(change => change.Rows)];
+
+    internal TableChange Filter(Func<RowChange, bool> isIncluded) => this with { Rows = [.. Rows.Where(isIncluded)] };
 
     /// <summary>Returns whether the column identifies a row. Without a key, every column does.</summary>
     internal bool IsIdentifying(int column) => Table.Key.Length == 0 || Table.Key.Contains(Table.Columns[column].Name);

@@ -9,16 +9,32 @@ internal sealed record UndoExemptions
     /// <summary>Columns that a trigger sets on every write, such as <c>updated_at</c>, as <c>schema.table.column</c>.</summary>
     public HashSet<string> TriggerColumns { get; init; } = [];
 
+    /// <summary>Other tables in which the rows that triggers add stay.</summary>
+    public HashSet<string> GrowingTables { get; set; } = [];
+
+    /// <summary>Tables whose triggers do not reverse their own effect, so that the undo restores derived rows too.</summary>
+    public HashSet<string> RepairedTables { get; set; } = [];
+
+    /// <summary>The columns that the rehearsal had to write after triggers. Null before it, and in records of earlier releases.</summary>
+    public HashSet<string>? RepairedColumns { get; init; }
+
     internal static string FormatColumn(RowTable table, int column) => $"{table.Root}.{table.Columns[column].Name}";
 
     /// <summary>Returns the columns that an undo writes and compares.</summary>
     internal int[] ListRestoredColumns(RowTable table) =>
         [.. table.Positions.Where(column => !table.Columns[column].IsComputed && !TriggerColumns.Contains(FormatColumn(table, column)))];
 
-    internal UndoExemptions Copy() => new() { HistoryTables = [.. HistoryTables], TriggerColumns = [.. TriggerColumns] };
+    internal UndoExemptions Copy() => new()
+    {
+        HistoryTables = [.. HistoryTables],
+        TriggerColumns = [.. TriggerColumns],
+        GrowingTables = [.. GrowingTables],
+        RepairedTables = [.. RepairedTables],
+        RepairedColumns = [.. RepairedColumns ?? []],
+    };
 
     internal IEnumerable<string> FormatWarnings() =>
-        HistoryTables.Select(table => $"Warning: an undo keeps the rows that triggers add to {table}.")
+        HistoryTables.Union(GrowingTables).Select(table => $"Warning: an undo keeps the rows that triggers add to {table}.")
             .Concat(TriggerColumns.Select(column => $"Warning: an undo does not restore {column}, because a trigger sets it."))
             .Order(StringComparer.Ordinal);
 }

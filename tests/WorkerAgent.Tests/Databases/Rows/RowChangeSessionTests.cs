@@ -14,7 +14,7 @@ public sealed class RowServerFixture : IAsyncLifetime
 }
 
 [Trait("Tier", "Slow")]
-public sealed class RowChangeSessionTests(RowServerFixture fixture) : IClassFixture<RowServerFixture>, IAsyncLifetime
+public sealed partial class RowChangeSessionTests(RowServerFixture fixture) : IClassFixture<RowServerFixture>, IAsyncLifetime
 {
     private const string Original = "(1,new,10) (2,new,20) (1,1)";
     private const string Pay = "UPDATE orders SET status = 'paid' WHERE id = 1";

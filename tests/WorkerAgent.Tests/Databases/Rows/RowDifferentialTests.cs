@@ -88,17 +88,17 @@ public sealed class RowDifferentialTests(ITestOutputHelper output)
             where side.Values is not null
             let cells = change.Table.Columns.Zip(side.Values).Where(cell => cell.Second is not null)
             select new DecodedRow(change.Table.Name, side.Sign, cells.ToDictionary(cell => cell.First.Name, cell => cell.Second!))).ToList();
-        var generated = rows.SelectMany(row => row.Values.Where(v => v.Value == RowChange.Generated).Select(v => (row.Table, v.Key))).ToHashSet();
+        var generated = rows.SelectMany(row => row.Values.Where(v => RowChange.IsGenerated(v.Value)).Select(v => (row.Table, v.Key))).ToHashSet();
         generated.Select(column => column.Key).ShouldBeSubsetOf(["id", "up", "touched", "made", "at", "port"], context);
         LogicalDecodingOracle.Summarize(rows, IsGenerated).ShouldBe(LogicalDecodingOracle.Summarize(decoded, IsGenerated), context);
 
         bool IsGenerated(string table, string column) => generated.Contains((table, column));
     }
 
-    /// <summary>Reads the scripts' rows. An undo leaves the audit log, and the column that a trigger sets.</summary>
+    /// <summary>Reads the scripts' rows. An undo leaves the audit log, and the time and the counter that triggers set.</summary>
     private static Task<string?> ReadContentsAsync(NpgsqlConnection owner, bool isAfterUndo)
     {
-        var row = isAfterUndo ? "jsonb_populate_record(t, '{\"touched\": null}')" : "t";
+        var row = isAfterUndo ? "jsonb_populate_record(t, '{\"touched\": null, \"edits\": null}')" : "t";
         var queries = RowScriptGenerator.Tables.Append("derived").Select(table => $"SELECT concat(tableoid::regclass, {row}) FROM {table} t WHERE n < 1000")
             .Append($"SELECT t::text FROM audit t WHERE NOT {isAfterUndo}");
         return ExecuteAsync(owner, $"SELECT string_agg(r, E'\\n' ORDER BY r) FROM ({string.Join(" UNION ALL ", queries)}) s(r)");

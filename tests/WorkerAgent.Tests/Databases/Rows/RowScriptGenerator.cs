@@ -56,7 +56,7 @@ internal sealed class RowScriptGenerator
             CREATE TABLE heap ({data});
             CREATE TABLE parted (id serial, {data} {Pick("", ", PRIMARY KEY (id, n)")}) PARTITION BY RANGE (n);
             CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (5); CREATE TABLE high PARTITION OF parted DEFAULT;
-            CREATE TABLE base (id serial PRIMARY KEY, {data}); CREATE TABLE derived (extra int DEFAULT 7) INHERITS (base);
+            CREATE TABLE base (id serial PRIMARY KEY, {data}, edits int DEFAULT 0); CREATE TABLE derived (extra int DEFAULT 7) INHERITS (base);
             CREATE TABLE audit (id bigserial PRIMARY KEY, at timestamptz DEFAULT clock_timestamp(), port int DEFAULT inet_client_port(), entry text);
             CREATE VIEW shown AS SELECT * FROM parent WHERE n % 2 = 0;
             {string.Concat(Tables.Append("derived").Select(table => $"INSERT INTO {table} (n, a, \"B b\") VALUES {CreateRows()};"))}
@@ -69,7 +69,7 @@ internal sealed class RowScriptGenerator
             {CreateTrigger("tally", "AFTER INSERT OR DELETE ON child",
                 "UPDATE parent SET children = children + CASE TG_OP WHEN 'INSERT' THEN 1 ELSE -1 END WHERE id = coalesce(NEW.up, OLD.up);")}
             {CreateTrigger("nested", "AFTER UPDATE ON heap",
-                "BEGIN UPDATE base SET v = v + 1 WHERE n = NEW.n; PERFORM 1 / (NEW.n % 2); EXCEPTION WHEN division_by_zero THEN END;")}
+                "BEGIN UPDATE base SET edits = edits + 1 WHERE n = NEW.n; PERFORM 1 / (NEW.n % 2); EXCEPTION WHEN division_by_zero THEN END;")}
             """;
     }
 

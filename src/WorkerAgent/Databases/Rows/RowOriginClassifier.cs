@@ -1,0 +1,93 @@
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>Separates the rows that triggers changed from those that statements and their foreign keys changed.</summary>
+internal static class RowOriginClassifier
+{
+    // A statement also reaches inheriting tables, and the tables behind a view with INSTEAD OF triggers.
+    private const string ReachedTablesSql = """
+        WITH RECURSIVE reached(id) AS (
+            SELECT $1::regclass::oid
+            UNION
+            SELECT next FROM reached, LATERAL (
+                SELECT inhrelid FROM pg_inherits WHERE inhparent = id
+                UNION ALL
+                SELECT refobjid FROM pg_rewrite r JOIN pg_depend ON classid = r.tableoid AND objid = r.oid
+                WHERE ev_class = id AND ev_type = '1' AND refclassid = 'pg_class'::regclass) n(next))
+        SELECT (pg_identify_object('pg_class'::regclass, id, 0)).identity FROM reached
+        """;
+
+    /// <param name="keys">The keys that the statements returned.</param>
+    internal static async Task<List<TableChange>> ClassifyAsync(
+        RowConnection connection, List<TableChange> changes, List<RowStatement> statements, List<(RowTable Table, string?[] Row)> keys)
+    {
+        var reach = new Dictionary<string, List<string>>();
+        foreach (var name in statements.SelectMany(statement => statement.Targets).Select(table => table.Name).Distinct())
+            reach[name] = await connection.QueryColumnAsync(ReachedTablesSql, name);
+        return IncludeCascades(changes.ConvertAll(change =>
+        {
+            var table = change.Table;
+            var writers = statements.FindAll(statement => statement.Targets.Exists(target => reach[target.Name].Contains(table.Name)));
+            if (writers.Count == 0)
+                return MarkDerived(change, _ => true) with { IsIndirect = true };
+            if (!writers.TrueForAll(statement => ReturnsComparableKeys(statement, table)))
+                return change;
+            var returned = keys.Where(key => key.Table.Root == table.Root).Select(key => key.Table.FormatKey(key.Row)).ToHashSet();
+            return MarkDerived(change, row => !row.Sides.Any(side => returned.Contains(table.FormatKey(side))));
+        }));
+    }
+
+    /// <summary>Classifies a record of an earlier release, which did not save the origin of its rows.</summary>
+    internal static async Task<SavedRows> UpgradeAsync(RowConnection connection, SavedRows saved)
+    {
+        if (saved.Exemptions.RepairedColumns is not null)
+            return saved;
+        var changes = saved.RestoredChanges.ToList();
+        var triggers = await TriggerCatalog.ReadAsync(connection, changes);
+        var derived = changes.Select(change => change.Table.Root).Distinct().Where(triggers.MayWriteTo).ToHashSet();
+        if (changes.TrueForAll(change => derived.Contains(change.Table.Root)))
+            return saved;
+        return saved with { Changes = IncludeCascades(changes.ConvertAll(change => MarkDerived(change, _ => derived.Contains(change.Table.Root)))) };
+    }
+
+    /// <summary>Pairs the rows that lost a referenced key with the rows that lost their reference to it.</summary>
+    internal static IEnumerable<(RowChange Parent, RowChange Child)> ListCascades(List<TableChange> changes) =>
+        from child in changes
+        from key in child.Table.ForeignKeys
+        from parent in changes
+        where key.Parent == parent.Table.Name || key.Parent == parent.Table.Root
+        from pair in ListLostValues(parent, key.ParentColumns).Join(
+            ListLostValues(child, key.Columns), lost => lost.Value, lost => lost.Value, (first, second) => (first.Row, second.Row))
+        select pair;
+
+    private static IEnumerable<(RowChange Row, string Value)> ListLostValues(TableChange change, string[] names)
+    {
+        var columns = change.Table.FindPositions(names);
+        return change.Rows.Where(row => columns.All(column => row.Old?[column] is not null) && columns.Any(row.HasChanged))
+            .Select(row => (row, RowChange.Format(row.Old, columns)));
+    }
+
+    /// <summary>The text of some types depends on settings that differ between the statement and the capture.</summary>
+    private static bool ReturnsComparableKeys(RowStatement statement, RowTable table) =>
+        statement.ReturnsKeys && statement.Targets[0].Root == table.Root && table.Key.Length > 0 && statement.Targets[0].Key.SequenceEqual(table.Key)
+        && table.FindPositions(table.Key).Select(column => table.Columns[column].Type.Split('(')[0])
+            .All(type => type is "smallint" or "integer" or "bigint" or "numeric" or "uuid" or "text" or "character varying");
+
+    private static TableChange MarkDerived(TableChange change, Func<RowChange, bool> isDerived) =>
+        change with { Rows = [.. change.Rows.Select(row => row with { IsDerived = isDerived(row) })] };
+
+    /// <summary>Rows that a foreign key ties to a direct row can only be restored together with it.</summary>
+    private static List<TableChange> IncludeCascades(List<TableChange> changes)
+    {
+        var related = ListCascades(changes).SelectMany(pair => new[] { (From: pair.Parent, To: pair.Child), (From: pair.Child, To: pair.Parent) })
+            .ToLookup(link => link.From, link => link.To);
+        var direct = changes.SelectMany(change => change.Rows).Where(row => !row.IsDerived).ToHashSet();
+        var pending = new Queue<RowChange>(direct);
+        while (pending.TryDequeue(out var row))
+        {
+            foreach (var next in related[row].Where(direct.Add))
+                pending.Enqueue(next);
+        }
+
+        return changes.ConvertAll(change => MarkDerived(change, row => !direct.Contains(row)));
+    }
+}
