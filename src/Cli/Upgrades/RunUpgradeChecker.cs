@@ -26,7 +26,7 @@ internal sealed partial class RunUpgradeChecker(CavraClient client, UpgradePlann
         var stored = isCommand ? RunbookVersion.Empty
             : await client.Runbooks[run.RunbookId].GetAsync(new() { Version = run.RunbookVersion }, cancellationToken);
         var runbook = isCommand
-            ? AdHocRunbookBuilder.BuildRunbook(ReadCommand(run.Inputs), out _)
+            ? AdHocRunbookBuilder.BuildRunbook(ReadCommand(run.Inputs), out _, (int)clusterFormat)
             : RunbookLoader.LoadStored(stored.Runbook.ToJsonString()).Runbook;
         var inputs = isCommand ? ImmutableSortedDictionary<string, string>.Empty : PlannerInputConverter.ReadInputs(run.Inputs);
         if (runbook is null || planner.PlanRun(runbook, run, inputs).Plan is not { } plan)

@@ -45,6 +45,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     private readonly List<(string Kind, string Detail)> _opaque = [];
     private readonly HashSet<string> _functions = new(StringComparer.Ordinal);
     private int _depth;
+    private bool _isInBash;
 
     // Whether to leave constant variables unresolved.
     private bool _isAsWritten;
@@ -107,13 +108,15 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         }
 
         AddProgram("/bin/sh", [], CommandOrigin.StepShell);
-        AddScript(script, ShellScriptParser.SupportsBashSyntax(interpreter?.Program));
+        AddScript(AdHocScript.ToAnalyzedText(script), ShellScriptParser.SupportsBashSyntax(interpreter?.Program));
     }
 
     private void AddScript(string script, bool isBash = false, ImmutableHashSet<string>? inherited = null)
     {
         var parsed = ShellScriptParser.Parse(script, isBash);
         ReportUnsafeVariables(parsed.AssignedValues.Select(a => a.Name));
+        if (AdHocScript.HasHeader(script))
+            ReportEvaluatedText(parsed);
         _functions.UnionWith(parsed.Functions);
         if (parsed.Error is not null)
             ReportOpaque(OpaqueCommandKinds.Unreadable, parsed.Error);
@@ -124,6 +127,8 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         // A nested script may inherit functions and variables that the proof does not see.
         var proofs = _isAsWritten || _depth > 0 ? null : new ProvenReadFinder(script, isBash, isOnHosts, tools, usesKubeProxy);
         var outerProof = _proof;
+        var wasInBash = _isInBash;
+        _isInBash = isBash;
         foreach (var (index, command) in parsed.Commands.Index())
         {
             foreach (var target in command.Writes)
@@ -141,6 +146,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
 
         _environment = environment;
         _proof = outerProof;
+        _isInBash = wasInBash;
     }
 
     private void AddWrite(ShellWord target) => (_isInVariant ? _variants : _commands).Add(new AnalyzedCommand
@@ -248,7 +254,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         else if ((program == "jobs" && HasOption(arguments, 'x')) || (program is "mapfile" or "readarray" && HasOption(arguments, 'C')))
             ReportOpaque(OpaqueCommandKinds.HiddenScript, $"{program} runs a command that policy cannot inspect");
         else if (program == "trap" && arguments.Count > 1)
-            AddScriptFromWord(arguments[0], inherited: functions);
+            AddScriptFromWord(arguments[0], _isInBash, functions);
         else if (isOnHosts && BecomeInvocation.IsSudoOrDoas(program) && BecomeInvocation.Parse(program, arguments) is { } become)
             AddBecomeCommand(become, arguments, origin);
         else if (WrapperCommandSyntax.FindByProgram(program) is { } wrapper)

@@ -17,6 +17,15 @@ internal sealed class ShellScriptParseState
     /// <summary>Whether to parse the script as bash. A POSIX shell treats <c>[[</c> as a program and <c>((</c> as two subshells.</summary>
     public bool IsBash { get; init; }
 
+    /// <summary>The first construct that <c>sh</c> rejects or reads differently, or null.</summary>
+    public string? BashSyntax { get; set; }
+
+    /// <summary>Whether the script uses <c>${name@P}</c>.</summary>
+    public bool ExpandsPrompt { get; set; }
+
+    /// <summary>The long forms of the outermost script's shorthands. Null if they are not collected.</summary>
+    public List<(int Start, int End, string Text)>? LongForms { get; init; }
+
     public List<ScriptCommand> Commands { get; } = [];
 
     public HashSet<string> Functions { get; } = new(StringComparer.Ordinal);

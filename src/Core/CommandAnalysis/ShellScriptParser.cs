@@ -17,6 +17,8 @@ internal static class ShellScriptParser
     /// <summary>The pseudo program name for <c>((...))</c>, whose operands bash evaluates as arithmetic.</summary>
     public const string ArithmeticPseudoProgram = "(( ))";
 
+    private const int MaxExpandedLength = 64 * 1024;
+
     /// <summary>Returns whether the named shell supports <c>[[</c> and <c>((</c>.</summary>
     public static bool SupportsBashSyntax(string? program) => program is "bash" or "rbash" or "zsh" or "ksh" or "mksh";
 
@@ -27,7 +29,31 @@ internal static class ShellScriptParser
         // The reader treats a carriage return as whitespace but a shell does not, so the block structure is unreliable if the script has
         // one.
         var commands = state.Tracker.ResolveScopes(state.Commands, isParsed: error is null && !script.Contains('\r', StringComparison.Ordinal));
-        return new ParsedScript(commands, state.Functions, error) { AssignedValues = state.AssignedValues, Flow = state.Flow };
+        return new ParsedScript(commands, state.Functions, error)
+        {
+            AssignedValues = state.AssignedValues,
+            Flow = state.Flow,
+            BashSyntax = state.BashSyntax,
+            ExpandsPrompt = state.ExpandsPrompt,
+        };
+    }
+
+    /// <summary>Returns an equivalent bash script with brace expansions, <c>|&amp;</c> and <c>&gt;&amp; FILE</c> written out.</summary>
+    public static string ExpandBashShorthands(string script)
+    {
+        var state = new ShellScriptParseState { IsBash = true, LongForms = [] };
+        // The reader ends a word at a carriage return, but bash does not.
+        if (script.Contains('\r', StringComparison.Ordinal) || ReadScriptOrGetError(script, state) is not null)
+            return script;
+        var expanded = new StringBuilder();
+        var copied = 0;
+        foreach (var (start, end, text) in state.LongForms.OrderBy(form => form.Start))
+        {
+            expanded.Append(script, copied, start - copied).Append(text);
+            copied = end;
+        }
+
+        return expanded.Length > MaxExpandedLength ? script : expanded + script[copied..];
     }
 
     /// <summary>

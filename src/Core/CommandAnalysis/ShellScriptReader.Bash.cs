@@ -3,6 +3,47 @@ namespace Cavra.Actors.CommandAnalysis;
 /// <summary>Parses bash extensions: <c>[[ ]]</c>, <c>(( ))</c>, arrays and <c>$'...'</c>.</summary>
 internal sealed partial class ShellScriptReader
 {
+    private bool IsAtText(string text) => _text.AsSpan(_position).StartsWith(text, StringComparison.Ordinal);
+
+    private void RecordShorthand(string syntax, int start, int end, string longForm)
+    {
+        _state.BashSyntax ??= syntax;
+        if (_isOutermost && _state.UnsafeContextDepth == 0)
+            _state.LongForms?.Add((start, end, longForm));
+    }
+
+    private void RecordBraceExpansion(ScriptCommandBuilder command, int start, ShellWord argument)
+    {
+        if (_state.LongForms is null || !argument.Splits || !argument.Text.Contains('{', StringComparison.Ordinal))
+            return;
+        // Written out, the words would be assignments, or the last one could be the descriptor of a redirection.
+        if (command.Words is [] or [{ Text: "declare" or "typeset" or "local" or "readonly" or "export" }, ..] || IsAtText("<") || IsAtText(">"))
+            return;
+        if (BraceExpander.Expand(_text[start.._position]) is { } words)
+            RecordShorthand("{a,b}", start, _position, string.Join(' ', words));
+    }
+
+    /// <summary>Reads <c>&lt;(...)</c> or <c>&gt;(...)</c> if it starts at the current position.</summary>
+    private bool TryReadProcessSubstitution()
+    {
+        if (!IsAtText("<(") && !IsAtText(">("))
+            return false;
+        _state.BashSyntax ??= $"{_text[_position]}(...)";
+        _position += 2;
+        ReadCommands(CommandListTerminator.Parenthesis);
+        return true;
+    }
+
+    /// <param name="parameter">The text between <c>${</c> and <c>}</c>.</param>
+    private void RecordBashParameter(string parameter)
+    {
+        if (_state.IsBash && parameter is [' ' or '\t' or '\n' or '|', ..])
+            throw new ShellScriptSyntaxException("it uses ${ command; }; write $(command)");
+        if (BashFeatureFinder.IsBashParameter(parameter))
+            _state.BashSyntax ??= $"${{{ExtractVariableName(parameter)}...}}";
+        _state.ExpandsPrompt |= parameter.EndsWith("@P", StringComparison.Ordinal) && BashFeatureFinder.IsBashParameter(parameter);
+    }
+
     private bool IsAtBashTest() =>
         _text.AsSpan(_position).StartsWith("[[", StringComparison.Ordinal)
             && (_position + 2 == _text.Length || _text[_position + 2] is ' ' or '\t' or '\n' or '\\');
@@ -11,16 +52,19 @@ internal sealed partial class ShellScriptReader
     private void ReadBashTest(ScriptCommandBuilder command)
     {
         _position += 2;
+        _state.BashSyntax ??= "[[ ... ]]";
         command.Words.Add(new ShellWord(ShellScriptParser.TestPseudoProgram));
         while (SkipBlanks() && _text[_position] != ';')
         {
             if (_text.AsSpan(_position).StartsWith("]]", StringComparison.Ordinal)
-                && (_position + 2 == _text.Length || _text[_position + 2] is ' ' or '\t' or '\r' or '\n' or ';' or '&' or '|' or ')'))
+                && (_position + 2 == _text.Length || _text[_position + 2] is ' ' or '\t' or '\r' or '\n' or ';' or '&' or '|' or ')' or '<' or '>'))
             {
                 _position += 2;
                 return;
             }
 
+            if (TryReadProcessSubstitution())
+                continue;
             var start = _position;
             var word = ReadWord(out _);
             if (_position > start)
@@ -35,6 +79,7 @@ internal sealed partial class ShellScriptReader
     /// <summary>Reads the elements of <c>name=(...)</c>, starting after the opening parenthesis.</summary>
     private List<ShellWord> ReadArrayElements(string name)
     {
+        _state.BashSyntax ??= "name=(...)";
         var elements = new List<ShellWord>();
         while (SkipBlanks())
         {
@@ -126,6 +171,7 @@ internal sealed partial class ShellScriptReader
     /// <summary>Reads <c>$'...'</c> starting at the opening quote and decodes bash escape sequences.</summary>
     private void ReadAnsiCQuotes(ShellWordBuilder word)
     {
+        _state.BashSyntax ??= "$'...'";
         var text = new StringBuilder();
         for (_position++; _position < _text.Length && _text[_position] != '\''; _position++)
         {
@@ -152,6 +198,8 @@ internal sealed partial class ShellScriptReader
         'e' or 'E' => "\x1b",
         'f' => "\f",
         'v' => "\v",
+        'x' or 'c' when IsAtText("x{") || IsAtText("c'") || IsAtText("c\\") =>
+            throw new ShellScriptSyntaxException("it uses an unusual escape sequence in $'...'"),
         'x' => DecodeNumericEscape(1, 2, 16),
         'u' => DecodeNumericEscape(1, 4, 16),
         'U' => DecodeNumericEscape(1, 8, 16),
@@ -174,6 +222,8 @@ internal sealed partial class ShellScriptReader
         foreach (var digit in _text.AsSpan(start, end - start))
             value = (value * radix) + int.Parse([digit], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         _position = end - 1;
+        if (radix == 8)
+            value &= byte.MaxValue;
         return Rune.IsValid((int)Math.Min(value, int.MaxValue)) ? new Rune((int)value).ToString() : "?";
     }
 

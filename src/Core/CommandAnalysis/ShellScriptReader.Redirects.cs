@@ -4,38 +4,47 @@ internal sealed partial class ShellScriptReader
 {
     private bool IsAtRedirect()
     {
-        var position = _position;
-        while (position < _text.Length && char.IsAsciiDigit(_text[position]))
-            position++;
+        var position = _position + GetDescriptorLength();
         return position < _text.Length && _text[position] is '<' or '>';
+    }
+
+    /// <summary>Measures what may precede a redirection operator: digits, and in bash also <c>&amp;</c> or <c>{name}</c>.</summary>
+    private int GetDescriptorLength()
+    {
+        if (_state.IsBash && IsAtText("&>"))
+            return 1;
+        var rest = _text.AsSpan(_position);
+        if (_state.IsBash && rest[0] == '{' && rest.IndexOfAny('}', ' ', '\n') is > 0 and var end && rest[end] == '}')
+            return IsValidVariableName(rest[1..end]) ? end + 1 : 0;
+        return Math.Max(0, rest.IndexOfAnyExceptInRange('0', '9'));
     }
 
     private void ReadRedirect(ScriptCommandBuilder command)
     {
-        while (char.IsAsciiDigit(_text[_position]))
-            _position++;
-        var operation = ReadRedirectOperator();
-        if (operation is "<(" or ">(")
+        var start = _position;
+        _position += GetDescriptorLength();
+        var descriptor = _text[start.._position];
+        if (descriptor == "&" || descriptor.Length > 1)
+            _state.BashSyntax ??= descriptor + _text[_position];
+        if (TryReadProcessSubstitution())
         {
-            ReadCommands(CommandListTerminator.Parenthesis);
             command.Words.Add(new ShellWord("", Dynamic: true));
             return;
         }
 
+        var operation = ReadRedirectOperator();
         SkipBlanks();
-        if (operation is "<" or ">" or ">>" && _position + 1 < _text.Length && _text[_position] is '<' or '>' && _text[_position + 1] == '(')
-        {
-            // Handle process substitution as a redirection target, as in `done < <(find ...)`.
-            _position += 2;
-            ReadCommands(CommandListTerminator.Parenthesis);
+        // Handle process substitution as a redirection target, as in `done < <(find ...)`.
+        if (operation is "<" or ">" or ">>" && TryReadProcessSubstitution())
             return;
-        }
 
         // Templates are unsafe in a here-document delimiter: a value could end the document early and turn the remaining lines into
         // commands.
         _state.UnsafeContextDepth += operation is "<<" or "<<-" ? 1 : 0;
         var word = ReadWord(out var quotedFrom);
         _state.UnsafeContextDepth -= operation is "<<" or "<<-" ? 1 : 0;
+        if (operation == ">&" && descriptor is "" or "1")
+            RecordOutputDuplication(start, start + descriptor.Length + operation.Length, word);
         switch (operation)
         {
             case "<<" or "<<-":
@@ -45,6 +54,7 @@ internal sealed partial class ShellScriptReader
             case "<":
                 break;
             case "<<<":
+                _state.BashSyntax ??= "<<<";
                 command.Input = word;
                 break;
             case ">&" or "<&" when word.Text is "-" || word.Text.All(char.IsAsciiDigit):
@@ -55,9 +65,18 @@ internal sealed partial class ShellScriptReader
         }
     }
 
+    /// <summary>In bash, <c>&gt;&amp;</c> writes to a file unless its target is a descriptor.</summary>
+    private void RecordOutputDuplication(int start, int end, ShellWord target)
+    {
+        if (!target.Text.TrimEnd('-').All(char.IsAsciiDigit))
+            RecordShorthand(">& FILE", start, end, " &>");
+        else if (target.Dynamic && _isOutermost)
+            _state.LongForms?.Add((start, end, " &>"));
+    }
+
     private string ReadRedirectOperator()
     {
-        ReadOnlySpan<string> operators = ["<<<", "<<-", "<<", "<&", "<>", "<(", ">>", ">&", ">|", ">(", "<", ">"];
+        ReadOnlySpan<string> operators = ["<<<", "<<-", "<<", "<&", "<>", ">>", ">&", ">|", "<", ">"];
         foreach (var operation in operators)
         {
             if (!_text.AsSpan(_position).StartsWith(operation, StringComparison.Ordinal))

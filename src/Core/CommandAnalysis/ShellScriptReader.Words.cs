@@ -18,6 +18,7 @@ internal sealed partial class ShellScriptReader
         var start = _position;
         var quoteOffset = -1;
         var braces = default(BraceExpansionDetector);
+        StringBuilder? braced = null;
         while (_position < _text.Length)
         {
             var c = _text[_position];
@@ -26,11 +27,15 @@ internal sealed partial class ShellScriptReader
             if (quoteOffset < 0 && c is '\\' or '\'' or '"')
                 quoteOffset = _position - start;
             braces.AddUnquoted([c]);
+            if (c == '{' || braced is not null)
+                (braced ??= new()).Append(c);
             ReadWordPiece(word, c);
         }
 
         quotedFrom = quoteOffset;
         var raw = _text.AsSpan(start, _position - start);
+        if (braces.IsFound && BashFeatureFinder.HasBraceExpansion(braced!.ToString()))
+            _state.BashSyntax ??= "{a,b}";
         // Brace expansion is not POSIX, but shells that support it produce several words. A leading tilde produces one word, like
         // `"$HOME"`.
         if (braces.IsFound || (!_isOutermost && HasBracesInNestedQuotes(raw)))
@@ -161,6 +166,8 @@ internal sealed partial class ShellScriptReader
     private void ReadExpansion(ShellWordBuilder word, bool quoted)
     {
         var next = _position + 1 < _text.Length ? _text[_position + 1] : '\0';
+        if (next == '[' || (IsAtText("$(<") && !IsAtText("$(<<")))
+            _state.BashSyntax ??= next == '[' ? "$[...]" : "$(<FILE)";
         switch (next)
         {
             case '(' when IsArithmeticStart(_position + 2):
@@ -182,6 +189,7 @@ internal sealed partial class ShellScriptReader
             case '\'' when !quoted:
                 throw new ShellScriptSyntaxException("it uses $'...' quoting, which requires bash; start the script with #!/bin/bash");
             case '"' when !quoted:
+                _state.BashSyntax ??= "$\"...\"";
                 _position++;
                 ReadDoubleQuotes(word);
                 word.MarkPattern(splits: false);
@@ -216,6 +224,8 @@ internal sealed partial class ShellScriptReader
 
     private void AppendVariable(ShellWordBuilder word, string name, bool quoted)
     {
+        if (BashFeatureFinder.IsBashVariable(name) && !_state.AssignedValues.Exists(assigned => assigned.Name == name))
+            _state.BashSyntax ??= "$" + name;
         if (quoted && _state.ReservedVariables.TryGetValue(name, out var value))
             word.Text.Append(value);
         else if (_state.Constants?.GetValueOrDefault(name) is { } constant && (quoted || ConstantVariableFinder.IsSingleWord(constant)))
@@ -250,7 +260,7 @@ internal sealed partial class ShellScriptReader
                 ReadExpansionWithDepthLimit(inner, quoted);
             else if (_text[_position] == '`')
                 ReadBackquotes(inner, quoted);
-            else
+            else if (quoted || !_state.IsBash || !TryReadProcessSubstitution())
                 inner.Text.Append(_text[_position++]);
         }
 
@@ -258,6 +268,7 @@ internal sealed partial class ShellScriptReader
         if (_position >= _text.Length)
             throw new ShellScriptSyntaxException("a brace is not closed");
         var name = _text[start.._position];
+        RecordBashParameter(name);
         var content = inner.Build(0, 0);
         if (HasBracesInNestedQuotes(_text.AsSpan(start, _position + 1 - start)))
             word.MarkPattern(splits: true);
@@ -314,6 +325,8 @@ internal sealed partial class ShellScriptReader
             name = name[..subscript];
         if (!IsValidVariableName(name) || (quotedFrom >= 0 && quotedFrom < name.Length))
             return false;
+        if (name.Length < equalsIndex)
+            _state.BashSyntax ??= subscript > 0 ? "name[...]=" : "name+=";
         if (subscript > 0)
             MarkTemplatesUnsafe(start + subscript, start + equalsIndex);
         List<ShellWord>? elements = null;

@@ -62,7 +62,7 @@ internal sealed partial class ShellScriptReader
                 return;
             }
 
-            if (c is '\n' or ';' or '&' or '|')
+            if (c is '\n' or ';' or '&' or '|' && !IsAtRedirect())
             {
                 if (ReadSeparator(command, end))
                     return;
@@ -116,6 +116,8 @@ internal sealed partial class ShellScriptReader
         _state.Tracker.RecordSeparator(c, c == next, _state.Commands.Count);
         _state.Flow.RecordSeparator(c, c == next);
         _pipedInput = piped;
+        if (c == '|' && next == '&')
+            RecordShorthand("|&", _position - 1, _position + 1, " 2>&1 |");
         if (c == '\n')
         {
             ReadHereDocuments();
@@ -124,6 +126,8 @@ internal sealed partial class ShellScriptReader
         {
             while (_position < _text.Length && _text[_position] is ';' or '&')
                 _position++;
+            if (_text[_position - 1] == '&')
+                _state.BashSyntax ??= ";&";
             return end == CommandListTerminator.CaseItem;
         }
         else if (c == next || (c == '|' && next == '&'))
@@ -150,6 +154,7 @@ internal sealed partial class ShellScriptReader
         {
             _position++;
             _state.Tracker.RecordWord();
+            _state.BashSyntax ??= "((...))";
             ReadArithmetic();
             return;
         }
@@ -190,6 +195,7 @@ internal sealed partial class ShellScriptReader
             CompleteCommand(command);
         if (command.Words.Count > 0 || command.IsLoopHeader)
         {
+            RecordBraceExpansion(command, start, word);
             command.Words.Add(word);
             return false;
         }
@@ -212,6 +218,10 @@ internal sealed partial class ShellScriptReader
         _state.Flow.RecordKeyword(word);
         _state.Tracker.RecordKeyword(word, command.HasPrefix);
         command.HasPrefix |= word is "time" or "!";
+        if (word is "select" or "coproc" or "function")
+            _state.BashSyntax ??= word;
+        if (word == "time" && _state.IsBash && SkipBlanks() && IsAtText("-p "))
+            _position += 2;
         switch (word)
         {
             case "esac" when end == CommandListTerminator.CaseItem:

@@ -108,6 +108,12 @@ internal sealed record ParsedScript(IReadOnlyList<ScriptCommand> Commands, IRead
     /// <summary>The values assigned to variables, including loop variables.</summary>
     public IReadOnlyList<(string Name, ShellWord Value)> AssignedValues { get; init; } = [];
 
+    /// <inheritdoc cref="ShellScriptParseState.BashSyntax"/>
+    public string? BashSyntax { get; init; }
+
+    /// <inheritdoc cref="ShellScriptParseState.ExpandsPrompt"/>
+    public bool ExpandsPrompt { get; init; }
+
     /// <summary>Where the script sets its variables.</summary>
     public required ShellFlowRecorder Flow { get; init; }
 }

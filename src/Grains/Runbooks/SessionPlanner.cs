@@ -80,7 +80,7 @@ internal sealed class SessionPlanner(
     {
         if (!CanSaveOnHosts && request.Command!.GetAllCommands().Any(c => c is { Rollback: AutomaticRollback.Keyword, Cluster: null }))
             return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format!.Level)] };
-        var runbook = AdHocRunbookBuilder.BuildRunbook(request.Command!, out var invalid);
+        var runbook = AdHocRunbookBuilder.BuildRunbook(request.Command!, out var invalid, format?.Level ?? FormatLevel.Newest);
         return CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow()) is { } entry
             ? await PlanRunbookAsync(request, entry, registryStamp)
             : new() { Problems = [invalid!] };

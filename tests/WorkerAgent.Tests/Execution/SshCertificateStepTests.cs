@@ -22,7 +22,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 /// Tests steps that log in with an SSH certificate, on hosts with a real sshd. The production signing code issues the certificates.
 /// </summary>
 [Trait("Tier", "Slow")]
-public sealed class SshCertificateStepTests(SandboxFixture sandbox, SshCertificateStepTests.CertificateHostsFixture hostFixture)
+public sealed partial class SshCertificateStepTests(SandboxFixture sandbox, SshCertificateStepTests.CertificateHostsFixture hostFixture)
     : IClassFixture<SandboxFixture>, IClassFixture<SshCertificateStepTests.CertificateHostsFixture>
 {
     private const string Secret = "it's \"a\" $HOME\n`id` \\ end\n";
@@ -304,10 +304,19 @@ public sealed class SshCertificateStepTests(SandboxFixture sandbox, SshCertifica
             const string TrustCaConfig = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub";
             _hosts = await SshHostFixture.StartAsync(
                 new SshHostOptions("open") { ExtraSshdConfig = TrustCaConfig, Sudoers = "deploy ALL=(ALL) NOPASSWD: ALL" },
+                new SshHostOptions("posix")
+                {
+                    ExtraSshdConfig = TrustCaConfig + "\nMatch all\nSetEnv PATH=/posix",
+                    Sudoers = "deploy ALL=(ALL) NOPASSWD: ALL",
+                    Shell = "/bin/dash",
+                },
                 new SshHostOptions("strict") { ExtraSshdConfig = TrustCaConfig + "\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u" },
                 new SshHostOptions("password") { ExtraSshdConfig = TrustCaConfig, Sudoers = "Defaults lecture=never\ndeploy ALL=(ALL) ALL", Password = Password });
             foreach (var host in _hosts.All)
                 await InstallCaKeysAsync(host.Name, Authority.PublicKey);
+            var programs = Directory.CreateDirectory(Path.Combine(_hosts["posix"].Root, "posix"));
+            foreach (var program in "sh dd sed sha256sum sleep sudo".Split())
+                File.CreateSymbolicLink(Path.Combine(programs.FullName, program), "/usr/bin/" + program);
             var principals = Path.Combine(_hosts["strict"].Root, "etc/ssh/cavra_principals");
             Directory.CreateDirectory(principals);
             await File.WriteAllTextAsync(Path.Combine(principals, "deploy"), "deploy@strict\n");

@@ -90,7 +90,7 @@ internal sealed class ReadOnlyCommandVerifier
             return new() { Commands = { only }, Statements = { new() { Command = only, IsNested = false } } };
         }
 
-        var script = command.Argv[0];
+        var script = AdHocScript.ToAnalyzedText(command.Argv[0]);
         var interpreter = ShebangInterpreter.FromScript(script);
         var isSupported = interpreter is null || interpreter.Argv switch
         {

@@ -30,7 +30,7 @@ internal sealed partial class ScriptPathResolver
     /// <exception cref="UnsupportedShellException">The script has too many possible paths to check.</exception>
     public ScriptPathResolver(StepCommand command, CommandAnalysisResult facts, string? workingDirectory, bool isOnHosts)
     {
-        _script = command.Shell ? TryParse(command.Argv[0]) : null;
+        _script = command.Shell ? TryParse(AdHocScript.ToAnalyzedText(command.Argv[0])) : null;
         _expander = _script is null ? null : new ShellWordExpander(_script, DeclaredCredentials.None);
         _placeholders = [.. facts.Commands.Where(c => c.Program == "xargs").Select(c => XargsInvocation.Parse(c.Arguments)?.Placeholder)
             .OfType<string>().Where(text => text.Length > 0).Append("{}")];

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Runbooks.Pages;
@@ -20,7 +21,7 @@ public static class AdHocRunbookBuilder
     ];
 
     /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
-    public static Runbook? BuildRunbook(AdHocCommand command, out Refusal? refusal)
+    public static Runbook? BuildRunbook(AdHocCommand command, out Refusal? refusal, int formatLevel = FormatLevel.Newest)
     {
         refusal = null;
         // Reject angle-bracket placeholders, which a shell would parse as two redirections.
@@ -30,13 +31,13 @@ public static class AdHocRunbookBuilder
         if (placeholder is not null)
             return FailValidation("command",
                 $"{placeholder} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
-        var loaded = RunbookLoader.Load(BuildRunbookJson(command), RunbookFormat.Json);
+        var loaded = RunbookLoader.Load(BuildRunbookJson(command, formatLevel), RunbookFormat.Json);
         if (loaded.Runbook is { } runbook)
             return runbook with
             {
                 RunbookId = AdHocCommand.RunbookId,
                 Steps =
-                [.. runbook.Steps.Zip(command.GetAllCommands(), RestoreForeignTemplates)]
+                [.. runbook.Steps.Zip(command.GetAllCommands(), (step, source) => RestoreForeignTemplates(step, source, formatLevel))]
             };
         var errors = loaded.Problems
             .GroupBy(p => MapToRequestField(p.Path))
@@ -68,11 +69,11 @@ public static class AdHocRunbookBuilder
         return hidden.ToString();
     }
 
-    private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command)
+    private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command, int formatLevel)
     {
-        if (InputTemplateParser.HasTemplate(command.Text)) step = step with { Command = ToStepCommand(command.Text, command) };
+        if (InputTemplateParser.HasTemplate(command.Text)) step = step with { Command = ToStepCommand(command.Text, command, formatLevel) };
         return command.Rollback is { } rollback && InputTemplateParser.HasTemplate(rollback)
-            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command) } }
+            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command, formatLevel) } }
             : step;
     }
 
@@ -112,13 +113,26 @@ public static class AdHocRunbookBuilder
         return words is null ? new() { Argv = [script], Shell = true } : new() { Argv = [.. words] };
     }
 
+    private static StepCommand ToHostCommand(string text, int formatLevel)
+    {
+        var command = ToStepCommand(text);
+        if (text.StartsWith("#!", StringComparison.Ordinal) || (!command.Shell && !BashFeatureFinder.IsBashBuiltin(command.Argv)))
+            return command;
+        if (formatLevel >= FormatLevel.Ninth)
+            return new() { Argv = [AdHocScript.Header + text.Trim()], Shell = true };
+        // An older worker cannot fall back to sh on a host without bash.
+        if (BashFeatureFinder.Find(text) is null)
+            return command;
+        return new() { Argv = ["#!/usr/bin/env bash\nset -eu\n" + text.Trim()], Shell = true };
+    }
+
     /// <summary>A notebook's block runs as it would in a terminal: in its own shell, and without stopping at the first failure.</summary>
-    private static StepCommand ToStepCommand(string text, AdHocCommand source)
+    private static StepCommand ToStepCommand(string text, AdHocCommand source, int formatLevel)
     {
         if (source.Database is not null)
             return new() { Argv = [text] };
         if (source.Block is not { } block)
-            return ToStepCommand(text);
+            return source.Hosts.IsDefaultOrEmpty ? ToStepCommand(text) : ToHostCommand(text, formatLevel);
         if (MarkdownTerminalTracker.CreateCommand(text, block.Shell) is { Shell: false } plain)
             return plain;
         var shebang = block.Shell == "sh" || text.StartsWith("#!", StringComparison.Ordinal) ? "" : $"#!/usr/bin/env {block.Shell}\n";
@@ -138,7 +152,7 @@ public static class AdHocRunbookBuilder
         command.Text.Contains("--", StringComparison.Ordinal) || command.Text.Contains('#', StringComparison.Ordinal) ? " ↵ " : " ",
         command.Text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
 
-    private static string BuildRunbookJson(AdHocCommand command)
+    private static string BuildRunbookJson(AdHocCommand command, int formatLevel)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer))
@@ -150,7 +164,7 @@ public static class AdHocRunbookBuilder
                 : "empty");
             json.WriteStartArray("steps");
             foreach (var stepCommand in command.GetAllCommands())
-                WriteStep(json, stepCommand);
+                WriteStep(json, stepCommand, formatLevel);
             json.WriteEndArray();
             json.WriteEndObject();
         }
@@ -158,11 +172,11 @@ public static class AdHocRunbookBuilder
         return Encoding.UTF8.GetString(buffer.ToArray());
     }
 
-    private static void WriteStep(Utf8JsonWriter json, AdHocCommand command)
+    private static void WriteStep(Utf8JsonWriter json, AdHocCommand command, int formatLevel)
     {
         json.WriteStartObject();
         json.WriteString("name", FormatStepName(GetTitleText(command)) is { Length: > 0 } line ? line : "empty");
-        WriteCommand(json, command.Text, command);
+        WriteCommand(json, command.Text, command, formatLevel);
         WriteOptionalString(json, "terminal", command is { Block: not null, Database: null } ? "notebook" : null);
         WriteOptionalString(json, "database", command.Database);
         if (command.MaxRows is { } maxRows)
@@ -186,7 +200,7 @@ public static class AdHocRunbookBuilder
         else if (command.Rollback is { } rollback)
         {
             json.WriteStartObject("rollback");
-            WriteCommand(json, rollback, command);
+            WriteCommand(json, rollback, command, formatLevel);
             json.WriteEndObject();
         }
 
@@ -199,7 +213,7 @@ public static class AdHocRunbookBuilder
         json.WriteEndObject();
     }
 
-    private static void WriteCommand(Utf8JsonWriter json, string text, AdHocCommand source)
+    private static void WriteCommand(Utf8JsonWriter json, string text, AdHocCommand source, int formatLevel)
     {
         if (source.Database is not null)
         {
@@ -207,7 +221,7 @@ public static class AdHocRunbookBuilder
             return;
         }
 
-        var command = ToStepCommand(HideForeignTemplates(text), source);
+        var command = ToStepCommand(HideForeignTemplates(text), source, formatLevel);
         if (command.Shell)
         {
             json.WriteString("command", command.Argv[0]);

@@ -54,7 +54,7 @@ internal static class RemoteScriptBuilder
     /// <param name="folder">The archive of the step's folder, which is one of its files, or null.</param>
     public static string BuildScript(
         StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null,
-        InputFile? folder = null, bool loadsProfile = false, bool readsInput = false)
+        InputFile? folder = null, bool loadsProfile = false, bool readsInput = false, AdHocShellScript? adHoc = null)
     {
         var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
@@ -74,10 +74,11 @@ internal static class RemoteScriptBuilder
         // Load the profile before the secrets, so that it can neither read nor override them.
         if (loadsProfile)
             script.Append(LoginProfileScript.Build(marks, hasFiles ? RemoveDirScript : ""));
+        script.Append(adHoc?.BuildCheck(hasFiles ? RemoveDirScript : ""));
         script.Append(ConnectorLaunch.SecretsMarker);
         script.Append("printf '%s\\n' ").Append(begin).Append("; printf '%s\\n' ").Append(begin).Append(" >&2\n");
         if (become is null)
-            script.Append("( ").Append(changeDirectory).Append(BuildRunCommand(command, marks, hasFiles))
+            script.Append("( ").Append(changeDirectory).Append(BuildRunCommand(command, marks, hasFiles, selectsShell: adHoc is not null))
                 .Append(readsInput ? "\n) 3<&-\ncavra_status=$?\n" : "\n) </dev/null 3<&-\ncavra_status=$?\nkill $cavra_watcher 2>/dev/null\n");
         else
             script.Append(EscalationScriptBuilder.BuildRunCommand(become, changeDirectory, QuoteArguments(command, hasFiles)));
@@ -121,12 +122,14 @@ internal static class RemoteScriptBuilder
     /// this shell, or passed to its shebang interpreter through a file descriptor. The script never appears in the process list, and is
     /// written to disk only if the step has input files.
     /// </summary>
-    private static string BuildRunCommand(StepCommand command, CommandOutputMarkers marks, bool hasFiles)
+    private static string BuildRunCommand(StepCommand command, CommandOutputMarkers marks, bool hasFiles, bool selectsShell)
     {
         Func<string, string> quote = hasFiles ? QuoteWithInputDirectory : QuoteForShell;
         if (!command.Shell)
             return "exec " + QuoteArguments(command, hasFiles);
         var script = command.Argv[0];
+        if (selectsShell && AdHocScript.HasHeader(script))
+            return AdHocShellScript.BuildRunCommand(quote(script[AdHocScript.Header.Length..]));
         if (ShebangInterpreter.FromScript(script) is not { } interpreter)
             return "eval " + quote(script);
         if (hasFiles)

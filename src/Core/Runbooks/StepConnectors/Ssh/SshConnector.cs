@@ -82,10 +82,14 @@ public sealed class SshConnector : StepConnector
         ImmutableArray<ConnectorLogin> hops = [.. host.ConnectionChain.Reverse().Select(CreateLogin)];
         // Apply the read-only restriction here, so that the worker and the server that signs the certificate build the same script.
         var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
-        var input = BuildInputScript(call with { Command = command }, become, marks);
-        var legacyBecome = become is null ? null : become with { UsesFormatLevel6 = true, InputFolder = null };
-        var legacyCommand = call.Step.EnforceReadOnly && host.Certificate ? LegacySqlClientRewriter.TryRestrict(call.Command) ?? command : command;
-        var legacyInput = host.Certificate ? BuildInputScript(call with { Command = legacyCommand }, legacyBecome, marks) : input;
+        var adHoc = AdHocShellScript.FromCall(call);
+        var input = BuildInputScript(call with { Command = command }, become, marks, adHoc);
+        var legacyInput = (host.Certificate, adHoc) switch
+        {
+            (false, _) => input,
+            (_, null) => BuildLevel6Script(call, command, become, marks),
+            _ => BuildInputScript(call with { Command = command }, become, marks),
+        };
         return new ConnectorLaunch
         {
             Argv = hops[^1].Argv,
@@ -100,7 +104,16 @@ public sealed class SshConnector : StepConnector
         };
     }
 
-    private static string BuildInputScript(ConnectorCall call, PrivilegeEscalation? become, CommandOutputMarkers marks)
+    private static string BuildLevel6Script(ConnectorCall call, StepCommand command, PrivilegeEscalation? become, CommandOutputMarkers marks)
+    {
+        var legacyBecome = become is null ? null : become with { UsesFormatLevel6 = true, InputFolder = null };
+        var legacyCommand = call.Step.EnforceReadOnly ? LegacySqlClientRewriter.TryRestrict(call.Command) ?? command : command;
+        return BuildInputScript(call with { Command = legacyCommand }, legacyBecome, marks);
+    }
+
+    /// <param name="adHoc">Null to run an ad hoc script like any other bash script, as workers before format level 9 do.</param>
+    private static string BuildInputScript(
+        ConnectorCall call, PrivilegeEscalation? become, CommandOutputMarkers marks, AdHocShellScript? adHoc = null)
     {
         var script = (become is { UsesSudoScript: true } ? SudoScriptBuilder.CreatePrelude(become) : "") + RemoteScriptBuilder.BuildScript(
             ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce),
@@ -110,7 +123,8 @@ public sealed class SshConnector : StepConnector
             become: become is { UsesShell: false } ? become : null,
             folder: StepFolder.FindArchive(call.Step),
             loadsProfile: GetRequiredHost(call).LoginProfile,
-            readsInput: call.ReadsInput);
+            readsInput: call.ReadsInput,
+            adHoc: adHoc);
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(
@@ -123,6 +137,8 @@ public sealed class SshConnector : StepConnector
     {
         var host = GetRequiredHost(call);
         var become = PrivilegeEscalation.FromCall(call);
+        if (AdHocShellScript.DetectMissingBash(call, exit) is { } missingBash)
+            return missingBash;
         if (become is not null && DetectEscalationDenial(become, call, exit) is { } refusal)
             return refusal;
         if (exit.CommandExitCode is not null || (exit.StopCause != StepStopCause.None && IsStopConfirmed(call, become, exit)))

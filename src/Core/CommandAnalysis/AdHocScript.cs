@@ -1,0 +1,20 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.CommandAnalysis;
+
+/// <summary>The script of an ad hoc command on hosts. It runs in bash, or in <c>sh</c> if the host has no bash and the script needs none.</summary>
+internal static class AdHocScript
+{
+    /// <summary>Identifies such a script. Workers before format level 9 run it as an ordinary bash script.</summary>
+    public const string Header = "#!/usr/bin/env bash\nset -eu # ad hoc command\n";
+
+    public static bool HasHeader(string script) => script.StartsWith(Header, StringComparison.Ordinal);
+
+    public static bool HasHeader(StepCommand command) => command.Shell && HasHeader(command.Argv[0]);
+
+    /// <summary>
+    /// Returns the script as policy reads it, with shorthands such as <c>f{,.bak}</c> and <c>|&amp;</c> written out. Other scripts stay
+    /// unchanged, because older workers must reach the same decisions about stored runbooks.
+    /// </summary>
+    public static string ToAnalyzedText(string script) => HasHeader(script) ? ShellScriptParser.ExpandBashShorthands(script) : script;
+}
