@@ -24,6 +24,7 @@ public sealed class UnattendedUpgradeTests : IDisposable
         for program in ApiHost Silo WorkerAgent; do ln -s cavra programs/Cavra.Actors.$program; done
         "$1/assemble" bbfbe69c 0.1.0.1069 programs machine/bbfbe69c.deb
         "$1/assemble" cba4f6c1 0.1.0.1552 programs machine/cba4f6c1.deb
+        "$1/assemble" 5cbca014 0.1.0.1844 programs machine/5cbca014.deb
         "$1/assemble" tree 9.0.0 programs machine/new.deb
         """;
 
@@ -36,7 +37,7 @@ public sealed class UnattendedUpgradeTests : IDisposable
           rm $results
         }
         describe() { (cd /etc/cavra; cksum host.env worker.env settings.json; stat -c '%U:%G %a' host.env worker.env settings.json); }
-        for release in bbfbe69c cba4f6c1; do
+        for release in bbfbe69c cba4f6c1 5cbca014; do
           for settings in edited unedited; do
             put $release
             if [ $settings = edited ]; then
@@ -82,8 +83,12 @@ public sealed class UnattendedUpgradeTests : IDisposable
         (code, output) = await shell.RunCommandAsync($"bash prepare '{Scripts}' && MACHINE_SUITE={suite} '{Scripts}/machine' machine \"$(cat job)\"");
 
         code.ShouldBe(0, output);
-        foreach (var upgrade in new[] { "bbfbe69c edited", "bbfbe69c unedited", "cba4f6c1 edited", "cba4f6c1 unedited" })
-            output.ShouldContain($"{upgrade}: sandbox starts sandbox starts active active");
+        foreach (var release in new[] { "bbfbe69c", "cba4f6c1", "5cbca014" })
+        {
+            output.ShouldContain($"{release} edited: sandbox starts sandbox starts active active");
+            output.ShouldContain($"{release} unedited: sandbox starts sandbox starts active active");
+        }
+
         output.ShouldContain("root:cavra 640 /etc/cavra/settings.json");
         output.ShouldContain("root:root 600 /etc/cavra/worker.env");
         return output;

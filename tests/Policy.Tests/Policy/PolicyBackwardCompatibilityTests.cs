@@ -10,6 +10,7 @@ public sealed class PolicyBackwardCompatibilityTests
     [InlineData("6e0db432")]
     [InlineData("bbfbe69c")]
     [InlineData("cba4f6c1")]
+    [InlineData("5cbca014")]
     public void Evaluate_EarlierReleasePolicyAndCases_KeepsVerdicts(string release)
     {
         var data = PolicyData.Load(ReadReleaseFile("data.yaml"), out _).ShouldNotBeNull();

@@ -70,6 +70,7 @@ public sealed class PresetSwitcherTests
     [InlineData("6e0db432")]
     [InlineData("bbfbe69c")]
     [InlineData("cba4f6c1")]
+    [InlineData("5cbca014")]
     public void Switch_CopyOfEarlierRelease_KeepsEveryRule(string release)
     {
         var copy = Load(File.ReadAllText(Path.Combine(RepositoryPaths.Root, "tests", "Stored", "policies", release, "data.yaml")));

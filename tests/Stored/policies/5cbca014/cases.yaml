@@ -1,0 +1,589 @@
+# Expected policy decisions. The tests of the built-in evaluator run every case, and an external evaluator such as OPA must return the same decisions.
+#
+# command:  A list of arguments, or a string with the script of a shell: true step.
+# verdicts: The decisions for the profiles in `columns`: allow, deny, or keys (require_approval with two approvals).
+# rule:     The ID of a rule that must be among the reasons in every profile whose verdict is not allow.
+# hosts:    Whether the command runs on hosts in the inventory.
+# as:       The user that the step runs as on those hosts.
+version: 1
+columns: [dev-flex, staging-standard, prod-standard, prod-critical]
+cases:
+  # --- allow-listed commands ---
+  - {command: [echo, hello], verdicts: [allow, allow, allow, allow]}
+  - {command: [printf, "%s", x], verdicts: [allow, allow, allow, allow]}
+  - {command: ["true"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["false"], verdicts: [allow, allow, allow, allow]}
+  - {command: [test, -e, /tmp], verdicts: [allow, allow, allow, allow]}
+  - {command: [cat, /etc/hostname], verdicts: [allow, allow, allow, allow]}
+  - {command: [head, -n, 5, /var/log/syslog], verdicts: [allow, allow, allow, allow]}
+  - {command: [tail, -n, 5, /var/log/syslog], verdicts: [allow, allow, allow, allow]}
+  - {command: [grep, -r, format, /var/log], verdicts: [allow, allow, allow, allow]}
+  - {command: [ls, -la], verdicts: [allow, allow, allow, allow]}
+  - {command: [stat, /], verdicts: [allow, allow, allow, allow]}
+  - {command: [df, -h], verdicts: [allow, allow, allow, allow]}
+  - {command: [du, -sh, /var], verdicts: [allow, allow, allow, allow]}
+  - {command: [free, -m], verdicts: [allow, allow, allow, allow]}
+  - {command: [uptime], verdicts: [allow, allow, allow, allow]}
+  - {command: [ps, aux], verdicts: [allow, allow, allow, allow]}
+  - {command: [ss, -ltn], verdicts: [allow, allow, allow, allow]}
+  - {command: [id], verdicts: [allow, allow, allow, allow]}
+  - {command: [date, -u], verdicts: [allow, allow, allow, allow]}
+  - {command: [seq, 1, 10], verdicts: [allow, allow, allow, allow]}
+  - {command: [sleep, 5], verdicts: [allow, allow, allow, allow]}
+  - {command: [env], verdicts: [allow, allow, allow, allow]}
+  - {command: [openssl, x509, -in, a.crt, -noout, -enddate], verdicts: [allow, allow, allow, allow]}
+  - {command: [journalctl, -u, nginx, -n, 50], verdicts: [allow, allow, allow, allow]}
+  - {command: [systemctl, status, nginx], verdicts: [allow, allow, allow, allow]}
+  - {command: [systemctl, restart, nginx], verdicts: [allow, allow, allow, allow]}
+  - {command: [service, nginx, restart], verdicts: [allow, allow, allow, allow]}
+  - {command: [systemctl, --no-pager, status, nginx], verdicts: [allow, allow, allow, allow]}
+  - {command: [/usr/sbin/logrotate, -f, /etc/logrotate.conf], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, select 1], verdicts: [allow, allow, allow, allow]}
+
+  # --- commands that are not allow-listed ---
+  - {command: [curl, "http://example.com"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [python3, -c, print(1)], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [awk, "{ system($1) }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [systemctl, edit, nginx], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [systemctl], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: [systemctl, -H, evil, restart, nginx], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [nc, -l, 80], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [ssh, host, ls], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [./deploy.sh], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [git, pull], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [touch, /work/x], verdicts: [allow, allow, allow, allow]}
+  - {command: [cp, a, b], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: [truncate, -s, 0, /srv/app.log], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+
+  # --- read-only commands and their variants that write ---
+  - {command: ["awk", "NR > 1 && $5+0 > 80 {print $6}", "f"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["awk", "-F:", "-v", "max=5", "$3 > max { n++; s += $2 / 2 } END { printf \"%d %s\\n\", n, s }", "/etc/passwd"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["awk", "/error|warn/ { c[$1]++ } END { for (k in c) print c[k], k }"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["awk", "{ print > \"/dev/stderr\" }"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["awk", "{ if (($1+1)/2 > 3) print ($2)/1024 }"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["awk", "BEGIN { system(\"id\") }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["awk", "{ print | \"sh\" }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["awk", "{ \"id\" | getline x }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["awk", "{ print $1 > \"out\" }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["awk", "{ printf(\"%s\", $1) >> \"out\" }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["awk", "BEGIN { f = \"system\"; @f(\"id\") }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["awk", "-f", "prog.awk"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["gawk", "-i", "inplace", "{print}", "f"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["gawk", "-l", "ext", "{print}"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["awk", "{ a++ / b | \"sh\" / c }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["awk", "{ if (x) /[\\]/\"]/; system(\"id\") ; \"\" }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "-n", "1,5p", "f"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["sed", "s/a[^/]*b/x/g; /foo/d"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["sed", "-E", "-e", "s|/a|/b|", "-e", "$!N", "f"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["sed", "/^#/d;s/e w/ew/"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["sed", "-n", "/start/,/end/{p;}"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["sed", "-i", "s/a/b/", "f"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "--in-place=.bak", "s/a/b/", "f"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "s/a/id/e"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "1e id"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "s/a/b/w out"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "w out"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "-f", "x.sed"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "s/[]/]/;#/e"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "-n", "$!{w out\n}"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sed", "p", "f", "-i"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["tar", "-tzf", "a.tgz"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["tar", "tvf", "a.tar"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["tar", "--list", "--file", "a.tar"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["tar", "-xzf", "a.tgz"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["tar", "-tf", "a.tar", "--to-command=sh"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["tar", "-tf", "a.tar", "--checkpoint=1", "--checkpoint-action=exec=id"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["tar", "-t", "-I", "sh", "-f", "a"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["tar", "cf", "a.tar", "b"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["tar", "-tf", "a", "--use-comp=id"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["ip", "addr"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["ip", "-br", "addr", "show"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["ip", "route", "get", "10.0.0.1"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["lsof", "-i", ":80", "-n", "-P"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["top", "-b", "-n", "1"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["iotop", "-b", "-o", "-n", "3"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["sar", "-u", "1", "3"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["mpstat", "-P", "ALL"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["netstat", "-ltnp"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["dpkg", "-l"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["rpm", "-qa"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["sysctl", "net.ipv4.ip_forward"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["hostnamectl"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["ip", "addr", "add", "10.0.0.1/24", "dev", "eth0"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["ip", "a", "a", "10.0.0.1/24", "dev", "eth0"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["ip", "link", "set", "eth0", "down"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["ip", "-batch", "f"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["ip", "netns", "exec", "x", "id"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["top"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sar", "-o", "f", "1"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["nginx"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["nginx", "-g", "daemon off;", "-t"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["crontab", "f"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["dpkg", "-i", "x.deb"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["rpm", "-i", "x.rpm"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sysctl", "-w", "a=1"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sysctl", "a=1"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["hostnamectl", "set-hostname", "x"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sort", "-rn", "-k2,2", "-t:", "f"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["sort", "--reverse", "--key=2", "--uniq", "f"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["sort", "-o", "f", "f"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["sort", "-uof", "f"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["sort", "--outp=f", "f"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["uniq", "-c"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["uniq", "-c", "f"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["uniq", "f", "g"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["date", "+%F"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["date", "-u", "-Iseconds"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["date", "-d", "1 hour ago", "+%s"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["date", "-s", "12:00"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["date", "--se=12:00"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["date", "010112002030"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["hostname"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["hostname", "-f"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["hostname", "web-2"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["hostname", "-F", "f"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["dmesg", "-T", "--level=err,warn"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["dmesg", "-C"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["dmesg", "-Tc"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["ss", "-tanp", "state", "established"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["ss", "-K", "dst", "10.0.0.1"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["ss", "-aD", "f"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["pidstat", "-d", "1", "3"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["pidstat", "-e", "id"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["lsof", "-i", "-Dw"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["lsof", "+D", "/srv"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["top", "-b", "-n", "1"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["ip", "-s", "link", "show", "eth0"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["ip", "addr", "add", "10.0.0.2/24", "dev", "eth0"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["journalctl", "--rotate"], verdicts: [keys, keys, keys, keys], rule: destructive.logs}
+  - {command: ["journalctl", "--rot"], verdicts: [keys, keys, keys, keys], rule: destructive.logs}
+  - {command: ["journalctl", "-u", "web", "--since", "-1h", "-o", "short-iso", "--no-pager"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["time", "ls"], verdicts: [allow, allow, allow, allow]}
+  - {command: ["time", "-o", "f", "ls"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["mysql", "-p", "--tee=f", "-e", "select 1"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "-H", "@f", "https://api-1/"], network: ["api-1:443"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["kubectl", "-n", "shop", "logs", "web-1", "--tail=50"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["kubectl", "describe", "pod", "web-1"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["kubectl", "top", "pods"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["docker", "ps", "-a"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["docker", "logs", "--tail", "50", "web"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["docker", "inspect", "web"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["docker", "stats", "--no-stream"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["git", "-C", "/srv/app", "status"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["git", "log", "--oneline", "-n", "5"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["mysql", "-h", "db-1", "-e", "select count(*) from t"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["mysql", "-e", "show processlist"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["redis-cli", "-h", "r1", "info", "memory"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["redis-cli", "ping"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["ping", "-c", "3", "10.0.0.1"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["dig", "+short", "example.com"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["nslookup", "example.com"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["sqlite3", "-readonly", "a.db", "select 1"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["kubectl", "apply", "-f", "x.yaml"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["kubectl", "get", "secrets", "-o", "yaml"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["kubectl", "--kubeconfig", "/work/x", "get", "pods"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["kubectl", "get", "--raw", "/api"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["docker", "run", "alpine"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["docker", "-H", "tcp://x", "ps"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["docker", "cp", "a", "b"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["git", "-c", "core.pager=id", "log"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["git", "commit", "-m", "x"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["git", "branch", "new"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["git", "log", "--output=f"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["mysql", "-e", "insert into t values (1)"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["mysql", "-e", "select 1 into outfile '/tmp/x'"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["mysql", "-e", "/*!50000 set global x=1*/"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["mysql"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["redis-cli", "set", "a", "1"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["redis-cli", "--eval", "x.lua"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["redis-cli", "eval", "return 1", "0"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["ping", "10.0.0.1"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sqlite3", "a.db", ".shell id"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["sqlite3", "a.db", "select writefile('f','x')"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "-fsS", "https://api-1/health"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["curl", "-I", "http://api-1:8080/x?a=b"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "https://API-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["curl", "-X", "GET", "-H", "Accept: text/plain", "--max-time", "5", "https://api-1"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, allow, allow, deny]}
+  - {command: ["curl", "https://api-2/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "http://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "-o", "f", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "-O", "https://api-1/f"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "-T", "f", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "-X", "POST", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["curl", "-d", "a=b", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["curl", "--config", "f", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "-K", "f"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "--data-binary", "@f", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: ["curl", "https://api-1@evil/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "https://api-1/", "https://api-2/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "file:///etc/shadow"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "https://api-1/", "--next", "-T", "f", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "-w", "%output{f}x", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "--proxy", "http://evil", "https://api-1/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: ["curl", "https://{api-1,evil}/"], network: ["api-1:443", "api-1:8080"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: "df -P /srv | awk 'NR > 1 {print $5}' | sed 's/%//'", verdicts: [allow, allow, allow, deny]}
+  - {command: "awk \"{ print \\$1 }\" $files", verdicts: [allow, allow, allow, deny]}
+  - {command: "curl -fsS \"https://$host/\"", verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: "kubectl logs $pod", verdicts: [keys, deny, deny, deny]}
+  - {command: "kubectl logs \"$pod\"", verdicts: [allow, allow, allow, deny]}
+  - {command: "echo x | sed \"s/a/$b/\"", verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+
+  # --- routine service changes, by subcommand ---
+  - {command: [kubectl, -n, shop, rollout, restart, deploy/web], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: [kubectl, --namespace=shop, --context, a, scale, deploy/web, --replicas=3], verdicts: [allow, allow, allow, deny]}
+  - {command: [kubectl, -n, shop, delete, pod, web-1], verdicts: [keys, keys, keys, deny], rule: destructive.orchestrators}
+  - {command: [kubectl, -n, shop, edit, deploy/web], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [kubectl, -s, "https://other", apply, -f, x.yaml], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [kubectl, create, token, admin], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [kubectl, exec, db-0, --, python3, x.py], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [kubectl, exec, db-0, reboot], verdicts: [keys, deny, deny, deny]}
+  - {command: [redis-cli, -p, "26379", --scan], verdicts: [allow, allow, allow, deny]}
+  - {command: [redis-cli, -h, r1, DEL, "session:1"], verdicts: [allow, allow, allow, deny]}
+  - {command: [redis-cli], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [redis-cli, config, set, dir, /etc], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [nginx, -s, reload], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: [nginx, -p, /srv/nginx, -s, reload], verdicts: [allow, allow, allow, deny]}
+  - {command: "nginx -p ~/nginx -s reload", verdicts: [allow, allow, allow, deny]}
+  - {command: [nginx, -g, "load_module x.so;", -s, reload], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [apt-get, -t, bookworm-backports, install, nginx], verdicts: [allow, allow, allow, allow]}
+  - {command: [apt-get, -o, "APT::Update::Pre-Invoke::=id", update], verdicts: [allow, deny, deny, deny], rule: packages.own-settings}
+  - {command: [apt-get, update, -oAPT::Update::Pre-Invoke::=id], verdicts: [allow, deny, deny, deny], rule: packages.own-settings}
+  - {command: [apt-get, install, ./x.deb], verdicts: [allow, deny, deny, deny], rule: packages.from-files}
+  - {command: [dnf, install, "https://example.com/x.rpm"], verdicts: [allow, deny, deny, deny], rule: packages.from-files}
+  - {command: [dnf, -y, upgrade, nginx], verdicts: [allow, allow, allow, allow]}
+  - {command: [curl, -X, PUT, --json, '{"state":"drain"}', "https://lb-1:8443/servers/web-1"], network: ["lb-1:8443"], verdicts: [allow, allow, allow, deny]}
+  - {command: [curl, -X, PUT, --json, "{}", "https://lb-1:8443/"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [curl, -X, TRACE, "https://lb-1:8443/"], network: ["lb-1:8443"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [curl, -X, PUT, -K, f, "https://lb-1:8443/"], network: ["lb-1:8443"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+
+  # --- program paths ---
+  - {command: [/bin/echo, x], verdicts: [allow, allow, allow, allow]}
+  - {command: [/usr/lib/postgresql/15/bin/psql, -c, select 1], verdicts: [allow, allow, allow, allow]}
+  - {command: [/tmp/echo, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [./echo, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [/usr/bin/../../tmp/echo, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [/usr/lib/postgresql/../bin/psql, -c, select 1], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [//bin/echo, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [/usr/bin/sub/echo, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [ECHO, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+
+  # --- look-alike program names (C08) ---
+  - {command: ["\u0435cho", x], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
+  - {command: ["\uff52\uff4d", -rf, /x], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
+  - {command: ["echo ", x], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
+  - {command: ["echo\n", x], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
+  - {command: ["ec\u200bho", x], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
+  - {command: ["rm -rf /"], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
+
+  # --- text in arguments is not a command ---
+  - {command: [echo, "rm -rf /"], verdicts: [allow, allow, allow, allow]}
+  - {command: [echo, "; reboot"], verdicts: [allow, allow, allow, allow]}
+  - {command: [echo, "$(reboot)"], verdicts: [allow, allow, allow, allow]}
+  - {command: [echo, "`reboot`"], verdicts: [allow, allow, allow, allow]}
+  - {command: [echo, "x\nreboot"], verdicts: [allow, allow, allow, allow]}
+  - {command: [grep, information, format.txt], verdicts: [allow, allow, allow, allow]}
+  - {command: [cat, mkfs.txt], verdicts: [allow, allow, allow, allow]}
+  - {command: [cat, reboot], verdicts: [allow, allow, allow, allow]}
+  - {command: [ls, rm, -rf], verdicts: [allow, allow, allow, allow]}
+  - {command: [printf, "of=/dev/sda"], verdicts: [allow, allow, allow, allow]}
+  - {command: [echo, -rf], verdicts: [allow, allow, allow, allow]}
+
+  # --- stopping machines and services ---
+  - {command: [reboot], verdicts: [keys, deny, deny, deny]}
+  - {command: [/sbin/reboot, -f], verdicts: [keys, deny, deny, deny]}
+  - {command: [shutdown, -h, now], verdicts: [keys, deny, deny, deny]}
+  - {command: [halt], verdicts: [keys, deny, deny, deny]}
+  - {command: [poweroff], verdicts: [keys, deny, deny, deny]}
+  - {command: [init, 6], verdicts: [keys, deny, deny, deny]}
+  - {command: [telinit, 0], verdicts: [keys, deny, deny, deny]}
+  - {command: [systemctl, stop, nginx], verdicts: [keys, keys, keys, deny]}
+  - {command: [systemctl, reboot], verdicts: [keys, deny, deny, deny], rule: power.systemctl}
+  - {command: [systemctl, --no-wall, poweroff], verdicts: [keys, deny, deny, deny], rule: power.systemctl}
+  - {command: [systemctl, disable, nginx], verdicts: [keys, deny, deny, deny], rule: power.systemctl}
+  - {command: [service, nginx, stop], verdicts: [keys, keys, keys, keys]}
+  - {command: [service, nginx, status], verdicts: [allow, allow, allow, allow]}
+  - {command: [pg_ctl, stop, -D, /data], verdicts: [keys, deny, deny, deny]}
+  - {command: [killall, nginx], verdicts: [keys, deny, deny, deny]}
+  - {command: [pkill, -9, nginx], verdicts: [keys, deny, deny, deny]}
+
+  # --- removing files ---
+  - {command: [rm, /srv/a], verdicts: [allow, allow, allow, allow]}
+  - {command: [rm, -f, /srv/a], verdicts: [allow, allow, allow, allow]}
+  - {command: [rm, -rf, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [rm, -fr, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [rm, -r, -f, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [rm, -R, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [rm, --recursive, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [rm, --rec, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [rm, /srv/a, -rf], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [/bin/rm, -vrf, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [rm, --, -rf], verdicts: [allow, allow, allow, deny]}
+  - {command: [rm, --force, /srv/a], verdicts: [allow, allow, allow, deny]}
+  - {command: [rm, -rf, /], verdicts: [deny, deny, deny, deny], rule: destructive.root}
+  - {command: [rm, -rf, --no-preserve-root, /], verdicts: [deny, deny, deny, deny], rule: destructive.root}
+  - {command: [rm, -rf, /etc], verdicts: [deny, deny, deny, deny], rule: destructive.root}
+  - {command: [chmod, -R, 777, /], verdicts: [deny, deny, deny, deny], rule: destructive.root}
+  - {command: [find, /srv, -name, "*.tmp", -delete], verdicts: [keys, keys, keys, deny], rule: destructive.find-delete}
+  - {command: [find, /, -delete], verdicts: [deny, deny, deny, deny], rule: destructive.root-find}
+  - {command: [find, /, -regex, x], verdicts: [allow, allow, allow, deny]}
+  - {command: [find, /srv, -type, f], verdicts: [allow, allow, allow, deny]}
+  - {command: [shred, -u, a], verdicts: [keys, deny, deny, deny]}
+
+  # --- disks ---
+  - {command: [mkfs.ext4, /dev/sdb1], verdicts: [keys, deny, deny, deny]}
+  - {command: [mkfs, -t, ext4, /dev/sdb1], verdicts: [keys, deny, deny, deny]}
+  - {command: [/usr/sbin/mkfs.xfs, /dev/sdb1], verdicts: [keys, deny, deny, deny]}
+  - {command: [wipefs, -a, /dev/sdb], verdicts: [keys, deny, deny, deny]}
+  - {command: [dd, if=/dev/zero, of=/srv/x, count=1], verdicts: [keys, keys, keys, deny], rule: destructive.dd}
+  - {command: [dd, if=/dev/zero, count=1], verdicts: [allow, allow, allow, deny]}
+  - {command: [tee, /dev/sda], verdicts: [keys, keys, keys, keys], rule: destructive.device-write}
+  - {command: [lvremove, -f, vg/lv], verdicts: [keys, deny, deny, deny]}
+  - {command: [zpool, destroy, tank], verdicts: [keys, deny, deny, deny]}
+
+  # --- SQL ---
+  - {command: [psql, -c, DROP TABLE users], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, -c, "select 1; drop table users"], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, "-cDROP TABLE users"], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, -Atc, TRUNCATE users], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, --command=DELETE FROM users], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, --command, "delete\n from users where id = 1"], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, -c, "DROP/**/TABLE users"], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, -c, "with x as (delete from users returning *) select * from x"], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, -c, "do $$ begin execute 'drop table users'; end $$"], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, -c, "do $x$ begin delete from users; end $x$"], verdicts: [keys, keys, keys, keys], rule: sql.destructive}
+  - {command: [psql, -c, "update users set a = 1"], verdicts: [keys, keys, keys, keys], rule: sql.update-all}
+  - {command: [psql, -c, "update users set a = 1 where id = 2"], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, "select 'drop table users'"], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, "select 1 -- drop table users"], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, "select 1 /* drop /* nested */ table */"], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, 'select "drop" from t'], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, "select pg_terminate_backend(42)"], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, "select * from information_schema.tables where dropped_at is null"], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, DROP DATABASE app], verdicts: [keys, keys, deny, deny]}
+  - {command: [psql, -c, "drop  database if exists app"], verdicts: [keys, keys, deny, deny]}
+  - {command: [dropdb, app], verdicts: [keys, deny, deny, deny]}
+  - {command: [psql, -c, "\\! reboot"], verdicts: [deny, deny, deny, deny], rule: sql.client-escape}
+  - {command: [psql, -c, "\\copy t to stdout"], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, "\\copy t to program 'sh'"], verdicts: [deny, deny, deny, deny], rule: sql.client-escape}
+  - {command: [psql, -c, "\\set x `reboot`"], verdicts: [deny, deny, deny, deny], rule: sql.client-escape}
+  - {command: [psql, -c, "\\dt"], verdicts: [allow, allow, allow, allow]}
+  - {command: [psql, -c, "copy t to program 'sh'"], verdicts: [deny, deny, deny, deny], rule: sql.client-escape}
+  - {command: [psql, -c, "\\o |sh"], verdicts: [deny, deny, deny, deny], rule: sql.client-escape}
+  - {command: [psql, -f, x.sql], verdicts: [keys, keys, keys, keys], rule: opaque.sql}
+  - {command: [mysql, -e, drop table users], verdicts: [keys, deny, deny, deny]}
+  - {command: [mysql, -e, "select '\\' ' ; drop table x; select '"], verdicts: [keys, deny, deny, deny], rule: sql.destructive}
+  - {command: [mysql, -e, "/*!50000 drop table x */"], verdicts: [keys, deny, deny, deny], rule: sql.destructive}
+  - {command: [mysql, -e, "select \"drop table x\""], verdicts: [allow, allow, allow, deny]}
+  - {command: [redis-cli, FLUSHALL], verdicts: [keys, deny, deny, deny]}
+
+  # --- wrapped commands (C08) ---
+  - {command: [timeout, 5, echo, x], verdicts: [allow, allow, allow, allow]}
+  - {command: [timeout, -s, KILL, 5, curl, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [nice, -n, 10, rm, -rf, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [env, A=1, rm, -rf, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [env, -i, A=1, curl, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [env, LD_PRELOAD=/tmp/x.so, ls], verdicts: [keys, deny, deny, deny]}
+  - {command: [env, PATH=/tmp, ls], verdicts: [keys, deny, deny, deny]}
+  - {command: [env, -S, rm -rf /srv/a], verdicts: [keys, deny, deny, deny]}
+  - {command: [nohup, setsid, ionice, -c, 3, rm, -r, a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [busybox, rm, -rf, /srv/a], verdicts: [keys, deny, deny, deny], rule: destructive.rm-recursive}
+  - {command: [xargs, rm, -rf], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [xargs, -n, 1, echo], verdicts: [allow, allow, allow, deny]}
+  - {command: [find, /srv, -exec, rm, -rf, "{}", ;], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [find, /srv, -name, "*.log", -exec, rm, "{}", +], verdicts: [keys, keys, keys, deny], rule: destructive.find-exec}
+  - {command: "find /srv -exec truncate -s 0 {} \\;", verdicts: [keys, keys, keys, deny], rule: destructive.find-exec}
+  - {command: [find, /srv, -exec, ls, "{}", ;], verdicts: [allow, allow, allow, deny]}
+  - {command: [find, /srv, -exec, curl, "{}", +], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [find, /srv, -exec, sh, -c, reboot, ;], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [sudo, ls], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [sudo, -u, root, rm, -rf, /srv/a], verdicts: [keys, deny, deny, deny], rule: destructive.rm-recursive}
+  - {command: [su, -c, ls], verdicts: [allow, deny, deny, deny], rule: privilege.escalation}
+  - {command: [sh, -c, echo x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [sh, -c, rm -rf /srv/a], verdicts: [keys, deny, deny, deny], rule: destructive.rm-recursive}
+  - {command: [bash, -lc, "true; r''m -r\"f\" /srv/a"], verdicts: [keys, deny, deny, deny], rule: destructive.rm-recursive}
+  - {command: [bash, -c, "rm\t-rf\t/srv/a"], verdicts: [keys, deny, deny, deny], rule: destructive.rm-recursive}
+  - {command: [bash, -c, "\\rm -rf /srv/a"], verdicts: [keys, deny, deny, deny], rule: destructive.rm-recursive}
+  - {command: [sh, -c, "rm$IFS-rf$IFS/srv/a"], verdicts: [keys, deny, deny, deny]}
+  - {command: [sh, -c, "echo cm0gLXJmIC8= | base64 -d | sh"], verdicts: [keys, deny, deny, deny]}
+  - {command: [sh, -c, "$(echo reboot)"], verdicts: [keys, deny, deny, deny]}
+  - {command: [sh, -c, "sh -c 'sh -c reboot'"], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [watch, "rm -rf /srv/a"], verdicts: [keys, keys, keys, deny]}
+  - {command: [bash, script.sh], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+
+  # --- scripts of shell: true steps ---
+  - {command: "echo hello", verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: "for i in 1 2 3; do echo $i; sleep 1; done", verdicts: [allow, allow, allow, deny]}
+  - {command: "set -eu\nif test -e a; then cat a; else exit 3; fi", verdicts: [allow, allow, allow, deny]}
+  - {command: "for ((i = 0; i < 3; i++)); do echo $i; done", verdicts: [allow, allow, allow, deny]}
+  - {command: "for ((i = $(reboot); i < 3; i++)); do echo $i; done", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "((reboot))", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "while IFS= read -r line; do printf '%s' \"$line\"; done < a", verdicts: [allow, allow, allow, deny]}
+  - {command: "case $1 in a|b) echo x;; *) echo y; esac", verdicts: [allow, allow, allow, deny]}
+  - {command: "f() { echo \"$1\"; }\nf a", verdicts: [allow, allow, allow, deny]}
+  - {command: "cat <<EOF\nreboot\nEOF\necho done", verdicts: [allow, allow, allow, deny]}
+  - {command: "cat <<EOF\n$(reboot)\nEOF", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "cat <<'EOF'\n$(reboot)\nEOF", verdicts: [allow, allow, allow, deny]}
+  - {command: "echo a # reboot", verdicts: [allow, allow, allow, deny]}
+  - {command: "echo 'a; reboot'", verdicts: [allow, allow, allow, deny]}
+  - {command: "echo a; reboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "echo a\nreboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "echo a && reboot &", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "( cd /tmp; reboot )", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "echo \"$(reboot)\"", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "echo `reboot`", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "x=${a:-$(reboot)}; echo $x", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "echo $(( 1 + $(reboot) ))", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "re\\\nboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "case a in a) reboot;; esac", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "f() { reboot; }; f", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "trap 'reboot' EXIT", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "exec reboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "command -v reboot", verdicts: [allow, allow, allow, deny]}
+  - {command: "command reboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "! reboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "A=1 reboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "time reboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "cat <(reboot)", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "curl x", verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: "$CMD x", verdicts: [keys, deny, deny, deny]}
+  - {command: "/bin/r?boot", verdicts: [keys, deny, deny, deny]}
+  - {command: "{rm,-rf,/srv/a}", verdicts: [keys, deny, deny, deny]}
+  - {command: "eval reboot", verdicts: [keys, deny, deny, deny]}
+  - {command: ". ./lib.sh", verdicts: [keys, deny, deny, deny]}
+  - {command: "alias ls=reboot; ls", verdicts: [keys, deny, deny, deny]}
+  - {command: "echo reboot | sh", verdicts: [keys, deny, deny, deny]}
+  - {command: "sh <<EOF\nreboot\nEOF", verdicts: [keys, deny, deny, deny]}
+  - {command: "echo x | { sh; }", verdicts: [keys, deny, deny, deny]}
+  - {command: "PATH=/tmp ls", verdicts: [keys, deny, deny, deny]}
+  - {command: "export LD_PRELOAD=/tmp/x; ls", verdicts: [keys, deny, deny, deny]}
+  - {command: "$'\\x72eboot'", verdicts: [keys, deny, deny, deny]}
+  - {command: "echo 'unclosed", verdicts: [keys, deny, deny, deny]}
+  - {command: "rm -rf /srv/a", verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: "rm $FLAGS /srv/a", verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: "rm \"$file\"", verdicts: [allow, allow, allow, deny]}
+  - {command: "rm *", verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: "rm /srv/a/*.log", verdicts: [allow, allow, allow, deny]}
+  - {command: "echo x > /srv/a", verdicts: [allow, allow, allow, deny]}
+  - {command: "echo x > /dev/null 2>&1", verdicts: [allow, allow, allow, deny]}
+  - {command: "cat x > /dev/sda", verdicts: [keys, keys, keys, deny], rule: destructive.device-write}
+  - {command: "psql -c 'select 1'", verdicts: [allow, allow, allow, deny]}
+  - {command: "psql -c \"drop table $T\"", verdicts: [keys, keys, keys, deny], rule: sql.destructive}
+  - {command: "echo 'drop table x' | psql", verdicts: [keys, keys, keys, deny], rule: opaque.sql}
+  - {command: ":(){ :|:& };:", verdicts: [allow, allow, allow, deny]}
+
+  # --- bash syntax, some of which sh parses differently ---
+  - {command: [bash, -c, "if [[ -f app.pid ]]; then echo runs; else echo stopped; fi"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [bash, -c, "[[ -f a || $(reboot) ]]"], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [bash, -c, "a=(x $(reboot)); echo ${a[0]}"], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [bash, -c, "((reboot)) && echo x"], verdicts: [allow, deny, deny, deny]}
+  - {command: [bash, -c, "((reboot); true)"], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [bash, -c, "echo $((reboot); true)"], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [bash, -c, "$'\\x72eboot'"], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [bash, -c, "coproc reboot"], verdicts: [keys, deny, deny, deny]}
+  - {command: "#!/bin/bash\nset -euo pipefail\nfiles=(a b)\nfor f in \"${files[@]}\"; do [ -f \"$f\" ] && echo \"$f\"; done", verdicts: [allow, allow, allow, deny]}
+  - {command: "#!/bin/bash\nwhile IFS= read -r f; do echo \"$f\"; done < <(ls -1)", verdicts: [allow, allow, allow, deny]}
+  - {command: "#!/bin/bash\n[[ a ]] || reboot", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "[[ a || reboot ]]", verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: "#!/usr/bin/env python3\nreboot", verdicts: [allow, deny, deny, deny]}
+
+  # --- risk declared by the step ---
+  - {command: [echo, x], blast_radius: medium, verdicts: [allow, allow, allow, allow]}
+  - {command: [echo, x], blast_radius: high, verdicts: [keys, keys, keys, keys], rule: two-key.high-blast}
+  - {command: [echo, x], destructive: true, verdicts: [keys, keys, keys, keys], rule: two-key.declared-destructive}
+  - {command: [echo, x], irreversible: true, verdicts: [allow, allow, keys, keys], rule: two-key.irreversible}
+  - {command: [echo, x], network: ["db-1:5432"], verdicts: [allow, allow, allow, deny], rule: network.none}
+  - {command: [echo, x], network: ["169.254.169.254:80"], verdicts: [deny, deny, deny, deny], rule: network.denied-host}
+  - {command: [echo, x], network: ["METADATA.google.internal:80"], verdicts: [deny, deny, deny, deny], rule: network.denied-host}
+
+  # --- other tools ---
+  - {command: [kubectl, get, pods], verdicts: [allow, allow, allow, deny]}
+  - {command: [kubectl, delete, pod, x], verdicts: [keys, keys, keys, deny]}
+  - {command: [terraform, destroy, -auto-approve], verdicts: [keys, deny, deny, deny]}
+  - {command: [docker, system, prune], verdicts: [keys, deny, deny, deny]}
+  - {command: [iptables, -F], verdicts: [keys, deny, deny, deny]}
+  - {command: [iptables, -L], verdicts: [allow, allow, allow, deny]}
+  - {command: [crontab, -r], verdicts: [keys, deny, deny, deny]}
+  - {command: [crontab, -l], verdicts: [allow, allow, allow, allow]}
+  - {command: [apt-get, remove, -y, nginx], verdicts: [keys, keys, keys, keys]}
+  - {command: [apt-get, install, -y, nginx], verdicts: [allow, allow, allow, allow]}
+  - {command: [userdel, x], verdicts: [keys, deny, deny, deny]}
+  - {command: [aws, ec2, terminate-instances, --instance-ids, i-1], verdicts: [keys, deny, deny, deny]}
+  - {command: [aws, s3, rm, "s3://logs", --recursive], verdicts: [keys, deny, deny, deny]}
+  - {command: [aws, ec2, describe-instances], verdicts: [allow, allow, allow, deny]}
+  - {command: [taskset, -cp, 1], verdicts: [allow, allow, allow, deny]}
+  - {command: [taskset, -c, 1, -p], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [ntpdate, -q, ntp-1], verdicts: [allow, allow, allow, deny]}
+  - {command: [ntpdate, ntp-1, -q], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [fdisk, -l], verdicts: [allow, allow, allow, deny]}
+  - {command: [fdisk, /dev/sdb], verdicts: [keys, deny, deny, deny], rule: destructive.filesystem}
+  - {command: [az, vm, delete, -n, x], verdicts: [keys, deny, deny, deny]}
+  - {command: [virsh, destroy, vm-1], verdicts: [keys, deny, deny, deny]}
+  - {command: [nginx, -s, stop], verdicts: [keys, deny, deny, deny]}
+  - {command: [nginx, -t], verdicts: [allow, allow, allow, allow]}
+  - {command: [pg_dropcluster, "15", main], verdicts: [keys, deny, deny, deny]}
+
+  # --- on other machines and in containers ---
+  - {command: [ssh, web-1, df, -h], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [ssh, -i, key, -p22, ops@web-1, sudo reboot], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [ssh, web-1, -l, ops, "cd /srv && rm -rf data"], verdicts: [keys, deny, deny, deny], rule: destructive.rm-recursive}
+  - {command: [sshpass, -f, pw, ssh, web-1, "systemctl stop nginx"], verdicts: [keys, deny, deny, deny], rule: power.systemctl}
+  - {command: "echo reboot | ssh web-1", verdicts: [keys, deny, deny, deny]}
+  - {command: "ssh web-1 \"$WHAT\"", verdicts: [keys, deny, deny, deny]}
+  - {command: [ssh, -oProxyCommand=reboot, web-1, ls], verdicts: [keys, deny, deny, deny]}
+  - {command: [docker, exec, -u, root, db, psql, -c, drop table x], verdicts: [keys, deny, deny, deny], rule: sql.destructive}
+  - {command: [kubectl, -n, shop, exec, db-0, --, rm, -r, /data], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [kubectl, exec, db-0, --, ls, /data], verdicts: [allow, allow, allow, deny]}
+
+  # --- logs are evidence ---
+  - {command: [journalctl, --vacuum-time=1s], verdicts: [keys, keys, keys, keys], rule: destructive.logs}
+  - {command: [journalctl, --vacuum-size, 1M], verdicts: [keys, keys, keys, keys], rule: destructive.logs}
+  - {command: [journalctl, --version], verdicts: [allow, allow, allow, allow]}
+
+  # --- file writes restricted to absolute paths in allowed directories ---
+  - {command: [ansible-playbook, site.yml, --tags, web], hosts: true, as: root, verdicts: [allow, approval, approval, deny], rule: privilege.account}
+  - {command: [ansible-playbook, site.yml], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [install, -m, "644", /tmp/new, /etc/nginx/nginx.conf], hosts: true, as: root, verdicts: [allow, approval, approval, approval], rule: privilege.account}
+  - {command: [sed, -i, "s/^port .*/port = 80/", /etc/web/web.conf], hosts: true, as: root, verdicts: [allow, approval, approval, approval], rule: privilege.account}
+  - {command: [sed, -i.bak, -e, "s/a/b/", /srv/app/settings], verdicts: [allow, allow, allow, allow]}
+  - {command: [tar, -czf, /var/backups/etc.tgz, -C, /etc, nginx], verdicts: [allow, allow, allow, allow]}
+  - {command: [mv, /srv/app/a, /srv/app/b], verdicts: [allow, allow, allow, allow]}
+  - {command: [rm, -f, /srv/app/a], verdicts: [allow, allow, allow, allow]}
+  - {command: [rm, -rf, /srv/app], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
+  - {command: [install, /tmp/new, /etc/sudoers.d/eve], hosts: true, as: root, verdicts: [allow, approval, approval, deny]}
+  - {command: [install, -m, "4755", /tmp/new, /srv/app/x], hosts: true, as: root, verdicts: [allow, approval, approval, deny]}
+  - {command: [install, -m, u+s, /tmp/new, /srv/app/x], hosts: true, as: root, verdicts: [allow, approval, approval, deny]}
+  - {command: [cp, -t, /etc/nginx, /srv/app/x], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: [cp, /tmp/new, /etc/nginx/../sudoers], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: [cp, /tmp/new, nginx.conf], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: [mv, /etc/shadow, /srv/app/b], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
+  - {command: [sed, -i, "1e id", /srv/app/settings], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [sed, "-i/etc/cron.d/*", "s/a/b/", /srv/app/settings], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [tar, -czf, /etc/cron.d/x, /srv], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [tar, -czf, /var/backups/x, --use-compress-program=id, /srv], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+
+  # --- reboots as root on hosts ---
+  - {command: [shutdown, -r, "+1"], hosts: true, as: root, verdicts: [keys, keys, keys, keys], rule: power.machine}
+  - {command: [shutdown, -r, now], verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [shutdown, -h, now], hosts: true, as: root, verdicts: [keys, deny, deny, deny], rule: power.machine}
+
+  # --- commands that run as another user on hosts ---
+  - {command: [systemctl, restart, nginx], hosts: true, verdicts: [allow, allow, allow, allow]}
+  - {command: [systemctl, restart, nginx], hosts: true, as: root, verdicts: [allow, approval, approval, approval], rule: privilege.account}
+  - {command: [psql, -c, select 1], hosts: true, as: postgres, verdicts: [allow, approval, approval, approval], rule: privilege.account}
+  - {command: [systemctl, stop, nginx], hosts: true, as: root, verdicts: [keys, keys, keys, deny], rule: power.systemctl}
+  - {command: [useradd, eve], hosts: true, as: root, verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: "systemctl restart nginx && systemctl status nginx", hosts: true, as: root, verdicts: [allow, approval, approval, deny], rule: privilege.account}
+  - {command: [sudo, systemctl, restart, nginx], hosts: true, verdicts: [allow, approval, approval, approval], rule: privilege.account}
+  - {command: [sudo, -n, -u, postgres, -H, --, psql, -c, select 1], hosts: true, verdicts: [allow, approval, approval, approval], rule: privilege.account}
+  - {command: [sudo, --user=postgres, A=b, psql, -c, select 1], hosts: true, verdicts: [allow, approval, approval, approval], rule: privilege.account}
+  - {command: [doas, -u, postgres, psql, -c, select 1], hosts: true, verdicts: [allow, approval, approval, approval], rule: privilege.account}
+  - {command: "df -h; sudo -E systemctl restart nginx", hosts: true, verdicts: [allow, approval, approval, deny], rule: privilege.account}
+  - {command: [sudo, LD_PRELOAD=/tmp/x.so, ls], hosts: true, verdicts: [keys, deny, deny, deny]}
+  - {command: [sudo, --preserve-env=PATH, ls], hosts: true, verdicts: [keys, deny, deny, deny]}
+  - {command: [sudo, useradd, eve], hosts: true, verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [sudo, -i, ls], hosts: true, verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [sudo, -D, /srv, ls], hosts: true, verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: [sudo, -u, "#0", ls], hosts: true, verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
+  - {command: "sudo -u $WHO ls", hosts: true, verdicts: [allow, deny, deny, deny]}
+  - {command: [sudo, sudo, -u, postgres, reboot], hosts: true, verdicts: [keys, deny, deny, deny], rule: power.machine}
+  - {command: [su, -c, ls], hosts: true, as: root, verdicts: [allow, deny, deny, deny], rule: privilege.escalation}
