@@ -60,7 +60,17 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
         var result = await GetSessionAsync(sessionId, full);
         if (!result.IsSuccess) return ToolResultFactory.FromErrorResponse(result);
         var status = result.Json;
-        return ToolResultFactory.FromJson(McpSessionSummarizer.SummarizeSession(status), await GetStepOutputAsync(sessionId, status));
+        var summary = McpSessionSummarizer.SummarizeSession(status);
+        if (GetPendingActionKey(status) is not (EndedKey or "paused")) await AddTakeoverOffersAsync(sessionId, summary);
+        return ToolResultFactory.FromJson(summary, await GetStepOutputAsync(sessionId, status));
+    }
+
+    private async Task AddTakeoverOffersAsync(long sessionId, JsonObject summary)
+    {
+        var why = await api.GetAsync(SessionsPath + "/{id}/why", ("id", FormatInvariant(sessionId)));
+        if (!why.IsSuccess || why.Json["takeover_offers"] is not { } offers) return;
+        summary["takeover_offers"] = offers.DeepClone();
+        summary["next"] = $"A paused run holds a lock that this run needs. If this run is its repair, call take_over_lock. {summary["next"]}".Trim();
     }
 
     /// <summary>Returns the query parameter that selects the API's response form for a tool's <c>full</c> argument.</summary>

@@ -159,6 +159,20 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
             : ToolResultFactory.FromErrorResponse(response);
     }
 
+    [McpServerTool(Name = "take_over_lock", Title = "Take over a paused run's lock", Destructive = true, Idempotent = true, OpenWorld = false)]
+    [Description("Lets a waiting run take over the locks in its takeover_offers. Approvers see this.")]
+    public async Task<CallToolResult> TakeOverLockAsync(
+        [Description("The waiting run's ID.")] long run,
+        [Description("Why it cannot wait.")] string reason,
+        [Description("After an unknown outcome: you checked that the paused run's command has ended.")] bool confirm_ended = false)
+    {
+        var body = new JsonObject { ["reason"] = reason, ["confirm_ended"] = confirm_ended };
+        var response = await api.PostAsync(SessionsPath + "/{id}/takeover", body, ("id", FormatInvariant(run)), McpSessionWaiter.SelectView(false));
+        return response.IsSuccess
+            ? ToolResultFactory.FromJson(McpSessionSummarizer.SummarizeSession(response.Json))
+            : ToolResultFactory.FromErrorResponse(response);
+    }
+
     private static JsonObject BuildStartRequest(string runbookId, string? ticketId, JsonObject? inputs, string? environment, string? profile)
     {
         var request = new JsonObject { ["runbook_id"] = runbookId, ["infer_environment"] = true };

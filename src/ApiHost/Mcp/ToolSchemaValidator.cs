@@ -30,6 +30,7 @@ internal static class ToolSchemaValidator
         ["start_run"] = SessionSchema,
         ["get_run"] = SessionSchema,
         ["cancel_run"] = SessionSchema,
+        ["take_over_lock"] = SessionSchema,
         ["run_commands"] = SessionSchema,
         ["close_investigation"] = """{"type":"object","properties":{"closed":{"type":"string"}},"required":["closed"]}""",
         ["list_runs"] = ListSchema,

@@ -98,7 +98,7 @@ public sealed class SessionStarter(
     /// </summary>
     public static Refusal? RefuseIfMutating(SessionPlan plan) => SessionTargetRules.HasTargets(plan)
         ? Refusal.Create(ApiError.ChangesHeldTargets,
-            "The paused run has locked these hosts. Only read-only commands can run on them until the run resumes or ends.")
+            "The paused run has locked these hosts. Only read-only commands can run as part of it. To repair the hosts, submit the command on its own and take over the lock.")
         : null;
 
     /// <summary>

@@ -43,6 +43,9 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
             case "execution.step.failed" when payload.ExitCode is null || payload.Outcome == "unknown":
                 PrintStatus($"{payload.Reason} {payload.Detail}".TrimEnd());
                 break;
+            case "execution.step.failed" when payload.IsUnchanged && payload.Outcome == "failed":
+                PrintStatus("the command changed nothing, so it needs no rollback");
+                break;
         }
     }
 

@@ -20,6 +20,7 @@ internal static class NextActionFormatter
                 Command: $"rollback {id} --restore-anyway {d.ConflictId}",
                 Effect: $"overwrite the changes shown by '{CliExecutable.Name} run logs {id} --step {d.ConflictStep}'")))
             .Select(choice => $"  {CliExecutable.Name} run {choice.Command} -r REASON  # {choice.Effect}").ToList();
+        if (session.TakeoverWarning.Length > 0) choices.Add("warning: " + session.TakeoverWarning);
         // Servers on earlier releases do not report which actions they accept.
         return choices.Count == 0 ? [$"to see how to continue: {CliExecutable.Name} run directive --help"] : ["to continue, run one of:", .. choices];
     }

@@ -29,6 +29,7 @@ internal static class RunCommands
         RunResumeCommands.CreateSkipCommand(context),
         RunStartCommand.CreateRerunCommand(context),
         RunControlCommands.CreateCancelCommand(context),
+        RunControlCommands.CreateTakeoverCommand(context),
         RunControlCommands.CreateDirectiveCommand(context),
         RunControlCommands.CreateRollbackCommand(context),
         RunStartCommand.CreateUndoCommand(context),

@@ -44,7 +44,7 @@ internal static class RunControlCommands
         };
         directive.AcceptOnlyFromAmong("retry", "resume", "rollback", "cancel");
         return CreateControlCommand(context, "directive", "Resume, retry, roll back or cancel a paused run", [directive], (call, id, reason) =>
-            SendDirectiveAsync(call, id, call.GetValue(directive), reason, failIfRejected: false));
+            SendDirectiveAsync(call, id, call.GetValue(directive), reason, failIfRejected: false), LockTakeoverHints.WarnIfTakenOverAsync);
     }
 
     /// <summary>Creates a command that sends a fixed directive after <paramref name="check"/> has accepted the run.</summary>
@@ -69,6 +69,24 @@ internal static class RunControlCommands
         return CreateControlCommand(context, "rollback", "Roll back the changes made by an active run", [step, conflict], (call, id, reason) =>
             call.Client.Executions[id].Rollback.PostAsync(
                 new RollbackRequest { RestoreAnyway = call.GetValue(conflict), StepNumber = call.GetValue(step), Reason = reason },
+                new() { View = BriefResponseReader.GetCommandView(call) },
+                call.CancellationToken),
+            LockTakeoverHints.WarnIfTakenOverAsync);
+    }
+
+    internal static Command CreateTakeoverCommand(CliContext context)
+    {
+        var confirmEnded = new Option<bool>("--confirm-ended")
+        {
+            Description = "Confirm that the paused run's command has ended. Required if its outcome is unknown.",
+        };
+        return CreateControlCommand(
+            context,
+            "takeover",
+            "Let a waiting run take over the lock of a paused run\nPass the ID of the waiting run. Its approval shows the takeover.",
+            [confirmEnded],
+            (call, id, reason) => call.Client.Executions[id].Takeover.PostAsync(
+                new TakeoverRequest { ConfirmEnded = call.GetValue(confirmEnded), Reason = reason },
                 new() { View = BriefResponseReader.GetCommandView(call) },
                 call.CancellationToken));
     }

@@ -25,7 +25,7 @@ internal static class RunResumeCommands
         "retry",
         "Retry the failed or rejected step of a paused run\nIf an approver rejected the step, Cavra requests approval again. Steps that were rolled back also run again.",
         "retry",
-        (_, _) => Task.CompletedTask);
+        LockTakeoverHints.WarnIfTakenOverAsync);
 
     internal static Command CreateSkipCommand(CliContext context) => RunControlCommands.CreateNamedDirectiveCommand(
         context, "skip", "Skip the failed or rejected step of a paused run", "resume", CheckSkipAsync);
@@ -40,6 +40,7 @@ internal static class RunResumeCommands
     private static async Task<SessionView> GetPausedSessionAsync(ApiCommandContext call, long id)
     {
         var session = await BriefResponseReader.GetRunAsync(call, id);
+        LockTakeoverHints.WarnIfTakenOver(call, session);
         var state = session.State;
         return state == "paused"
             ? session

@@ -195,8 +195,12 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         var explanation = session.Placement.Kind == PlacementKind.Seeking ? await _dispatch.ExplainRequestAsync(session) : null;
         var (locks, holders) = session.TargetsWaitSince is null ? ([], []) : await _targets.DescribeBlockingLocksAsync(session);
         var isQueued = await _queue.IsStepQueuedAsync(session) == true;
-        return SessionWaitExplainer.BuildWhyView(
+        var why = SessionWaitExplainer.BuildWhyView(
             session, _context.UtcNow, explanation, locks, holders, isQueued, await DescribeWorkerSilenceAsync(session));
+        if (_format?.Level < FormatLevel.Ninth || !LockTakeoverRules.CanRequest(session)) return why;
+        if (session.TargetsWaitSince is null) (locks, holders) = await _targets.DescribeBlockingLocksAsync(session);
+        var offers = LockTakeoverRules.FindOffers(session, locks, holders).ToImmutableArray();
+        return offers.IsEmpty ? why : why with { TakeoverOffers = offers };
     }
 
     /// <summary>Returns a message if the worker that is running a command has stopped responding; otherwise null.</summary>

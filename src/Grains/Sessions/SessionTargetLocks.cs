@@ -1,6 +1,7 @@
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers;
@@ -40,6 +41,8 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     /// <summary>Evaluates an input. If the result is to wait for targets, requests the locks and evaluates the input again.</summary>
     public async ValueTask<SessionDecision> DecideWithLocksAsync(SessionInput input, DecisionContext decisionContext)
     {
+        if (input is SessionInput.CommandReceived(var command) && stored.Current is { } paused && LockTakeoverRules.MustReacquire(paused, command))
+            return await ReacquireAndDecideAsync(paused, input, decisionContext);
         var decision = SessionMachine.HandleInput(stored.Current, input, decisionContext);
         if (decision is SessionDecision.Accepted accepted && NeedsLocks(accepted.Session) && await RequestLocksAsync(accepted.Session) is { } reply)
             decision = SessionMachine.HandleInput(stored.Current, input, decisionContext with { Targets = reply });
@@ -57,7 +60,13 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         TargetReply? reply = null;
         _isAcquiring = true;
         var request = new TargetRequest(session.Id, SessionTargetRules.GetPlanTargets(session.Plan), session.TargetsWaitSince ?? context.UtcNow);
-        await context.TryApplyEffectAsync(async () => reply = await GetLockGrain(session).AcquireLocksAsync(request));
+        // A repair goes ahead of the other runs that wait for the paused run.
+        if (!session.Takeovers.IsEmpty) request = request with { Since = DateTimeOffset.MinValue };
+        await context.TryApplyEffectAsync(async () =>
+        {
+            reply = await GetLockGrain(session).AcquireLocksAsync(request);
+            if (!reply.Taken && await TryTakeOverAsync(session)) reply = await GetLockGrain(session).AcquireLocksAsync(request);
+        });
         if (reply is { Taken: true }) return reply;
         _isAcquiring = false;
         context.NextRequestAt = context.UtcNow + context.Options.DispatchRefreshInterval;
@@ -161,6 +170,44 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         if (session.State == SessionState.WaitingForApproval && !session.Steps.Any(s => s.Dispatched)) return;
         if (SessionTargetRules.HasTargets(session.Plan)
             && (SessionTargetRules.CanReleaseAllLocks(session) || SessionTargetRules.CanReleaseUnusedLocks(session))) _releaseDue = true;
+    }
+
+    /// <summary>Asks the paused runs to yield their locks. Returns true if any of them has.</summary>
+    private async Task<bool> TryTakeOverAsync(Session session)
+    {
+        var hasYielded = false;
+        // Only a committed takeover counts.
+        foreach (var takeover in stored.Current?.Takeovers ?? [])
+        {
+            var holder = context.Grains.GetGrain<IExecutionSession>(takeover.Locks.HeldBySession.Value);
+            // Views interleave and commands do not, so a command to a run that has continued could wait for this one.
+            if ((await holder.GetViewAsync())?.PauseEventId != takeover.Locks.PauseEventId) continue;
+            var actor = Actor.ForSystem(session.Tenant) with { Subject = takeover.By };
+            var reply = await holder.ExecuteCommandAsync(new YieldLocks(session.Id, takeover.Locks, takeover.Reason) { Actor = actor });
+            hasYielded |= reply.Refusal is null;
+        }
+
+        return hasYielded;
+    }
+
+    /// <summary>Evaluates a command that continues a session whose locks were taken over.</summary>
+    private async Task<SessionDecision> ReacquireAndDecideAsync(Session session, SessionInput input, DecisionContext decisionContext)
+    {
+        TargetReply? reply = null;
+        _isAcquiring = true;
+        var request = new TargetRequest(session.Id, [.. session.YieldedTargets], context.UtcNow);
+        await context.TryApplyEffectAsync(async () => reply = await GetLockGrain(session).AcquireLocksAsync(request));
+        var decision = SessionMachine.HandleInput(session, input, decisionContext with { Reacquisition = reply });
+        if (decision is SessionDecision.Accepted) return decision;
+
+        // The session stays paused. An empty request removes it from the queue, and it then releases whatever it was granted.
+        _isAcquiring = false;
+        await context.TryApplyEffectAsync(async () =>
+        {
+            await GetLockGrain(session).AcquireLocksAsync(request with { Targets = [] });
+            await targets.ReleaseLocksExceptAsync(session.Tenant, session.Id, [.. session.ActedOn], context.UtcNow + MaxClockSkew);
+        });
+        return decision;
     }
 
     private async ValueTask<bool> HasActiveOrphanAsync(Session session)

@@ -45,6 +45,8 @@ public sealed class MixedClusterTests
         var profileHost = new { address = "192.0.2.1", user = "deploy", environment = "dev", login_profile = true };
         (await admin.PutAsync("/api/v1/hosts/profile-1", profileHost)).ShouldBeProblem(409, "cluster_upgrading");
         (await StartUnassignableSessionAsync(host, "INC-501")).TryGetProperty("facts", out _).ShouldBeFalse("that release does not know them");
+        var requester = host.CreateClient(host.Api.DevFile.Tokens["operator"]);
+        (await requester.PostAsync("/api/v1/executions/2/takeover", new { reason = "repair" })).ShouldBeProblem(409, "cluster_upgrading");
 
         await oldServerConnection.DisposeAsync();
         var poller = new Poller(TimeSpan.FromSeconds(150), TimeSpan.FromMilliseconds(500));

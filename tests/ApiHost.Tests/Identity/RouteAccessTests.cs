@@ -21,6 +21,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["POST /api/v1/executions/{id}/answer"] = """{"step_number":1}""",
         ["POST /api/v1/executions/{id}/pause"] = """{"reason":"r"}""",
         ["POST /api/v1/executions/{id}/cancel"] = """{"reason":"r"}""",
+        ["POST /api/v1/executions/{id}/takeover"] = """{"reason":"r"}""",
         ["POST /api/v1/executions/{id}/undo"] = "{}",
         ["POST /api/v1/executions/{id}/rollback"] = """{"reason":"r"}""",
         ["GET /api/v1/events"] = null,

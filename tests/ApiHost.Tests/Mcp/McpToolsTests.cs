@@ -289,6 +289,38 @@ public sealed class McpToolsTests(ApiFixture fixture)
         (await tenant.Admin.PostAsync($"/api/v1/runbook-proposals/{id}/decline", null)).ShouldBeProblem(409, "proposal_decided");
     }
 
+    [Fact]
+    public async Task TakeOverLock_PausedHolder_NeedsTheRightToCancelItAndAnApproval()
+    {
+        var tenant = fixture.CreateTenant();
+        const string Step = "  - {name: S, command: [/bin/true], targets: [db], on_failure: pause, confidence_score: 0.99";
+        await tenant.Approver.GetAsync("/api/v1/executions");
+        await using var worker = await tenant.ConnectWorkerAsync();
+        var holder = await tenant.StartSessionAsync(await tenant.SaveRunbookAsync("rb-break", Step + "}\n"), "INC-1");
+        await worker.AcceptNextAssignmentAsync();
+        await worker.SendStepResultAsync(await worker.ReceiveFrameAsync("session.command"), "failed", 1);
+        await tenant.Operator.WaitForStateAsync(holder, "paused");
+        var repair = await tenant.StartSessionAsync(await tenant.SaveRunbookAsync("rb-repair", Step + ", critical: true}\n"), "INC-2");
+        await worker.AcceptNextAssignmentAsync();
+        await tenant.Operator.WaitForStateAsync(repair, "waiting_for_approval");
+        var path = $"/api/v1/executions/{repair}";
+        var limited = await tenant.CreateAccountClientAsync("limited", "agent", ("runbooks", (string[])["rb-repair"]));
+        await using var agent = await ConnectMcpClientAsync((await tenant.CreateAccountClientAsync("triage", "agent")).Token);
+
+        (await tenant.Viewer.PostAsync(path + "/takeover", new { reason = "r" })).Status.ShouldBe(403);
+        (await limited.PostAsync(path + "/takeover", new { reason = "r" })).Status.ShouldBe(403);
+        (await CallToolForRefusalCodeAsync(agent, "take_over_lock", ("run", holder), ("reason", "r"))).ShouldBe("nothing_to_take_over");
+        var offers = (await CallToolForJsonAsync(agent, "get_run", ("run", repair)))["takeover_offers"]!;
+        offers[0]!["held_by_session"]!.GetValue<long>().ShouldBe(holder);
+        await CallToolForJsonAsync(agent, "take_over_lock", ("run", repair), ("reason", "repair"));
+
+        var request = (await tenant.Approver.GetAsync("/api/v1/approvals"))["items"].EnumerateArray().ShouldHaveSingleItem();
+        request.GetProperty("rules")[0].GetProperty("id").GetString().ShouldBe("target.takeover");
+        (await tenant.Approver.PostAsync(path + "/approve", new { step_number = 1, approved = true })).Status.ShouldBe(200);
+        await worker.SendStepResultAsync(await worker.ReceiveFrameAsync("session.command"));
+        await tenant.Operator.WaitForStateAsync(repair, "completed");
+    }
+
     private Task<McpClient> ConnectMcpClientAsync(string token) => McpClient.CreateAsync(new HttpClientTransport(new()
     {
         Endpoint = new Uri(fixture.Host.Address, "/mcp"),

@@ -1,9 +1,11 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -15,7 +17,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// </summary>
 internal sealed class SessionCommandRequestHandler(
     IGrainFactory grains, RequestSessionResolver sessionResolver, IdempotentRequestExecutor idempotentRequests,
-    ServiceAccountAuthorizer accountLimits, VoteAuthorizer voteAuthorizer, DeniedRequestAuditor audit, SessionSnapshotReader snapshots)
+    ServiceAccountAuthorizer accountLimits, VoteAuthorizer voteAuthorizer, DeniedRequestAuditor audit, SessionSnapshotReader snapshots,
+    IClusterFormat format)
 {
     private const int MaxReasonLength = 2000;
     private const int MaxNameLength = 200;
@@ -64,6 +67,12 @@ internal sealed class SessionCommandRequestHandler(
 
     public static CancelSession ReadCancelCommand(JsonBody body, Actor actor) => new(ReadReason(body)) { Actor = actor };
 
+    public static TakeOverLocks ReadTakeoverCommand(JsonBody body, Actor actor)
+    {
+        var isConfirmed = body.Flag("confirm_ended", "Confirms that the paused run's command has ended. Required if its outcome is unknown");
+        return new(ReadReason(body), isConfirmed ?? false) { Actor = actor };
+    }
+
     public static RollBackSession ReadRollbackCommand(JsonBody body, Actor actor) =>
         new(body.ReadInt32("step_number", "Roll back only this step", int.MinValue, int.MaxValue), ReadReason(body))
         {
@@ -72,41 +81,47 @@ internal sealed class SessionCommandRequestHandler(
                 "The 'conflict_id' of the paused run's rollback directive. The rollback then overwrites the changes that its output showed", MaxNameLength),
         };
 
-    /// <summary>Reads a command from the request body, authorizes it, executes it on the session and writes the response.</summary>
-    public async Task ExecuteCommandAsync(HttpContext context, int successStatus, Func<JsonBody, Actor, SessionCommand> readCommand)
+    /// <summary>Reads a command from the request body, authorizes it and executes it on the session.</summary>
+    public async Task<ApiResult<SessionView>> ExecuteCommandAsync(HttpContext context, Func<JsonBody, Actor, SessionCommand> readCommand)
     {
         var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
+        if (body is null) return ApiResult<SessionView>.ProblemWritten;
         var key = IdempotencyKeyReader.ReadFromRequest(context, body);
         var idempotency = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
         var trace = RequestTrace.GetOrCreate(context);
         var isBrief = ViewParameter.IsBrief(context);
         var command = readCommand(body, actor) with { Idempotency = idempotency, TraceId = trace.TraceId, Traceparent = trace.Traceparent };
-        if (!await body.ValidateOrWriteProblemAsync(context) || !await ViewParameter.ValidateOrWriteProblemAsync(context)) return;
+        if (!await body.ValidateOrWriteProblemAsync(context) || !await ViewParameter.ValidateOrWriteProblemAsync(context))
+            return ApiResult<SessionView>.ProblemWritten;
         // Enforce tenant isolation here as well, before the command reaches the session grain.
         var session = await (isBrief
             ? sessionResolver.GetBriefViewOrWriteNotFoundAsync(context)
             : sessionResolver.GetViewOrWriteNotFoundAsync(context));
-        if (session is null) return;
+        if (session is null) return ApiResult<SessionView>.ProblemWritten;
         if (accountLimits.CheckScope(actor, session.RunbookId, session.Environment) is { } outside)
-        {
-            await ProblemResponseWriter.WriteAsync(context, outside);
-            return;
-        }
+            return outside;
 
         if (command is DecideStep vote)
         {
             var authorizedVote = await AuthorizeOrWriteProblemAsync(context, vote, session);
-            if (authorizedVote is null) return;
+            if (authorizedVote is null) return ApiResult<SessionView>.ProblemWritten;
             command = authorizedVote;
         }
 
-        await SendCommandAsync(context, successStatus, session.SessionId, command with { WantsBriefReply = isBrief });
+        if (command is TakeOverLocks takeover)
+        {
+            var authorizedTakeover = await AuthorizeOrWriteProblemAsync(context, takeover, session);
+            if (authorizedTakeover is null) return ApiResult<SessionView>.ProblemWritten;
+            command = authorizedTakeover;
+        }
+
+        return await SendCommandAsync(context, session.SessionId, command with { WantsBriefReply = isBrief });
     }
 
-    private async Task SendCommandAsync(HttpContext context, int successStatus, SessionId session, SessionCommand command)
+    private async Task<ApiResult<SessionView>> SendCommandAsync(HttpContext context, SessionId session, SessionCommand command)
     {
+        var result = ApiResult<SessionView>.ProblemWritten;
         await idempotentRequests.ExecuteOrReplayAsync(context, command.Actor.Tenant, command.Idempotency, checkStoreFirst: true, async writeRefusal =>
         {
             var reply = await grains.GetGrain<IExecutionSession>(session.Value).ExecuteCommandAsync(command);
@@ -114,8 +129,7 @@ internal sealed class SessionCommandRequestHandler(
             if (reply.Refusal is null && !reply.Replayed && reply.View is { } view)
             {
                 if (command.WantsBriefReply) view = await snapshots.EnsureBriefAsync(view, context.RequestAborted);
-                await ApiResponseWriter.WriteJsonAsync(
-                    context, successStatus, await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted));
+                result = await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted);
                 return true;
             }
 
@@ -125,6 +139,7 @@ internal sealed class SessionCommandRequestHandler(
                     : RequestSessionResolver.WriteNotFoundOrArchivedAsync(context));
             return writeRefusal;
         });
+        return result;
     }
 
     /// <summary>Returns the authorized vote, or null after writing an error response.</summary>
@@ -137,6 +152,30 @@ internal sealed class SessionCommandRequestHandler(
         if (refusal.Code == ApiError.SelfApproval) await audit.RecordForbiddenAsync(context, vote.Actor, refusal.Code);
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return null;
+    }
+
+    /// <summary>Adds the locks on offer if the caller may cancel all of their runs. Returns null after writing an error response.</summary>
+    private async Task<TakeOverLocks?> AuthorizeOrWriteProblemAsync(HttpContext context, TakeOverLocks takeover, SessionView session)
+    {
+        if (format.Level < FormatLevel.Ninth)
+        {
+            await ProblemResponseWriter.WriteAsync(context, Refusal.Create(
+                ApiError.ClusterUpgrading, "Locks cannot be taken over until all servers and workers are upgraded. Cancel the paused run instead."));
+            return null;
+        }
+
+        var why = await grains.GetGrain<IExecutionSession>(session.SessionId.Value).ExplainWaitAsync();
+        if (why is not { TakeoverOffers.IsDefault: false }) return takeover;
+        foreach (var offer in why.TakeoverOffers)
+        {
+            var holder = await grains.GetGrain<IExecutionSession>(offer.HeldBySession.Value).GetViewAsync();
+            if (holder is null) return takeover;
+            if (accountLimits.CheckScope(takeover.Actor, holder.RunbookId, holder.Environment) is not { } outside) continue;
+            await ProblemResponseWriter.WriteAsync(context, outside);
+            return null;
+        }
+
+        return takeover with { Takeovers = why.TakeoverOffers };
     }
 
     private static ImmutableSortedDictionary<string, string> ReadAnswerValues(JsonBody body)

@@ -112,7 +112,7 @@ internal sealed class SessionEndpoints(
 
     private void MapCommandEndpoints(IEndpointRouteBuilder group)
     {
-        MapCommand("approve", SessionCommandRequestHandler.ReadVoteCommand, new("Approve or reject a step")
+        MapCommand(group, "approve", SessionCommandRequestHandler.ReadVoteCommand, new("Approve or reject a step")
         {
             BodyExample = """{"step_number":2,"approved":true,"notes":"checked the volume"}""",
             ErrorCodes =
@@ -122,43 +122,50 @@ internal sealed class SessionEndpoints(
                 ApiError.AlreadyVoted, ApiError.ApprovalExpired, ApiError.AlreadyEnded,
             ],
         }).RequireAuthorization(AccessPolicies.Vote);
-        MapCommand("directive", SessionCommandRequestHandler.ReadDirectiveCommand, new("Resume, retry, roll back or cancel a paused run")
+        MapCommand(group, "directive", SessionCommandRequestHandler.ReadDirectiveCommand, new("Resume, retry, roll back or cancel a paused run")
         {
             BodyExample = """{"directive":"retry","reason":"the volume is mounted again"}""",
-            ErrorCodes = [ApiError.NotPaused, ApiError.AlreadyEnded, ApiError.StepRejected],
+            ErrorCodes = [ApiError.NotPaused, ApiError.AlreadyEnded, ApiError.StepRejected, ApiError.TargetLocked],
         }).RequireAuthorization(AccessPolicies.Operator);
-        MapCommand("answer", SessionCommandRequestHandler.ReadAnswerCommand, new("Submit the answer for a manual step, or mark the step as failed")
+        MapCommand(group, "answer", SessionCommandRequestHandler.ReadAnswerCommand, new("Submit the answer for a manual step, or mark the step as failed")
         {
             BodyExample = """{"step_number":3,"answer":"yes","values":{"host":"web-2"}}""",
             ErrorCodes =
             [
                 ApiError.NoQuestion, ApiError.NoSuchStep, ApiError.NotEligible, ApiError.AnswerInvalid, ApiError.SelfApproval,
-                ApiError.AlreadyEnded,
+                ApiError.AlreadyEnded, ApiError.TargetLocked,
             ],
         }).RequireAuthorization(AccessPolicies.AnswerQuestions);
-        MapCommand("pause", SessionCommandRequestHandler.ReadPauseCommand, CreateRouteDocWithReason("Pause a run before its next step or host"))
+        MapCommand(group, "pause", SessionCommandRequestHandler.ReadPauseCommand, CreateRouteDocWithReason("Pause a run before its next step or host"))
             .RequireAuthorization(AccessPolicies.Operator);
         MapCommand(
-            "cancel", SessionCommandRequestHandler.ReadCancelCommand, CreateRouteDocWithReason("Cancel a run. Any running processes are killed"))
+            group, "cancel", SessionCommandRequestHandler.ReadCancelCommand,
+            CreateRouteDocWithReason("Cancel a run. Any running processes are killed"))
             .RequireAuthorization(AccessPolicies.Operator);
         // Responds with 202 because the rollback commands run after the response is sent.
-        MapCommand("rollback", SessionCommandRequestHandler.ReadRollbackCommand,
+        MapCommand(group, "rollback", SessionCommandRequestHandler.ReadRollbackCommand,
             CreateRouteDocWithReason("Roll back one step, or all executed steps in reverse order") with
             {
                 Status = 202,
-                ErrorCodes = [ApiError.AlreadyEnded, ApiError.NoSuchConflict],
+                ErrorCodes = [ApiError.AlreadyEnded, ApiError.NoSuchConflict, ApiError.TargetLocked],
             })
             .RequireAuthorization(AccessPolicies.Operator);
-
-        IEndpointConventionBuilder MapCommand(string verb, Func<JsonBody, Actor, SessionCommand> readCommand, RouteDoc doc) =>
-            group.MapPost($"/{{id}}/{verb}", context => commandHandler.ExecuteCommandAsync(context, doc.Status, readCommand), doc with
+        MapCommand(group, "takeover", SessionCommandRequestHandler.ReadTakeoverCommand,
+            CreateRouteDocWithReason("Let a waiting run take over the locks of paused runs") with
             {
-                ResponseType = typeof(SessionView),
-                QueryParameters = [ViewParameter.RunDoc],
-                Body = new($"{char.ToUpperInvariant(verb[0])}{verb[1..]}Request", body => readCommand(body, PlaceholderActor)),
-                SupportsIdempotencyKey = true,
-            });
+                ErrorCodes = [ApiError.NothingToTakeOver, ApiError.EndNotConfirmed, ApiError.AlreadyEnded, ApiError.ClusterUpgrading],
+            })
+            .RequireAuthorization(AccessPolicies.Operator);
     }
+
+    private IEndpointConventionBuilder MapCommand(
+        IEndpointRouteBuilder group, string verb, Func<JsonBody, Actor, SessionCommand> readCommand, RouteDoc doc) =>
+        group.MapTypedPost($"/{{id}}/{verb}", context => commandHandler.ExecuteCommandAsync(context, readCommand), doc with
+        {
+            QueryParameters = [ViewParameter.RunDoc],
+            Body = new($"{char.ToUpperInvariant(verb[0])}{verb[1..]}Request", body => readCommand(body, PlaceholderActor)),
+            SupportsIdempotencyKey = true,
+        });
 
     private static RouteDoc CreateRouteDocWithReason(string summary) =>
         new(summary) { BodyExample = """{"reason":"wrong volume"}""", ErrorCodes = [ApiError.AlreadyEnded] };

@@ -40,6 +40,7 @@ const words: Record<string, string> = {
   'runbook.propose': 'Propose a runbook',
   'agent.start_run': 'Start',
   'agent.cancel_run': 'Cancel',
+  'agent.take_over_lock': 'Take over a lock',
   'agent.run_commands': 'Run',
   'agent.propose_runbook': 'Propose a runbook',
 }

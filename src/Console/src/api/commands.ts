@@ -46,6 +46,8 @@ export function useCommands() {
     pause: (session: number, reason: string, when: 'step' | 'host' | 'now' = 'step') =>
       shown(post('/api/v1/executions/{id}/pause', { params: of(session), body: { reason, when } })),
     cancel: (session: number, reason: string) => shown(post('/api/v1/executions/{id}/cancel', { params: of(session), body: { reason } })),
+    takeOver: (session: number, reason: string, isEndConfirmed: boolean) =>
+      shown(post('/api/v1/executions/{id}/takeover', { params: of(session), body: { reason, confirm_ended: isEndConfirmed } })),
     direct: (session: number, directive: 'retry' | 'rollback' | 'resume' | 'cancel', reason: string) =>
       shown(post('/api/v1/executions/{id}/directive', { params: of(session), body: { directive, reason } })),
     rollBack: (session: number, reason: string, step?: number) => shown(post('/api/v1/executions/{id}/rollback', { params: of(session), body: { reason, step_number: step } })),

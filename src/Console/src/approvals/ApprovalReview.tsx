@@ -44,6 +44,9 @@ export function ApprovalReview({ item, isOpen, isDestructive = false, showsTicke
       <div className="review">
         <ApprovalSummary item={item} isOpen={isOpen} isDestructive={isDestructive} />
         {isOpen && <BreakGlassNote item={item} />}
+        {rules.filter((rule) => rule.id === 'target.takeover').map((rule) => (
+          <Note key={rule.reason} tone="wait" icon="info"><UserText>{rule.reason}</UserText></Note>
+        ))}
         <div className="review-columns">
           <ApprovalEffect item={item} />
           <ApprovalCommands item={item} />

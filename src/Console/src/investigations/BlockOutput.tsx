@@ -5,6 +5,7 @@ import { Command, Visible } from '../design/Command'
 import { Mark } from '../design/Mark'
 import { lookOf, sessionLooks } from '../design/states'
 import { confirm } from '../shell/confirm'
+import { TakeOverButton } from '../workspace/TakeOver'
 import { UserText } from '../workspace/UserText'
 import { useRun } from './useNotebook'
 import { StepRows } from '../databases/StepRows'
@@ -30,8 +31,9 @@ export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCa
         <Mark look={lookOf(sessionLooks, run.state)} />
         {showsCommand && <Command command={run.title ?? ''} inline />}
         <span className="grow muted">
-          <UserText>{[detail, `Started by ${run.requested_by}`].filter(Boolean).join(' · ')}</UserText>
+          <UserText>{[detail, step?.is_unchanged && 'Nothing was changed', `Started by ${run.requested_by}`].filter(Boolean).join(' · ')}</UserText>
         </span>
+        {canCancel && <TakeOverButton run={run} />}
         {canCancel && live(run) && (
           <button type="button" className="button small" onClick={cancel}>
             Cancel run

@@ -12,6 +12,7 @@ import { OpenHolder } from './Holder'
 import { findRerunHosts, hostOverviewOf, totalOf, type StepTarget } from './hosts'
 import { fetchRemainingHosts } from './remainingHosts'
 import { actionsOf } from './runActions'
+import { TakeOverButton } from './TakeOver'
 import { UndoButton } from './UndoButton'
 import { deferUntilClick } from '../design/deferred'
 
@@ -43,6 +44,7 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
   return (
     <>
       {holder}
+      <TakeOverButton run={session} />
       {next && !isElsewhere && (
         <button type="button" className={`button small ${session.state === 'paused' && !session.directives?.some((d) => d.conflict_id) ? 'primary' : ''}`} onClick={() => confirm(next.ask)}>
           {next.word}

@@ -59,6 +59,7 @@ export function Header({ session, stream, isPast, wait, comments, onError, onCom
       {!isInReview && (
         <div className={nextStep ? `run-status note tone-${hasFault ? 'bad' : look.tone}` : 'run-status'}>
           <Cause session={session} stream={stream} past={isPast} wait={wait} onError={onError} />
+          {session.takeover_warning && <p><strong>{session.takeover_warning}</strong></p>}
           {nextStep && <p><strong>Next:</strong> {nextStep}</p>}
         </div>
       )}

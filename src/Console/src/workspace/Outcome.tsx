@@ -23,6 +23,7 @@ export function Outcome({ session, stream }: { session: Session; stream: Session
         </>
       )}
       {step && <Failure session={session} step={step} stream={stream} />}
+      {step?.is_unchanged && step.rollback && undone === 0 && <span>It changed nothing, so its rollback was skipped. </span>}
       {!step && !cancelled && session.reason && session.reason !== 'rolled_back' && (
         <>
           <strong>{sentence(session.reason)}</strong>

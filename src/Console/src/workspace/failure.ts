@@ -18,7 +18,7 @@ export function failedStep(session: Session): Step | undefined {
 
 /** Whether a rollback would take the step back: one that ran, or one that a person did. */
 export const mayUndo = (s: Step): boolean =>
-  !!s.rollback && (s.rollback.ask ? s.state === 'succeeded' : !!s.started_at && ['succeeded', 'failed'].includes(s.state))
+  !!s.rollback && !s.is_unchanged && (s.rollback.ask ? s.state === 'succeeded' : !!s.started_at && ['succeeded', 'failed'].includes(s.state))
 
 /** Whether a step ended because somebody asked for it, as by a pause, and not by a fault. */
 export const isStopped = ({ event, payload }: SessionEvent): boolean => event === 'execution.step.failed' && payload['reason'] === 'cancelled' && payload['outcome'] !== 'unknown'

@@ -13,6 +13,11 @@ const words = (session: Session) => {
 }
 const accepts = (...all: [string, number[]][]) => ({ directives: all.map(([directive, steps]) => ({ directive, steps, effect: `what ${directive} does` })) })
 
+it('warns about a takeover before the rollback', () => {
+  const paused = run('paused', [{ state: 'failed' }], { ...accepts(['rollback', [1]]), takeover_warning: 'Run 8 took over.' })
+  expect(actionsOf(paused, commands()).next?.ask.effect).toContain('Run 8 took over.')
+})
+
 describe('a rollout', () => {
   const step = { state: 'running', started_at: 'x', rollback: {}, hosts: hosts('succeeded', 'running', 'pending') }
   it('can be stopped between its hosts, and says beforehand which one finishes', () => {

@@ -49,7 +49,7 @@ export function actionsOf(session: Session, run: Commands): RunActions {
     },
   }
   if (isPaused) {
-    const all = accepted.flatMap((d) => [directed(session, run, d, hosts), ...restoreAnywayActions(id, run, d)])
+    const all = accepted.flatMap((d) => [directed(session, run, d, hosts), ...restoreAnywayActions(id, run, d)]).map((action) => addTakeoverWarning(action, session))
     // The answer to a question stands below, and comes first.
     return openQuestion(session) ? { next: undefined, rest: [...all, cancel] } : { next: all[0], rest: [...all.slice(1), cancel] }
   }
@@ -62,6 +62,11 @@ export function actionsOf(session: Session, run: Commands): RunActions {
 
 /** What the run accepts beside its end. A host of the last release does not say it, and refuses what does not fit. */
 const directivesOf = (session: Session): Directive[] => (session.directives ?? [{ directive: 'resume', effect: 'continue the run', steps: [] }]).filter((d) => d.directive !== 'cancel')
+
+function addTakeoverWarning(action: RunAction, { takeover_warning: warning }: Session): RunAction {
+  if (!warning) return action
+  return { ...action, ask: { ...action.ask, effect: [warning, ' ', action.ask.effect] } }
+}
 
 function directed(session: Session, run: Commands, told: Directive, hosts: HostOverview): RunAction {
   if (told.directive === 'rollback') return rollBack(session.session_id, run, session.reason === 'rollback_failed' ? told.steps[0] : undefined, false)

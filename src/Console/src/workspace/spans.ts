@@ -42,6 +42,8 @@ export function timeSpans(events: readonly SessionEvent[]): TimeSpan[] {
   const spans: TimeSpan[] = []
   const open: TimeSpan[] = []
   for (const event of events) {
+    // A run stays paused when it gives up its locks.
+    if (event.payload['directive'] === 'yield_locks') continue
     const at = Date.parse(event.timestamp)
     const whole = event.event.startsWith('session.')
     for (const track of closing[event.event] ?? []) {

@@ -1,5 +1,7 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Dispatch;
@@ -24,6 +26,9 @@ public sealed record WhyView
     [Id(5)] public ImmutableArray<WorkerFit> Workers { get; init; } = [];
     [Id(6)] public ImmutableArray<TargetLockView> Locks { get; init; } = [];
     [Id(7)] public ImmutableArray<ApprovalId> Approvals { get; init; } = [];
+
+    /// <summary>The locks of paused runs that this run can take over, even before its approval. Omitted if there are none.</summary>
+    [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<LockTakeover> TakeoverOffers { get; init; }
 }
 
 /// <summary>A target that another run has locked.</summary>

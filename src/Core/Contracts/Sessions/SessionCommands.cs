@@ -1,4 +1,5 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
@@ -142,6 +143,18 @@ public sealed record RollBackSession(int? StepNumber, string Reason) : SessionCo
     /// <summary>The conflict of an automatic rollback to overwrite, or null to overwrite none.</summary>
     [Id(2)] public string? AcceptedConflictId { get; init; }
 }
+
+/// <summary>Lets a waiting run take over the locks of paused runs. If it needs approval, the locks move only after that.</summary>
+[GenerateSerializer, Alias("cavra.take-over-locks"), Immutable]
+public sealed record TakeOverLocks(string Reason, bool IsEndConfirmed) : SessionCommand
+{
+    /// <summary>The locks to take over. The sender has checked that the caller may cancel their runs.</summary>
+    [Id(2)] public ImmutableArray<LockTakeover> Takeovers { get; init; } = [];
+}
+
+/// <summary>Tells a paused run to release locks to the run <paramref name="Successor"/>, which sends this command.</summary>
+[GenerateSerializer, Alias("cavra.yield-locks"), Immutable]
+public sealed record YieldLocks(SessionId Successor, LockTakeover Takeover, string Reason) : SessionCommand;
 
 /// <summary>The result of a command sent to a run.</summary>
 [GenerateSerializer, Alias("cavra.session-reply"), Immutable]

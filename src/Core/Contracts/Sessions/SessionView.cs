@@ -100,6 +100,15 @@ public sealed record SessionView
 
     /// <summary>Until when the automatic changes of a finished run can be undone. Omitted if it has none.</summary>
     [Id(151), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? UndoableUntil { get; init; }
+
+    /// <summary>What to check before continuing or rolling back a paused run whose locks were taken over. Otherwise omitted.</summary>
+    [Id(160), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? TakeoverWarning { get; init; }
+
+    /// <summary>The event that paused the run, or null if it is not paused. Not part of the API.</summary>
+    [Id(161), JsonIgnore] public long? PauseEventId { get; init; }
+
+    /// <summary>Whether the run is paused and one of its commands may still be running. Not part of the API.</summary>
+    [Id(162), JsonIgnore] public bool HasUnknownOutcome { get; init; }
 }
 
 /// <summary>An action that is available for a paused run.</summary>

@@ -76,6 +76,9 @@ public sealed record ApiError
     public static readonly ApiError LeaseReplayed = Declare("lease_replayed", 409, "The credentials were already issued");
     public static readonly ApiError MalformedFrame = Declare("malformed_frame", 409, "Invalid worker message");
     public static readonly ApiError NoQuestion = Declare("no_question", 409, "The question is not open");
+    public static readonly ApiError NothingToTakeOver = Declare("nothing_to_take_over", 409, "The run does not need a lock of a paused run");
+    public static readonly ApiError EndNotConfirmed = Declare("end_not_confirmed", 409, "A command of the paused run may still be running");
+    public static readonly ApiError TargetLocked = Declare("target_locked", 409, "Another run holds a lock that was taken over from this run");
     public static readonly ApiError NoSuchConflict = Declare("no_such_conflict", 409, "The rollback does not have this conflict");
     public static readonly ApiError NotAwaitingApproval = Declare("not_awaiting_approval", 409, "No approval is pending");
     public static readonly ApiError NotPaused = Declare("not_paused", 409, "The run is not paused");

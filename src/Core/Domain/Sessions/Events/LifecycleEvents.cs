@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
@@ -102,6 +103,10 @@ internal sealed record SessionResumed : ReasonedEvent
 /// </summary>
 internal sealed record SessionDirective : SessionEvent
 {
+    internal const string TakeOver = "takeover";
+    internal const string Yield = "yield_locks";
+    internal const string Reacquire = "reacquire_locks";
+
     public override string Type => EventTypes.SessionDirective;
     public required string Directive { get; init; }
 
@@ -129,6 +134,14 @@ internal sealed record SessionDirective : SessionEvent
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AfterHost { get; init; }
+
+    /// <summary>For <c>takeover</c>, the locks that this run asks for. For <c>yield_locks</c>, those that it gives up.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<LockTakeover> Takeovers { get; init; }
+
+    /// <summary>For <c>yield_locks</c>, the run that takes the locks over. This run gets them back with <c>reacquire_locks</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SessionId? TakenOverBy { get; init; }
 }
 
 /// <summary>Base type of the events that end a run.</summary>

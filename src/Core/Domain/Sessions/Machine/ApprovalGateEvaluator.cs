@@ -20,6 +20,9 @@ internal static class ApprovalGateEvaluator
     /// <summary>The gate index of an approval that the check before a step requires, because the decision is stricter than the plan.</summary>
     public const int StepCheckGateIndex = -3;
 
+    /// <summary>The gate index of the approval for a lock takeover that was requested after the step's own approval.</summary>
+    public const int TakeoverGateIndex = -4;
+
     private static readonly ImmutableArray<RuleHit> RetryRule =
     [
         new("retry.approval", "a retry requires approval if the step is critical, needs two approvals, or has a blast radius of medium or higher"),
@@ -105,6 +108,8 @@ internal static class ApprovalGateEvaluator
         );
         for (var i = 0; i < steps.Length; i++)
             text.Append(CultureInfo.InvariantCulture, $"{steps[i]} {attempts[i]} {session.Plan.Steps[steps[i] - 1].Digest}\n");
+        foreach (var takeover in session.Takeovers)
+            text.Append(CultureInfo.InvariantCulture, $"takeover {takeover.Locks.HeldBySession.Value} {takeover.Locks.PauseEventId}\n");
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString())));
     }
 

@@ -119,6 +119,17 @@ internal sealed record Session
     /// <summary>The targets that the session may have acted on. It keeps their locks until it ends.</summary>
     public ImmutableSortedSet<string> ActedOn { get; init; } = SessionTargetRules.EmptySet;
 
+    /// <summary>
+    /// The takeovers that were requested since the last pause. A rejection pauses, so these are approved whenever the session waits for locks.
+    /// </summary>
+    public ImmutableArray<RequestedTakeover> Takeovers { get; init; } = [];
+
+    /// <summary>The targets that the session has acted on, but whose locks it has yielded and not yet reacquired.</summary>
+    public ImmutableSortedSet<string> YieldedTargets { get; init; } = SessionTargetRules.EmptySet;
+
+    /// <summary>The last run that took over any of this session's locks.</summary>
+    public SessionId? TakenOverBy { get; init; }
+
     /// <summary>When the next command started waiting for target locks, or null if it is not waiting.</summary>
     public DateTimeOffset? TargetsWaitSince { get; init; }
 

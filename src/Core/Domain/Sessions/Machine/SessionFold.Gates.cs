@@ -10,6 +10,8 @@ internal static partial class SessionFold
 {
     private static Session ApplyApprovalRequested(Session session, ApprovalRequested e)
     {
+        // A run that is queued behind a lock asks for this approval without a worker.
+        if (e.Gate == ApprovalGateEvaluator.TakeoverGateIndex) session = EndWorkerSearch(session);
         if (e.GivesTargetsBack) session = session with { HoldsTargets = false, ActedOn = SessionTargetRules.GetChangedTargets(session) };
         var request = BuildApprovalRequest(session, e, e.Gate, e.Attempts) with
         {

@@ -16,7 +16,7 @@ internal static partial class SessionFold
             };
         if (e.AssignmentId is not { } assignment || e.ResultBy is not { } resultBy)
             return e.IsRollback ? session : session.WithStep(e.Step!.Value, s => s with { AwaitsOpinion = false });
-        if (e.Targets is not null) session = ClearTargetWait(session) with { HoldsTargets = true };
+        if (e.Targets is not null) session = LockTakeoverRules.ApplyReacquired(ClearTargetWait(session)) with { HoldsTargets = true };
         var number = e.Step!.Value;
         var execution = new Run { Key = new(assignment, number, e.Attempt, e.IsRollback), Since = e.OccurredAt, ResultBy = resultBy };
         return e.IsRollback
@@ -128,6 +128,7 @@ internal static partial class SessionFold
                     ShellChanges = ShellStateFold.KeepForRetry(session.Plan.Steps[s.Number - 1], s),
                     State = StepState.Pending,
                     ActedBefore = s.MayHaveActed,
+                    FollowsUnknownOutcome = s is { State: StepState.Failed, Outcome: StepOutcome.Unknown },
                     HostsChangedBefore = s.MayHaveActed ? [.. StepHostFold.ListChangedHosts(session.Plan.Steps[s.Number - 1], s)] : [],
                     Reason = null,
                     Outcome = null,

@@ -40,12 +40,13 @@ internal static partial class SessionMachine
     }
 
     private static void RequestApproval(
-        SessionTurn turn, int gate, ImmutableArray<int> steps, string quorum, ImmutableArray<RuleHit> rules, Approval? breached)
+        SessionTurn turn, int gate, ImmutableArray<int> steps, string quorum, ImmutableArray<RuleHit> rules, Approval? breached,
+        string? previousWorker = null)
     {
         var session = turn.Session;
         var attempts = GetCurrentAttempts(session, steps);
         // A replacement approval must cover the same worker, even if the session has since released it.
-        var worker = session.Placement.Worker?.Value ?? breached?.Request.Worker;
+        var worker = session.Placement.Worker?.Value ?? breached?.Request.Worker ?? previousWorker;
         turn.EmitEvent(new ApprovalRequested
         {
             Step = steps[0],
@@ -56,7 +57,7 @@ internal static partial class SessionMachine
             Digest = ApprovalGateEvaluator.ComputeApprovalDigest(session, steps, attempts, worker),
             AssignedWorker = worker,
             Quorum = quorum,
-            Rules = rules,
+            Rules = LockTakeoverRules.AddToApprovalRules(session, rules),
             Gate = gate,
             ExpiresAt = turn.Now + turn.Options.GetApprovalSla(session.Plan.Environment, CountExpiredApprovals(session, breached?.Id)),
             EscalatedFrom = breached?.Id,

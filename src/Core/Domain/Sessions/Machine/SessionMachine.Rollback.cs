@@ -13,6 +13,7 @@ internal static partial class SessionMachine
         SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause, string? acceptedConflictId = null)
     {
         VoidOpenApproval(turn);
+        if (TryPauseWithoutLocks(turn, cause)) return;
         AdvanceRollback(turn, new(steps, then, cause) { AcceptedConflictId = acceptedConflictId });
     }
 

@@ -27,6 +27,7 @@ internal static partial class SessionMachine
 
     private static SessionDecision RouteInput(SessionTurn turn, Session session, SessionInput input) => input switch
     {
+        CommandReceived(var command) when LockTakeoverRules.MustReacquire(session, command) => ReacquireAndRouteCommand(turn, input),
         CommandReceived => RouteCommand(turn, session, input),
         FrameReceived => RouteFrame(turn, session, input),
         _ => RouteNotification(turn, session, input),
@@ -63,6 +64,9 @@ internal static partial class SessionMachine
         (Queued or AssigningWorker, CommandReceived(RollBackSession)) => SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "no step has run yet"),
         (SessionState.Rollback, CommandReceived(RollBackSession)) =>
             SessionTurn.CreateRefusal(ApiError.RollbackRunning, "a rollback is already in progress"),
+
+        (_, CommandReceived(TakeOverLocks takeover)) => HandleTakeover(turn, takeover),
+        (_, CommandReceived(YieldLocks request)) => HandleYield(turn, request),
 
         (WaitingForApproval, CommandReceived(DecideStep vote)) => RouteVoteToApproval(session, vote),
         (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, CommandReceived(DecideStep vote)) =>

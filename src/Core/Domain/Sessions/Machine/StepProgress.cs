@@ -86,6 +86,9 @@ internal sealed record StepProgress
     /// <summary>Whether an earlier attempt may have made changes that were not rolled back.</summary>
     public bool ActedBefore { get; init; }
 
+    /// <summary>Whether the previous attempt ended with an unknown outcome.</summary>
+    public bool FollowsUnknownOutcome { get; init; }
+
     /// <summary>The hosts on which an earlier attempt may have made changes that were not rolled back.</summary>
     public ImmutableArray<string> HostsChangedBefore { get; init; } = [];
 

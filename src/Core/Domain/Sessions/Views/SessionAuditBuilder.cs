@@ -63,6 +63,8 @@ internal static class SessionAuditBuilder
         GiveDirective directive => "session.directive." + directive.Directive.ToWireName(),
         PauseSession => "session.pause",
         AnswerStep => "session.answer",
+        TakeOverLocks => "session.takeover",
+        YieldLocks => "session.yield_locks",
         CancelSession => "session.cancel",
         RollBackSession { AcceptedConflictId: not null } => "session.rollback.restore_anyway",
         RollBackSession => "session.rollback",

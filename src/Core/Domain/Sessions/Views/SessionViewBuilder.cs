@@ -61,6 +61,9 @@ internal static class SessionViewBuilder
             Stopping = PauseMessages.DescribePendingStop(session),
             StoppedBy = GetStoppedBy(session),
             Directives = SessionMachine.GetAvailableDirectives(session),
+            TakeoverWarning = LockTakeoverRules.FormatWarning(session),
+            PauseEventId = session.State == SessionState.Paused ? session.PausedSeq : null,
+            HasUnknownOutcome = session.State == SessionState.Paused && session.Steps.Any(LockTakeoverRules.MayStillBeRunning),
             QuestionId = SessionMachine.FindOpenQuestion(session) is null ? null : session.PausedSeq,
         };
     }
