@@ -24,6 +24,12 @@ public class SeedSweepTests(ITestOutputHelper output)
         sweep.Situations.GetUnreachedSituations().ShouldBeEmpty(text.ToString());
     }
 
+    [Theory]
+    [InlineData(766387471, "tickets=4;workers=1;calm=13;stretch=0.0313;only=People:2+People:3")]
+    [InlineData(766389593, "tickets=2+3;workers=1;calm=59;stretch=0.0313;only=Cut:1+Cut:2+Cut:3+Cut:4+Cut:5+Rejects:1+StepFails:1+StepFails:2")]
+    public void Seed_RarePauseOrRetry_HoldsInvariants(int seed, string scope) =>
+        SimulatedCluster.RunSeed(seed, SimulationScope.TryParse(scope, out _)!).Violations.ShouldBeEmpty();
+
     [Fact]
     public void Sweep_FiftyFurtherSeeds_HoldsInvariants()
     {

@@ -295,7 +295,7 @@ internal static partial class SessionReferenceModel
             );
         }
 
-        return rejected with { FollowUp = new("pause", Reason: "rejected") };
+        return rejected with { Cursor = upcoming.FirstOrDefault(session.Cursor), FollowUp = new("pause", Reason: "rejected") };
     }
 
     private static ModelSession ApplyApprovalExpired(ModelSession session, ModelEvent e)

@@ -45,6 +45,7 @@ internal static partial class SessionReferenceModel
         var number = session.NextStep;
         return session.WithStep(number, t => t with { State = "failed", Reason = "value_missing", Outcome = "not_run" }) with
         {
+            Cursor = number,
             FollowUp = new("failure", number, "step_failed"),
         };
     }

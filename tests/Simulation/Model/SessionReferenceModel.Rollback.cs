@@ -148,7 +148,9 @@ internal static partial class SessionReferenceModel
         if (!session.FollowUp.IsDeferred) RequireRetriesExhausted(session, number);
         var targets = facts.OnFailure == "rollback" ? session.GetStepsToRollBack(number) : [];
         if (!targets.IsEmpty) return CreateRollbackFollowUp(new(targets, "fail", reason));
-        var failsSession = facts.OnFailure == "fail" || (facts.OnFailure == "rollback" && session.Plan.Environment == "dev");
+        var isRollbackSkipped = facts is { HasRollback: true, IsManual: false }
+            && session.GetStep(number) is { Outcome: "failed", AttemptsWithEffects.IsEmpty: true };
+        var failsSession = facts.OnFailure == "fail" || (facts.OnFailure == "rollback" && (session.Plan.Environment == "dev" || isRollbackSkipped));
         return new(failsSession ? "fail" : "pause", Reason: reason);
     }
 }

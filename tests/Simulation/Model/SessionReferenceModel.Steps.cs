@@ -145,6 +145,7 @@ internal static partial class SessionReferenceModel
             RequireEqual(outcome, "not_run", "outcome");
             return session.WithStep(session.FollowUp.Step, t => t with { State = "failed", Reason = reason, Outcome = outcome }) with
             {
+                Cursor = session.FollowUp.Step,
                 FollowUp = session.FollowUp.Reason == "late"
                     ? GetFollowUpAfterLateDenial(session, session.FollowUp.Step)
                     : new("failure", session.FollowUp.Step, "policy_denied"),
@@ -176,6 +177,9 @@ internal static partial class SessionReferenceModel
         if (IsRemoteOutcomeUnknown(e))
         {
             Require(reason is "timeout" or "cancelled" or "connection_lost", $"work that may go on elsewhere after {reason}");
+            // A command that was killed for a pause runs again on resume, whatever its outcome.
+            if (reason == "cancelled" && run is { StopBy: not null, StopForRollbackStep: null })
+                return RecordAttemptResult(session, e, run, "failed", reason) with { FollowUp = new("held", run.Step) };
             return RecordAttemptResult(session, e, run, "failed", reason) with { FollowUp = new("pause", Reason: "step_failed") };
         }
 
@@ -208,6 +212,7 @@ internal static partial class SessionReferenceModel
     private static ModelSession RecordAttemptResult(ModelSession session, ModelEvent e, ModelStepExecution run, string state, string? reason)
     {
         var outcome = e.GetString("outcome");
+        var isUnchanged = outcome is null or "not_run" || e.GetBoolean("is_unchanged");
         Require(!session.GetStep(run.Step).Results.Contains(run.Key), $"a second result of {run.Key}");
         return session.WithStep(run.Step, t => t with
         {
@@ -215,7 +220,7 @@ internal static partial class SessionReferenceModel
             Reason = reason,
             Outcome = outcome,
             ExitCode = e.GetInt32("exit_code"),
-            AttemptsWithEffects = outcome is null or "not_run" ? t.AttemptsWithEffects : t.AttemptsWithEffects.Add(run.Attempt),
+            AttemptsWithEffects = isUnchanged ? t.AttemptsWithEffects : t.AttemptsWithEffects.Add(run.Attempt),
             UnknownAttemptKey = outcome == "unknown" && !IsRemoteOutcomeUnknown(e) ? run.Key : null,
             Results = outcome == "unknown" && !IsRemoteOutcomeUnknown(e) ? t.Results : t.Results.Add(run.Key),
         }) with

@@ -132,6 +132,8 @@ internal sealed partial class SimulatedWorker
             ? StepReason.Cancelled
             : maxSeconds > command.TimeoutS && step.Rollout is null ? StepReason.Timeout : null;
         entry.Result = SimulatedFrameFactory.CreateResult(command, stopReason ?? failureReason, _lastStreamSeq.GetValueOrDefault(key));
+        if (entry.Result.Reason == StepReason.ExitCode && step.Connector is null && run.ShouldInjectEvent(0.3, "StepChangesNothing"))
+            entry.Result = entry.Result with { IsUnchanged = true };
         if (stopReason is not null && !IsLegacyVersion && SimulatedSqlServer.HandlesStep(step) && !sqlServer.TryStopCommand(command))
             entry.Result = entry.Result with { Status = StepOutcome.Unknown };
         if (entry.Result.Status == StepOutcome.Succeeded && !step.Outputs.IsDefault)

@@ -75,6 +75,9 @@ internal static partial class SessionFold
     /// <summary>Marks the first waiting step as rejected and returns the gate's later steps to pending.</summary>
     private static Session ApplyRejection(Session session, ApprovalResolved e)
     {
+        // After a tolerated failure, the cursor is still at the failed step, which a retry would then repeat instead of this one.
+        var cursor = e.StepNumbers.FirstOrDefault(number => session.Steps[number - 1].IsAhead, session.Cursor);
+        session = session with { Cursor = cursor };
         var isFirst = true;
         return session.WithSteps(e.StepNumbers.AsSpan(), s =>
         {

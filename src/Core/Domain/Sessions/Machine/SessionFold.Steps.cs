@@ -80,6 +80,8 @@ internal static partial class SessionFold
         var updated = ShellStateFold.RecordChanges(RecordStepResult(session, e, state, reason), e);
         return updated with
         {
+            // A step can end without being dispatched, for example if it is denied.
+            Cursor = e.Step!.Value,
             ActedOn = updated.ActedOn.Union(
             SessionTargetRules.GetAffectedTargets(updated.Plan.Steps[e.Step!.Value - 1], updated.Steps[e.Step.Value - 1]))
         };
