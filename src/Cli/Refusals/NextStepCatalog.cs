@@ -50,7 +50,7 @@ internal static class NextStepCatalog
         ([TicketBusy, ScheduleRunning], r => [ShowRun(r, "To see the active run", RefusedCommand.NullIfEmpty(r.Problem.SessionId.ToText()))]),
         ([NotAwaitingApproval, ApprovalExpired, DigestMismatch, AlreadyVoted], r => [r.Suggest("To see what is waiting for approval", "approvals")]),
         ([NothingToTakeOver, TargetLocked], r => [r.Suggest("To see what the run is waiting for", "run why", r.Run ?? "ID")]),
-        ([EndNotConfirmed], r => [r.Retry("When it has ended", ["--confirm-ended"])]),
+        ([EndNotConfirmed], r => [r.Suggest("When it has ended", "run takeover", r.Run ?? "ID", "--confirm-ended", "--reason", r.GetValue("--reason") ?? "Repair")]),
         ([NothingToUndo], r => [ShowRun(r, "To see what the run did")]),
         ([QuestionOpen, AnswerInvalid, NoQuestion], r => [ShowRun(r, "To see the run's question and how to answer it")]),
         ([StepRejected], r => [r.Suggest("To request approval again", "run retry", r.Run ?? "ID", "--reason", r.GetValue("--reason") ?? "Try again")]),

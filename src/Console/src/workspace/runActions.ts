@@ -49,7 +49,8 @@ export function actionsOf(session: Session, run: Commands): RunActions {
     },
   }
   if (isPaused) {
-    const all = accepted.flatMap((d) => [directed(session, run, d, hosts), ...restoreAnywayActions(id, run, d)]).map((action) => addTakeoverWarning(action, session))
+    const all = accepted.flatMap((d) => [directed(session, run, d, hosts), ...restoreAnywayActions(id, run, d)])
+      .map((action) => addTakeoverWarning(action, session))
     // The answer to a question stands below, and comes first.
     return openQuestion(session) ? { next: undefined, rest: [...all, cancel] } : { next: all[0], rest: [...all.slice(1), cancel] }
   }

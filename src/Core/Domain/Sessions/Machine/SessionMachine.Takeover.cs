@@ -18,7 +18,7 @@ internal static partial class SessionMachine
         if (!command.IsEndConfirmed && takeovers.FirstOrDefault(offer => offer.HasUnknownOutcome) is { } unknown)
         {
             return SessionTurn.CreateRefusal(ApiError.EndNotConfirmed,
-                $"a command of run {unknown.HeldBySession} has an unknown outcome and may still be running. Check that it has ended, then confirm that");
+                $"a command of run {unknown.HeldBySession} has an unknown outcome and may still be running. Confirm that it has ended");
         }
 
         turn.EmitEvent(new SessionDirective { Directive = SessionDirective.TakeOver, Reason = command.Reason, Takeovers = takeovers });
