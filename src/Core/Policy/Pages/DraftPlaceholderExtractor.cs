@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Inputs.Places;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 
 namespace Cavra.Actors.Policy.Pages;
@@ -23,6 +23,26 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
         .ToDictionary(a => a.Key, a => a.First().Key, StringComparer.Ordinal);
     private readonly HashSet<string> _typedWords = new(StringComparer.Ordinal);
     private readonly HashSet<string> _printedWords = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _namesByProcessId = new(StringComparer.Ordinal);
+
+    /// <summary>The placeholders that are part of code, where only an integer input is safe.</summary>
+    public SortedSet<string> IntegerInputs { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Replaces process IDs wherever they came from, because on another day they belong to other processes.</summary>
+    public string ReplaceProcessIds(string text, string shell)
+    {
+        var names = new List<string>();
+        var replaced = ProcessIdFinder.ReplaceIds(text, id =>
+        {
+            if (!_namesByProcessId.TryGetValue(id, out var name))
+                _namesByProcessId[id] = name = _namesByValue.GetValueOrDefault(id) ?? CreateUniqueName("pid");
+            names.Add(name);
+            return $"<{name}>";
+        });
+        if (names.Count > 0 && (shell == CommandBlock.SqlShell || !ArePlaceholdersSafe(replaced, shell)))
+            IntegerInputs.UnionWith(names);
+        return replaced;
+    }
 
     /// <summary>Records the words in a command's text and output.</summary>
     public void RecordCommand(DraftCommand command)
@@ -39,11 +59,11 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
     /// Replaces the values in a command with placeholders. Returns the command unchanged if a value could be interpreted as code, such as
     /// in a <c>sed</c> pattern.
     /// </summary>
-    public string ParameterizeCommand(string text)
+    public string ParameterizeCommand(string text, string shell)
     {
         var savedNames = new Dictionary<string, string>(_namesByValue, StringComparer.Ordinal);
         var parameterized = InsertPlaceholders(text);
-        if (parameterized == text || ArePlaceholdersSafe(parameterized))
+        if (parameterized == text || ArePlaceholdersSafe(parameterized, shell))
             return parameterized;
         _namesByValue.Clear();
         foreach (var (value, name) in savedNames)
@@ -53,13 +73,13 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
         return text;
     }
 
-    private static bool ArePlaceholdersSafe(string parameterized)
+    private static bool ArePlaceholdersSafe(string parameterized, string shell)
     {
         var text = MarkdownPlaceholderParser.Replace(parameterized, name => $"{{{{inputs.{name}}}}}");
-        var (words, script) = AdHocRunbookBuilder.ParseCommandText(text);
-        return words is { } argv
-            ? TemplateQuotingAnalyzer.AnalyzeArguments(argv, _ => false).TrueForAll(p => p.Problem is null)
-            : ShellInputBinder.ValidateTemplates(script) is null;
+        var command = MarkdownTerminalTracker.CreateCommand(text, shell == "bash" ? shell : "sh");
+        return command.Shell
+            ? ShellInputBinder.ValidateTemplates(command.Argv[0]) is null
+            : TemplateQuotingAnalyzer.AnalyzeArguments(command.Argv, _ => false).TrueForAll(p => p.Problem is null);
     }
 
     private string InsertPlaceholders(string text)
@@ -72,7 +92,8 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
             isFirst = false;
             if (isProgram || IsQuoted(text, word.Index))
                 return word.Value;
-            if (!_namesByValue.TryGetValue(word.Value, out var name) && IsIncidentSpecificValue(word.Value))
+            var isProcessId = word.Length > 2 && _namesByProcessId.ContainsKey(word.Value);
+            if (!_namesByValue.TryGetValue(word.Value, out var name) && (isProcessId || IsIncidentSpecificValue(word.Value)))
                 _namesByValue[word.Value] = name = CreatePlaceholderName(word.Value);
             return name is null ? word.Value : $"<{name}>";
         });
@@ -125,7 +146,12 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
     private string CreatePlaceholderName(string value)
     {
         var name = value.All(char.IsAsciiDigit) ? "number" : value.Contains('/', StringComparison.Ordinal) ? "path" : "name";
-        for (var number = 2; _namesByValue.ContainsValue(name); number++)
+        return _namesByProcessId.GetValueOrDefault(value) ?? CreateUniqueName(name);
+    }
+
+    private string CreateUniqueName(string name)
+    {
+        for (var number = 2; _namesByValue.ContainsValue(name) || _namesByProcessId.ContainsValue(name); number++)
             name = name.TrimEnd("0123456789".ToCharArray()) + number.ToString(CultureInfo.InvariantCulture);
         return name;
     }

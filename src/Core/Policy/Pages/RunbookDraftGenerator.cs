@@ -103,7 +103,6 @@ public static partial class RunbookDraftGenerator
         var pageCommands = MarkdownCommandScanner.Scan(source.Page ?? "")
             .Where(f => f.Kind is not (PageFindingKind.Text or PageFindingKind.Instruction)).ToList();
         var page = new StringBuilder();
-        AppendFrontMatter(page, source, singleHost);
         // Strip the question mark: under a question heading, the commands would be parsed as alternatives to choose from.
         page.Append(CultureInfo.InvariantCulture, $"\n# {ToSingleLine(source.Title).TrimEnd('?', ' ')}\n");
         var seen = new HashSet<CommandIdentity>();
@@ -121,7 +120,10 @@ public static partial class RunbookDraftGenerator
             {
                 // A block that ran several times keeps its first position and its last settings.
                 var latest = command.Block is null ? command : succeeded.FindLast(c => GetIdentity(c) == GetIdentity(command))!;
+                if (!pageCommands.Exists(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, latest.Text)))
+                    latest = ExpandShorthands(latest);
                 var step = blocks.Describe(latest, extractor) ?? DescribeTypedCommand(latest, extractor, pageCommands, finder);
+                step = step with { Script = extractor.ReplaceProcessIds(step.Script, step.Shell) };
                 ChangeConditions(page, conditions, step.Conditions);
                 conditions = step.Conditions;
                 AppendStep(page, latest, comments, extractor, singleHost, step);
@@ -134,7 +136,7 @@ public static partial class RunbookDraftGenerator
         AppendComments(page, comments);
         ChangeConditions(page, conditions, []);
         AppendOtherCommands(page, commands.Where(c => !c.Succeeded && !seen.Contains(GetIdentity(c))));
-        return MarkCommandsAsSteps(page.ToString());
+        return MarkCommandsAsSteps(FormatFrontMatter(source, singleHost, extractor.IntegerInputs) + page);
     }
 
     private static CommandIdentity GetIdentity(DraftCommand command) => new(
@@ -163,10 +165,21 @@ public static partial class RunbookDraftGenerator
         var text = command.Text ?? "";
         if (command.Database is not null)
             return new("", CommandBlock.SqlShell, text);
-        return pageCommands.Find(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, text)) is { } pageCommand
-            ? new(pageCommand.Heading, "sh", extractor.ApplyTemplate(pageCommand.Text, text)) { Conditions = finder.FindConditions(pageCommand.Line) }
-            : new("", "sh", extractor.ParameterizeCommand(text));
+        var needsBash = !command.Hosts.IsDefaultOrEmpty && (DependsOnBash(text) || DependsOnBash(command.Rollback ?? ""));
+        var shell = needsBash ? "bash" : "sh";
+        if (pageCommands.Find(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, text)) is { } match)
+            return new(match.Heading, shell, extractor.ApplyTemplate(match.Text, text)) { Conditions = finder.FindConditions(match.Line) };
+        return new("", shell, extractor.ParameterizeCommand(text, shell));
     }
+
+    // Other commands stay in sh, so that the draft also runs on hosts without bash.
+    private static bool DependsOnBash(string text) => BashFeatureFinder.Find(text) is not null || ShellDependentCallRegex().IsMatch(text);
+
+    /// <summary>Writes out what policy expands only in ad hoc commands, so that the step keeps its automatic rollback or stays a read.</summary>
+    private static DraftCommand ExpandShorthands(DraftCommand command) =>
+        command is { Text: { } text and not ['#', '!', ..], Block: null, Hosts.IsDefaultOrEmpty: false }
+            ? command with { Text = ShellScriptParser.ExpandBashShorthands(text) }
+            : command;
 
     /// <summary>Adds <c>run</c> to each block that would otherwise not be a plain step. These commands are known to have run as written.</summary>
     private static string MarkCommandsAsSteps(string page)
@@ -194,12 +207,16 @@ public static partial class RunbookDraftGenerator
         return hostNames.ToList() is [var only] ? only : null;
     }
 
-    private static void AppendFrontMatter(StringBuilder page, RunbookDraftSource source, string? singleHost)
+    private static string FormatFrontMatter(RunbookDraftSource source, string? singleHost, IEnumerable<string> integerInputs)
     {
+        var page = new StringBuilder();
         page.Append(CultureInfo.InvariantCulture, $"---\nrunbook:\n  id: {FormatYaml(source.Id)}\n  environments: [{source.Environment}]\n  sequential: true\n");
+        var inputs = integerInputs.Select(name => $"{{name: {FormatYaml(name)}, type: integer, required: true}}").ToList();
         if (singleHost is not null)
-            page.Append(CultureInfo.InvariantCulture, $"  inputs: [{{name: server, type: hosts, default: {FormatYaml(singleHost)}}}]\n");
-        page.Append("---\n");
+            inputs.Insert(0, $"{{name: server, type: hosts, default: {FormatYaml(singleHost)}}}");
+        if (inputs.Count > 0)
+            page.Append(CultureInfo.InvariantCulture, $"  inputs: [{string.Join(", ", inputs)}]\n");
+        return page.Append("---\n").ToString();
     }
 
     private static void AppendStep(
@@ -229,7 +246,8 @@ public static partial class RunbookDraftGenerator
         if (command.NoRollbackReason is { } reason)
             page.Append(CultureInfo.InvariantCulture, $"\n> No rollback: {ToSingleLine(reason)}\n");
         else if (command.Rollback is { } rollback)
-            AppendRollback(page, step.Shell, extractor.ParameterizeCommand(rollback), text.Split().Except(script.Split(), StringComparer.Ordinal));
+            AppendRollback(page, step.Shell, extractor.ReplaceProcessIds(extractor.ParameterizeCommand(rollback, step.Shell), step.Shell),
+                text.Split().Except(script.Split(), StringComparer.Ordinal));
         else if (command.Database is not null ? !SqlStatementClassifier.LooksLikeQuery(text, SqlDialect.Postgres)
             : !ReadOnlyStepAnalyzer.AppearsReadOnly(
             MarkdownTerminalTracker.CreateCommand(text, step.Shell), PolicyData.Default, isOnHosts: !command.Hosts.IsDefaultOrEmpty))
@@ -319,6 +337,11 @@ public static partial class RunbookDraftGenerator
     /// <summary>Commands with the same identity are repetitions, and become one step.</summary>
     private sealed record CommandIdentity(
         string? Block, string? Text, string? Runbook, string Hosts, string? Cluster, string? Namespace, string? Become, string? Database);
+
+    // In sh, echo decodes backslashes, time is a program that may be missing, [^a] may not negate, and kill knows no SIG prefix.
+    [GeneratedRegex(@"\becho\b.*\\|(^|[;&|(\n])\s*time\s|\[\^|\b(kill|trap)\b.*SIG",
+        RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
+    private static partial Regex ShellDependentCallRegex();
 
     // Matches grep at the end of a pipeline, unless a condition or `||` handles its exit code.
     [GeneratedRegex(@"(^|;)(?!\s*(if|elif|while|until|!)\s)([^;]*[|&(`])?\s*(sudo\s+)?(\S*/)?([zefp]?grep|rg)\s([^|;&]|>&|&>)*(;|$)",

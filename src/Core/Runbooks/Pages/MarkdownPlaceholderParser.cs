@@ -77,7 +77,8 @@ internal static partial class MarkdownPlaceholderParser
             return script;
         script = HereDocumentTemplates.UnquoteDelimiters(script);
         var templates = InputTemplateParser.Parse(script).OfType<TemplatePart.InputReference>().ToList();
-        var contexts = ShellScriptParser.GetQuotingContexts(script, templates.Select(t => t.Index));
+        var isBash = ShellScriptParser.SupportsBashSyntax(ShebangInterpreter.FromScript(script)?.Program);
+        var contexts = ShellScriptParser.GetQuotingContexts(script, templates.Select(t => t.Index), isBash);
         var result = new StringBuilder(script);
         foreach (var template in templates.Where(t => contexts[t.Index] == ShellQuotingContext.SingleQuoted).Reverse())
             result.Insert(template.Index + template.Length, "\"'").Insert(template.Index, "'\"");

@@ -1,0 +1,81 @@
+using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Policy.Tests.Pages;
+
+/// <summary>Tests that a draft's commands mean on another day what they meant in the investigation.</summary>
+public sealed class DraftShellTests
+{
+    [Theory]
+    [InlineData("sudo truncate -s 0 /proc/<pid>/fd/3")]
+    [InlineData("cat '/proc/<pid>/task/<pid2>/stack'")]
+    [InlineData("sudo kill -9 <pid> <pid2> 2>/dev/null; sleep 30")]
+    [InlineData("kill -s 15 -- -<pid>")]
+    [InlineData("ps -o pid,cmd -p <pid>,<pid2> | head -n 20")]
+    [InlineData("timeout 10 strace -s 200 -fp<pid>")]
+    [InlineData("renice -n 10 -p <pid>")]
+    [InlineData("renice 10 <pid>")]
+    [InlineData("taskset -pc 3 <pid>")]
+    [InlineData("prlimit --pid=<pid> --nofile=4096")]
+    [InlineData("journalctl _PID=<pid> -n 50")]
+    [InlineData("pkill -P <pid>")]
+    [InlineData("jstat -gc <pid> 1000 5")]
+    [InlineData("for p in <pid> <pid2>; do kill \"$p\"; done")]
+    [InlineData("echo <pid> | xargs kill")]
+    [InlineData("sudo sh -c ': > /proc/<pid>/fd/3'")]
+    [InlineData("[[ -d /proc/<pid> ]] && echo $'a\\tb' '/proc/<pid>'")]
+    [InlineData("psql -p 5432 -c 'select pg_terminate_backend(<pid>)'")]
+    [InlineData("mysql -e 'KILL <pid>'")]
+    [InlineData("kill -HUP 1; cat /proc/1/status; mkdir -p 2024; nc -p 22 db; systemctl status -n 50 web; timeout -s KILL 20 true")]
+    public void GenerateMarkdown_ProcessIds_BecomePlaceholders(string expected)
+    {
+        var typed = expected.Replace("<pid>", "645", StringComparison.Ordinal).Replace("<pid2>", "77", StringComparison.Ordinal);
+
+        var (page, _) = Generate(new DraftCommand(typed, ["web-1"]) { NoRollbackReason = "none" });
+
+        page.ShouldContain($"\n{expected}\n");
+        page.ShouldNotContain("645");
+    }
+
+    [Fact]
+    public void GenerateMarkdown_ProcessIdInSeveralCommands_UsesOnePlaceholder()
+    {
+        var (page, _) = Generate(
+            new("pgrep app", ["web-1"]) { Output = "645\n" },
+            new("systemctl status 645", ["web-1"]),
+            new("kill -STOP '645'", ["web-1"]) { Rollback = "kill -CONT '645'" },
+            new("select pg_cancel_backend(812)", []) { Database = "shop", NoRollbackReason = "none" });
+
+        string[] commands = ["systemctl status <number>", "kill -STOP '<number>'", "kill -CONT '<number>'", "select pg_cancel_backend(<pid>)"];
+        commands.ShouldBeSubsetOf(page.Split('\n'));
+    }
+
+    [Theory]
+    [InlineData("ls /a &>/dev/null && rm /b", "touch /b", true)]
+    [InlineData("ls /a && rm /b", "cp /b{.bak,}", true)]
+    [InlineData(@"echo 'a\nb' > /b", "rm /b", true)]
+    [InlineData("ls /a && rm /b", "touch /b", false)]
+    public void GenerateMarkdown_CommandThatDependsOnBash_KeepsBash(string text, string rollback, bool isBash)
+    {
+        var (_, runbook) = Generate(new DraftCommand(text, ["web-1"]) { Rollback = rollback });
+
+        runbook.Steps[^1].Command.Argv[0].ShouldBe($"{(isBash ? "#!/usr/bin/env bash\n" : "")}set -eu\n{text}");
+    }
+
+    [Fact]
+    public void GenerateMarkdown_BraceExpansion_KeepsTheAutomaticRollback()
+    {
+        var step = Generate(new DraftCommand("cp /etc/app.conf{,.bak}", ["web-1"])).Runbook.Steps[^1];
+
+        step.Rollback!.IsAutomatic.ShouldBeTrue();
+        HostCommandAnalyzer.CanRestoreEverything(step.Command, "/work").ShouldBeTrue();
+    }
+
+    private static (string Page, Runbook Runbook) Generate(params DraftCommand[] commands)
+    {
+        var page = RunbookDraftGenerator.GenerateMarkdown(new("rb-a", "Slow", "dev", commands));
+        var loaded = RunbookLoader.Load(page, RunbookFormat.Markdown);
+        return (page, loaded.Runbook.ShouldNotBeNull(string.Join('\n', loaded.Problems) + page));
+    }
+}
