@@ -66,12 +66,12 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
     internal static IReadOnlyList<RunbookFile> SortByDependencies(IReadOnlyList<RunbookFile> files) =>
         RunbookDependencySorter.SortByDependencies(files, f => f.GetIdForUpload(), f => f.GetUsedRunbookIds());
 
-    /// <summary>Returns API-style warnings for secrets in the file, inputs that request a secret, and assumptions about Markdown.</summary>
+    /// <summary>Returns API-style warnings for secrets, inputs that request a secret, bash syntax, and assumptions about Markdown.</summary>
     internal IEnumerable<string> GetWarnings()
     {
         var text = Encoding.UTF8.GetString(Bytes);
         return HardcodedSecretFinding.FindSecrets(text).Select(s => s.ToString())
-            .Concat(RunbookLoader.FindSecretLikeInputs(text, Format).Select(i =>
+            .Concat(RunbookLoader.FindSecretLikeInputs(text, Format).Concat(RunbookLoader.FindBashSyntax(text, Format)).Select(i =>
                 string.Create(CultureInfo.InvariantCulture, $"line {i.Line}, column {i.Column}: {i.Path}: {i.Message}")))
             .Concat(MarkdownPlanReviewer.FindWarnings(text, maxListed: 200).Select(w =>
                 string.Create(CultureInfo.InvariantCulture, $"line {w.Line}, column {w.Column}: {w.Message}")));

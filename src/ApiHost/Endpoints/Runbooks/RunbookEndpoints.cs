@@ -199,11 +199,12 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         return new() { Body = saved, Status = reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK };
     }
 
-    /// <summary>Returns warnings about secrets and assumptions about Markdown. These warnings do not make the runbook invalid.</summary>
+    /// <summary>Returns warnings about secrets, bash syntax and assumptions about Markdown. They do not make the runbook invalid.</summary>
     private static ImmutableArray<RunbookProblem> FindWarnings(string text, string mediaType) =>
     [
         .. HardcodedSecretFinding.FindSecrets(text).Take(FileProblem.MaxPerCommit).Select(s => new RunbookProblem(s.Line, s.Column, "", s.Message)),
         .. RunbookLoader.FindSecretLikeInputs(text, RunbookLoader.GetFormatForContentType(mediaType)),
+        .. RunbookLoader.FindBashSyntax(text, RunbookLoader.GetFormatForContentType(mediaType)),
         .. MarkdownPlanReviewer.FindWarnings(text),
     ];
 

@@ -182,6 +182,10 @@ public static partial class RunbookLoader
         ];
     }
 
+    /// <summary>Returns a warning for each script that runs in <c>sh</c> but has bash syntax.</summary>
+    public static IReadOnlyList<RunbookProblem> FindBashSyntax(string text, RunbookFormat format) =>
+        [.. BashSyntaxWarnings.Find(ParseTree(text, format, new RunbookProblemCollector()), "")];
+
     /// <summary>Loads a runbook from UTF-8 bytes. Invalid UTF-8 is reported in the result instead of throwing.</summary>
     public static RunbookLoadResult Load(ReadOnlySpan<byte> utf8, RunbookFormat format = RunbookFormat.Yaml)
     {
