@@ -15,6 +15,10 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     private bool _hasBinaryOutput;
     private bool _isTruncated;
     private bool _isMasked;
+    private bool _hasMaskInStdout;
+
+    // A mask can be split between two chunks.
+    private string _stdoutTail = "";
 
     internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
 
@@ -57,7 +61,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     }
 
     /// <summary>Warns if redirected output differs from what the command wrote.</summary>
-    /// <returns>Whether any data was lost. Masking a secret is intentional and is not reported as data loss.</returns>
+    /// <returns>Whether any data was lost.</returns>
     internal bool WarnIfOutputAltered()
     {
         if (call.Context.IsTerminal) return false;
@@ -69,12 +73,26 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
         if (_isTruncated)
             PrintStatus($"output_not_intact: the output is too large. To get a large file, save it as an artifact with 'keep' in a runbook step, then run: {CliExecutable.Name} run files ID");
+        if (_isMasked && _hasMaskInStdout)
+        {
+            PrintStatus("output_not_intact: secrets in the output were masked as ***, so do not use it as a copy of the data. "
+                + "To change a file, edit it on the host, for example with sed -i");
+            return true;
+        }
+
         if (_isMasked) PrintStatus("secrets in the output were masked");
         return _hasBinaryOutput || _isTruncated;
     }
 
     private void PrintOutputChunk(int step, string stream, string data, string host)
     {
+        if (stream == "stdout")
+        {
+            var text = _stdoutTail + data;
+            _hasMaskInStdout |= text.Contains("***", StringComparison.Ordinal);
+            _stdoutTail = text[Math.Max(0, text.Length - 2)..];
+        }
+
         // The worker replaces NUL and invalid UTF-8 with this character.
         _hasBinaryOutput |= stream == "stdout" && data.Contains('\uFFFD', StringComparison.Ordinal);
         if (stream == "stdout" && !call.Context.IsTerminal && run.GetOrAddStep(step).HostStates.Count <= 1 && !run.Steps.Skip(1).Any())

@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
@@ -46,6 +48,9 @@ internal static class StepOutputExtractor
                     return default;
                 }
 
+                failureReason = DescribeWrittenMask(step, rule.Name, value);
+                if (failureReason is not null)
+                    return default;
                 outputs.Add(new NamedValue(rule.Name, value));
                 continue;
             }
@@ -55,6 +60,17 @@ internal static class StepOutputExtractor
         }
 
         return outputs.DrainToImmutable();
+    }
+
+    /// <summary>Only this step knows whether it masked anything, so it fails in place of the step that would write the mask.</summary>
+    private static string? DescribeWrittenMask(StepExecution step, string name, string value)
+    {
+        if (step.Redactor.Counts.IsEmpty || !MaskFinder.MayContainMask(value))
+            return null;
+        if (WrittenValueAnalyzer.FindWritingStep(step.Planned!, name, step.LaterSteps) is not { } writer)
+            return null;
+        return $"the output {name} contains a masked secret, which step {writer.Number} would use as *** in a change. "
+            + "Read the value in the step that needs it, or narrow the output with a pattern";
     }
 
     private static string? ReadOutputFile(StepExecution step, string name, out string? problem)

@@ -38,6 +38,29 @@ public sealed class SecretsInUserInputTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task RunCommand_WritesMaskedOutputBack_IsRejectedUnlessMarked()
+    {
+        const string Write = "tee app.conf <<'END'\nworkers=8\ndb_password=***\nEND";
+        var tenant = fixture.CreateTenant();
+        var path = await OpenInvestigationAsync(tenant, "slow") + "/commands";
+        (string Field, object Body)[] requests =
+        [
+            ("command", new { command = Write }),
+            ("rollback", new { command = "touch a", rollback = Write }),
+            ("then[0].command", new { command = "ls", then = new[] { new { command = Write } } }),
+        ];
+
+        foreach (var (field, body) in requests)
+        {
+            var response = (await tenant.Operator.PostAsync(path, body)).ShouldBeProblem(400, "validation_failed");
+            response["errors"].GetProperty(field)[0].GetString().ShouldMention("line 3 ... ***");
+        }
+
+        foreach (var command in new[] { "grep -F 'db_password=***' app.conf", Write + "\n# cavra:allow-mask" })
+            (await tenant.Operator.PostAsync(path, new { command })).Status.ShouldBe(201);
+    }
+
+    [Fact]
     public async Task ReasonFields_ContainSecret_AreMaskedBeforeStoring()
     {
         const string Secret = "Reason-7-secret";

@@ -62,7 +62,7 @@ public sealed class DoCommandStreamTests
     public async Task Do_ChangeWithAutomaticRollback_SaysHowToUndoItOnStandardError()
     {
         await using var api = await StartApiAsync("done\n", """{"automatic":true}""");
-        api.AddResponse("GET /api/v1/executions/7", """{"session_id":7,"state":"completed","last_event_seq":3,"undoable_until":"2030-01-08T10:00:00Z"}""");
+        api.AddResponse("GET /api/v1/executions/7", """{"session_id":7,"state":"completed","last_event_seq":4,"undoable_until":"2030-01-08T10:00:00Z"}""");
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("do", "--run", "3", "--", "touch", "/etc/motd")).ShouldBe(0, cli.Error);
@@ -124,6 +124,20 @@ public sealed class DoCommandStreamTests
         cli.Error.Contains("base64 -d", StringComparison.Ordinal).ShouldBe(exitCode != 0);
     }
 
+    [Theory]
+    [InlineData("db_password=***\n", true, ExitCodes.Failed)]
+    [InlineData("*** banner ***\n", false, 0)]
+    [InlineData("only standard error was masked\n", true, 0)]
+    public async Task Do_RedirectedOutput_FailsIfItWasMasked(string output, bool hasRedactions, int exitCode)
+    {
+        await using var api = await StartApiAsync(output, result: hasRedactions ? """{"redactions":[{"rule":"keyword","count":1}]}""" : "{}");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--run", "3", "--", "cat", "/file")).ShouldBe(exitCode, cli.Error);
+
+        cli.Error.Contains("output_not_intact", StringComparison.Ordinal).ShouldBe(exitCode != 0);
+    }
+
     [Fact]
     public async Task Do_HostIsLocked_SaysWhatItWaitsFor()
     {
@@ -149,7 +163,7 @@ public sealed class DoCommandStreamTests
         return body.RootElement.GetProperty("command").GetString();
     }
 
-    private static async Task<StandInApi> StartApiAsync(string output, string rollback = "null") => (await StandInApi.StartAsync())
+    private static async Task<StandInApi> StartApiAsync(string output, string rollback = "null", string result = "{}") => (await StandInApi.StartAsync())
         .AddResponse(
             "POST " + CommandsPath,
             $$"""{"session_id":7,"state":"queued","last_event_seq":1,"steps":[{"step_number":1,"rollback":{{rollback}},"state":"pending"}]}""",
@@ -158,7 +172,8 @@ public sealed class DoCommandStreamTests
         {
             await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "session.queued", """{"from":null,"to":"queued"}"""));
             await connection.SendAsync(ApiResponseSamples.BuildOutputEvent(2, 1, output));
-            await connection.SendAsync(ApiResponseSamples.BuildEvent(3, "session.completed", """{"from":"executing","to":"completed"}"""));
+            await connection.SendAsync(ApiResponseSamples.BuildEvent(3, "execution.step.completed", result, 1));
+            await connection.SendAsync(ApiResponseSamples.BuildEvent(4, "session.completed", """{"from":"executing","to":"completed"}"""));
             await connection.CloseAsync(1000);
         });
 }

@@ -182,6 +182,9 @@ internal sealed partial class AdHocCommandEndpoints(
         var refusal = format.Level < FormatLevel.Eighth && command.GetAllCommands().Any(c => c.Database is not null)
             ? DatabaseEditor.UpgradeRefusal
             : CommandSecretValidator.CheckForSecrets(command, redaction);
+        // In a notebook's block, a mask is a placeholder that gets its value later.
+        if (request.BlockId is null)
+            refusal ??= CommandMaskValidator.CheckForMasks(command, redaction);
         if (refusal is null) return false;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return true;
