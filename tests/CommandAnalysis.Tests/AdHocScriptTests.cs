@@ -75,7 +75,8 @@ public sealed class AdHocScriptTests
     {
         var effects = HostCommandAnalyzer.Analyze(BuildCommand(text), "/work", null, []);
 
-        (effects.Problem is null ? string.Join(' ', effects.Operations.Select(operation => operation.Target)) : null).ShouldBe(paths, effects.Problem);
+        var targets = string.Join(' ', effects.Operations.Select(operation => operation.Target));
+        (effects.Problem is null ? targets : null).ShouldBe(paths, effects.Problem);
     }
 
     [Theory]
