@@ -25,6 +25,7 @@ internal sealed class SecretFormGenerator(SecretFormGenerator.SecretFormHandler 
         EmitBase64Forms(value);
         EmitHexForms(value);
         EmitUrlEncodingForms(value);
+        EmitPercentEncodedForms(value);
         EmitJsonForms(value);
         EmitQuotedForms(value);
         EmitUtf16Forms(value);
@@ -180,6 +181,25 @@ internal sealed class SecretFormGenerator(SecretFormGenerator.SecretFormHandler 
             }
 
             text.Clear();
+        }
+    }
+
+    /// <summary>A percent sign near a secret's end can form an escape with the text that follows, so decoding would not find the secret.</summary>
+    private void EmitPercentEncodedForms(ReadOnlySpan<byte> value)
+    {
+        if (value is not ([.., (byte)'%'] or [.., (byte)'%', _]))
+            return;
+        foreach (var isUpper in (ReadOnlySpan<bool>)[true, false])
+        {
+            foreach (var b in value)
+            {
+                if (char.IsAsciiLetterOrDigit((char)b) || "-_.~"u8.Contains(b))
+                    _form.Append(b);
+                else
+                    _form.Append([(byte)'%', ToHexDigit(b >> 4, isUpper), ToHexDigit(b & 15, isUpper)]);
+            }
+
+            EmitCurrentForm();
         }
     }
 
