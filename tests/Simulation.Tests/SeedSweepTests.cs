@@ -30,6 +30,11 @@ public class SeedSweepTests(ITestOutputHelper output)
     public void Seed_RarePauseOrRetry_HoldsInvariants(int seed, string scope) =>
         SimulatedCluster.RunSeed(seed, SimulationScope.TryParse(scope, out _)!).Violations.ShouldBeEmpty();
 
+    [Theory]
+    [InlineData(812404624)] // A percent-encoded secret is followed by a hex digit.
+    [InlineData(812405519)] // A paused run gets its locks, but its resume is not stored.
+    public void Seed_RareFault_HoldsInvariants(int seed) => SimulatedCluster.RunSeed(seed).Violations.ShouldBeEmpty();
+
     [Fact]
     public void Sweep_FiftyFurtherSeeds_HoldsInvariants()
     {

@@ -310,7 +310,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
 
     void ISessionStoreListener.OnCommitFailed()
     {
-        _targets.EndAcquisition();
+        _targets.HandleFailedCommit();
         _deadlines.StartGracePeriod();
         _deadlines.ScheduleNextTick();
     }

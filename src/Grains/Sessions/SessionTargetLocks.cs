@@ -121,6 +121,13 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     /// <summary>Records that no decision that relies on the locks is in progress any more.</summary>
     public void EndAcquisition() => _isAcquiring = false;
 
+    /// <summary>Schedules the release of locks that were acquired for a decision that was not stored.</summary>
+    public void HandleFailedCommit()
+    {
+        if (_isAcquiring && stored.Current is { } session) ScheduleReleaseIfNeeded(session);
+        _isAcquiring = false;
+    }
+
     /// <summary>Ends the lock acquisition after a commit and schedules a release if the locks are no longer needed.</summary>
     public void HandleCommit(Session after)
     {
