@@ -25,14 +25,18 @@ internal static class RunResultCommand
             var run = await call.Client.Executions[call.GetValue(id)].GetAsync(call.CancellationToken);
             var steps = run.Steps.Where(s => HasRunSql(s) && (call.GetValue(step) ?? s.StepNumber) == s.StepNumber).ToList();
             var hasResult = false;
+            var exitCode = ExitCodes.Ok;
             foreach (var selected in steps)
             {
                 if (steps.Count > 1)
                     call.Printer.PrintStatus($"--- step {selected.StepNumber}: {selected.Name}");
-                hasResult |= await new SqlResultPrinter(call).TryPrintAsync(run.SessionId, selected.StepNumber, call.GetValue(rollback));
+                var printer = new SqlResultPrinter(call);
+                hasResult |= await printer.TryPrintAsync(run.SessionId, selected.StepNumber, call.GetValue(rollback));
+                if (printer.IsExportIncomplete)
+                    exitCode = ExitCodes.Failed;
             }
 
-            return hasResult ? ExitCodes.Ok
+            return hasResult ? exitCode
                 : throw CliFailureException.WithCode(ApiError.NoResult, "No database has returned rows or messages, or the result has expired.");
         });
     }

@@ -14,6 +14,11 @@ internal sealed class SqlResultPrinter(ApiCommandContext call)
 
     internal bool HasTables => _writer is not null;
 
+    /// <summary>Whether CSV, JSON or YAML was cut off. A program that reads it does not see the warning.</summary>
+    internal bool IsExportIncomplete { get; private set; }
+
+    internal IReadOnlyList<string> Messages { get; private set; } = [];
+
     internal static Option<bool> CreateCsvOption() => new(OutputOptions.CsvOption) { Description = "Print CSV (same as -o csv)" };
 
     /// <summary>Returns false if the step has no result.</summary>
@@ -39,6 +44,8 @@ internal sealed class SqlResultPrinter(ApiCommandContext call)
             if (page.HasMore)
                 continue;
             _writer?.Complete();
+            Messages = page.Messages;
+            IsExportIncomplete = isTruncated && (call.Printer.IsCsv || call.Printer.IsJson);
             foreach (var line in page.Messages.SelectMany(message => message.Split('\n')))
                 call.Printer.PrintStatus(line);
             if (isTruncated)

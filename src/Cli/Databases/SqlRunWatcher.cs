@@ -34,18 +34,20 @@ internal static class SqlRunWatcher
         }
 
         var step = session.Steps.LastOrDefault(candidate => candidate.Outcome.Length > 0);
+        var printer = new SqlResultPrinter(call);
         if (step is not null)
-            await PrintStepAsync(call, run.Id, step);
+            await PrintStepAsync(call, printer, run.Id, step);
         if (run.State != "completed" && (run.State != "failed" || step is null))
             run.PrintSummary(call.Printer.PrintStatus);
         else if (NextActionFormatter.FormatUndoHint(session) is { } undo)
             call.Printer.PrintStatus(undo);
+        if (run.State == "completed" && printer.IsExportIncomplete)
+            return ExitCodes.Failed;
         return ExitCodes.FromSessionState(run.State);
     }
 
-    private static async Task PrintStepAsync(ApiCommandContext call, long run, StepView step)
+    private static async Task PrintStepAsync(ApiCommandContext call, SqlResultPrinter printer, long run, StepView step)
     {
-        var printer = new SqlResultPrinter(call);
         await printer.TryPrintAsync(run, step.StepNumber, isRollback: false);
         if (step.Detail.Length > 0)
             call.Printer.PrintStatus($"run {run}: {step.Detail}");
@@ -54,6 +56,8 @@ internal static class SqlRunWatcher
         var counts = await call.Client.Executions[run].Steps[step.StepNumber].Output.GetAsync(new() { Stream = "stdout" }, call.CancellationToken);
         foreach (var line in Encoding.UTF8.GetString(counts).Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
+            if (printer.Messages.Contains(line))
+                continue;
             if (!printer.HasTables || line.EndsWith(" changed", StringComparison.Ordinal))
                 call.Printer.PrintStatus(line);
         }

@@ -31,13 +31,28 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
     public Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
         RunAsync(invocation, ChangeRowsAsync, cancellationToken);
 
-    private DatabaseWork SelectWork(StepExecution step) =>
-        step is { IsRollback: false, Planned.CapturesRows: true } ? ChangeRowsAsync
-        : SqlScript.IsCheck(step.Command) ? DatabaseChecker.CheckAsync
-        : SqlScriptRunner.RunAsync;
+    private DatabaseWork SelectWork(StepExecution step) => step switch
+    {
+        { IsRollback: false, Planned.CapturesRows: true } => ChangeRowsAsync,
+        _ when SqlScript.IsCheck(step.Command) => DatabaseChecker.CheckAsync,
+        { Planned.Database.CanWrite: false } => SqlQueryRunner.RunAsync,
+        _ => (context, cancellationToken) => SqlScriptRunner.RunAsync(context, time, cancellationToken),
+    };
 
-    private Task<StepExecutionResult> ChangeRowsAsync(DatabaseStepContext context, CancellationToken cancellationToken) =>
-        RowStepRunner.RunAsync(context, time, cancellationToken);
+    private async Task<StepExecutionResult> ChangeRowsAsync(DatabaseStepContext context, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (context.Invocation.Step is { IsRollback: false, Planned.Undo: null })
+                context = context with { Statements = await PostgresStatementInspector.PrepareRowChangeAsync(context, cancellationToken) };
+        }
+        catch (Exception error) when (error is DbException or OperationCanceledException)
+        {
+            return RowFailures.MarkUnchanged(RowFailures.FromException(error, context.Results));
+        }
+
+        return await RowStepRunner.RunAsync(context, time, cancellationToken);
+    }
 
     private async Task<StepExecutionResult> RunAsync(CommandInvocation invocation, DatabaseWork work, CancellationToken cancellationToken)
     {

@@ -1,5 +1,4 @@
 using Cavra.Actors.Databases;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
@@ -16,7 +15,8 @@ internal static class DatabaseChecker
                 CASE WHEN has_database_privilege(current_database(), 'CREATE')
                     OR EXISTS (SELECT FROM pg_namespace WHERE has_schema_privilege(oid, 'CREATE')) THEN 'CREATE' END,
                 nullif(count(*) FILTER (WHERE has_any_column_privilege(c.oid, 'INSERT, UPDATE')
-                    OR has_table_privilege(c.oid, 'DELETE, TRUNCATE')), 0) || ' tables')
+                    OR has_table_privilege(c.oid, 'DELETE, TRUNCATE')), 0) || ' tables'),
+            concat(array_to_string((array_agg(c.oid::regclass ORDER BY c.relname) FILTER (WHERE row_security_active(c.oid)))[1:5], ', '))
         FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
         WHERE c.relkind IN ('r', 'p', 'v', 'f') AND n.nspname NOT IN ('pg_catalog', 'information_schema')
         """;
@@ -28,18 +28,20 @@ internal static class DatabaseChecker
     internal static async Task<StepExecutionResult> CheckAsync(DatabaseStepContext context, CancellationToken cancellationToken)
     {
         var database = context.Database;
-        var (version, tables, writes) = await InspectAsync(context.Connections, database, cancellationToken);
+        var (version, tables, writes, readWarnings) = await InspectAsync(context.Connections, database, cancellationToken);
         var user = context.Connections.User;
         await context.Invocation.WriteOutputAsync($"Server: {version} at {database.Endpoint}\nRead user: {user} can read {tables} tables\n");
         List<string> lines = [];
         if (database.Writer is { } writer)
         {
             await using var connections = new DatabaseConnectionFactory(context.Invocation.Step, writer, context.Route);
-            var (_, _, granted) = await InspectAsync(connections, database, cancellationToken);
+            var (_, _, granted, writeWarnings) = await InspectAsync(connections, database, cancellationToken);
             lines.Add(granted.Length > 0 ? $"Write user: {connections.User} can write ({granted})" : $"Warning: {connections.User} cannot write.");
+            lines.AddRange(writeWarnings);
         }
         else
             lines.Add("Write user: none, so steps can only read");
+        lines.AddRange(readWarnings);
         if (writes.Length > 0)
             lines.Add($"Warning: the read user {user} can write ({writes}). For a safer user, see: cavra db grants {database.Name}");
         if (!context.Connections.VerifiesServer)
@@ -47,25 +49,21 @@ internal static class DatabaseChecker
         return await context.CompleteAsync(string.Join('\n', lines) + "\n");
     }
 
-    private static async Task<(string Version, string Tables, string Writes)> InspectAsync(
+    private static async Task<UserFacts> InspectAsync(
         DatabaseConnectionFactory connections, PlannedDatabase database, CancellationToken cancellationToken)
     {
         await using var session = await connections.OpenSessionAsync(_ => { }, cancellationToken);
-        var facts = await QueryAsync(session, database.IsPostgres ? PostgresSql : MySqlSql, cancellationToken);
+        var facts = await session.QueryAsync(new(database.IsPostgres ? PostgresSql : MySqlSql, []), cancellationToken);
         if (database.IsPostgres)
-            return (facts[0], facts[1], facts[2]);
+            return new(facts[0], facts[1], facts[2], DescribeRowSecurity(connections.User, facts[3]));
+        var grants = await session.QueryAsync(new("SHOW GRANTS", []), cancellationToken);
         // The rest of a grant can contain the password's hash.
-        var grants = (await QueryAsync(session, "SHOW GRANTS", cancellationToken)).SelectMany(grant => grant.Split(" ON ")[0].Split(' ', ','));
-        return (facts[0], facts[1], string.Join(", ", MySqlWritePrivileges.Intersect(grants, StringComparer.Ordinal)));
+        var privileges = grants.SelectMany(grant => grant.Split(" ON ")[0].Split(' ', ','));
+        return new(facts[0], facts[1], string.Join(", ", MySqlWritePrivileges.Intersect(privileges, StringComparer.Ordinal)), []);
     }
 
-    private static async Task<List<string>> QueryAsync(SqlSession session, string sql, CancellationToken cancellationToken)
-    {
-        await using var command = session.CreateCommand(new(sql, []), null);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        var values = new List<string>();
-        while (await reader.ReadAsync(cancellationToken))
-            values.AddRange(Enumerable.Range(0, reader.FieldCount).Select(column => session.FormatValue(reader, column, ColumnKind.Text)));
-        return values;
-    }
+    private static string[] DescribeRowSecurity(string user, string tables) =>
+        tables.Length == 0 ? [] : [$"Warning: row-level security may hide rows from {user}, as in {tables}. Give the user a policy or BYPASSRLS."];
+
+    private sealed record UserFacts(string Version, string Tables, string Writes, string[] Warnings);
 }

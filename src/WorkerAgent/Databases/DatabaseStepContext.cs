@@ -3,6 +3,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Connectors.Sql;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -16,10 +17,34 @@ internal sealed record DatabaseStepContext(
     internal PlannedDatabase Database => Invocation.Step.Planned!.Database!;
 
     /// <exception cref="StepStartException">The command is not valid SQL for a step.</exception>
-    internal ImmutableArray<SqlStatement> Statements =>
-        SqlScript.Parse(Invocation.Step.Command, Database.IsPostgres, out var problem) is { IsEmpty: false } statements
-            ? statements
-            : throw new StepStartException(StepReason.ValueMissing, problem!);
+    internal ImmutableArray<SqlStatement> Statements
+    {
+        get => field.IsDefault ? ParseStatements() : field;
+        init;
+    }
+
+    /// <summary>Opens a session whose notices go to the step's result.</summary>
+    internal async Task<SqlSession> OpenSessionAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Connections.OpenSessionAsync(Results.AddMessage, cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new StepStartException(StepReason.Unreachable, $"the step ended before {Database.Endpoint} accepted its connection");
+        }
+    }
+
+    /// <summary>Shows a warning, if there is one, with the rows and to everyone who can view the run. It must not contain values.</summary>
+    internal async Task WarnAsync(string? warning)
+    {
+        // The preview that is repeated before a step has no result of its own.
+        if (warning is null || Invocation.Step.IsPreview)
+            return;
+        Results.AddMessage(warning);
+        await Invocation.WriteOutputAsync(warning + "\n");
+    }
 
     /// <summary>Writes the step's output, which must not contain values, and applies its <c>expect</c> and <c>outputs</c>.</summary>
     internal async Task<StepExecutionResult> CompleteAsync(string text)
@@ -34,4 +59,9 @@ internal sealed record DatabaseStepContext(
             ? new() { Outcome = StepOutcome.Succeeded, ExitCode = 0, Outputs = outputs }
             : new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, ExitCode = 0, Detail = problem };
     }
+
+    private ImmutableArray<SqlStatement> ParseStatements() =>
+        SqlScript.Parse(Invocation.Step.Command, Database.IsPostgres, out var problem) is { IsEmpty: false } statements
+            ? statements
+            : throw new StepStartException(StepReason.ValueMissing, problem!);
 }

@@ -5,70 +5,41 @@ using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Connectors.Sql;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
 
-/// <summary>Runs a step's statements. A change is one transaction. Each read has its own connection and is never committed.</summary>
-internal sealed class SqlScriptRunner(DatabaseStepContext context, SqlSession session, StringBuilder output)
+/// <summary>Runs a step's changes in one transaction, and reports what a failure has left behind.</summary>
+internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArray<SqlStatement> statements, SqlSession session, TimeProvider time)
 {
-    private const int LockTimeoutSeconds = 5;
-
-    private const string ActiveTransactionState = "25001";
-
     private readonly PlannedDatabase _database = context.Database;
     private readonly SqlStatementRunner _runner = new(context, session);
-    private SqlStatement _current = new("", []);
-    private DbTransaction? _transaction;
+    private readonly StringBuilder _output = new();
+    private readonly bool _hasOneAction = statements.Count(statement => !SqlScript.IsSetting(statement, context.Database.IsPostgres)) == 1;
+    private PendingCommit? _commit;
     private bool _isCommitting;
+    private bool _isStandalone;
 
-    internal static async Task<StepExecutionResult> RunAsync(DatabaseStepContext context, CancellationToken cancellationToken)
+    internal static async Task<StepExecutionResult> RunAsync(DatabaseStepContext context, TimeProvider time, CancellationToken cancellationToken)
     {
-        var output = new StringBuilder();
-        foreach (var statements in context.Statements.Chunk(context.Database.CanWrite ? SqlScript.MaxStatements : 1))
+        var statements = context.Statements;
+        SqlScriptRunner runner;
+        await using (var session = await context.OpenSessionAsync(cancellationToken))
         {
-            await using var session = await OpenSessionAsync(context, cancellationToken);
-            if (await new SqlScriptRunner(context, session, output).RunTransactionAsync(statements, cancellationToken) is { } failure)
+            runner = new(context, statements, session, time);
+            if (await runner.RunTransactionAsync(cancellationToken) is { } failure)
                 return failure;
         }
 
-        return await context.CompleteAsync(output.ToString());
+        var result = await context.CompleteAsync(runner._output.ToString());
+        return result.Outcome == StepOutcome.Failed && runner.HasMatchedNoRows() ? MarkUnchanged(result) : result;
     }
 
-    private static async Task<SqlSession> OpenSessionAsync(DatabaseStepContext context, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await context.Connections.OpenSessionAsync(context.Results.AddMessage, cancellationToken);
-        }
-        catch (OperationCanceledException)
-        {
-            throw new StepStartException(StepReason.Unreachable, $"the step ended before {context.Database.Endpoint} accepted its connection");
-        }
-    }
+    private static StepExecutionResult CreateFailure(string detail) =>
+        new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = detail };
 
-    /// <summary>Returns the failure, or null.</summary>
-    private async Task<StepExecutionResult?> RunTransactionAsync(SqlStatement[] statements, CancellationToken cancellationToken)
-    {
-        try
-        {
-            _transaction = await session.BeginTransactionAsync(cancellationToken);
-            await RunStatementsAsync(statements, cancellationToken);
-            // Closing the session rolls back a read.
-            return _database.CanWrite && _transaction is not null ? await CommitAsync(cancellationToken) : null;
-        }
-        // A driver's other exceptions can quote a value too, so none may reach the worker's log.
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            var failure = SqlErrorReporter.Report(error, context.Results);
-            foreach (var line in session.GetErrorDetails(error, _current))
-                context.Results.AddMessage(line);
-            if (!_database.CanWrite)
-                return failure;
-            var isAnswered = session.IsOpen && (session.IsServerError(error) || session.IsServerError(error.InnerException ?? error));
-            return _isCommitting && !isAnswered ? ToUnknown(failure) : await RollBackAsync(failure);
-        }
-    }
+    private static StepExecutionResult MarkUnchanged(StepExecutionResult failure) =>
+        failure with { Detail = failure.Detail + "; nothing was changed", IsUnchanged = true };
 
     private static StepExecutionResult ToUnknown(StepExecutionResult failure) => failure with
     {
@@ -77,76 +48,112 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, SqlSession se
         Detail = $"{failure.Detail}; the database did not confirm whether the change was committed",
     };
 
-    private async Task RunStatementsAsync(SqlStatement[] statements, CancellationToken cancellationToken)
+    private bool HasMatchedNoRows() =>
+        _runner.ChangedRows == 0 && _commit is null && statements.All(statement => SqlScript.HasRowCount(statement, _database.IsPostgres));
+
+    /// <summary>Returns the failure, or null.</summary>
+    private async Task<StepExecutionResult?> RunTransactionAsync(CancellationToken cancellationToken)
     {
         try
         {
-            await SetTimeoutsAsync(cancellationToken);
-            foreach (var statement in statements)
-                output.Append(await _runner.RunAsync(_current = statement, _transaction, cancellationToken)).Append('\n');
+            await _runner.BeginAsync(cancellationToken);
+            if (await RunStatementsAsync(cancellationToken) is { } failure)
+                return failure;
+            return _isStandalone ? null : await CommitAsync(cancellationToken);
         }
-        catch (DbException error) when (error.SqlState == ActiveTransactionState && _transaction is not null
-            && _database is { IsPostgres: true, CanWrite: true, MaxRows: null } && statements.Count(s => !SqlScript.IsSetting(s, true)) == 1)
+        // A driver's other exceptions can quote a value too, so none may reach the worker's log.
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // Statements such as VACUUM and CREATE INDEX CONCURRENTLY commit on their own.
-            await _transaction.RollbackAsync(cancellationToken);
-            _transaction = null;
-            _isCommitting = true;
-            output.Clear();
-            await RunStatementsAsync(statements, cancellationToken);
+            var serverError = session.FindServerError(error);
+            var isAnswered = session.IsOpen && serverError is not null;
+            if (_isCommitting && !(isAnswered && _database.IsPostgres))
+                return await ResolveCommitAsync(error);
+            var failure = _runner.ReportError(error);
+            return _isStandalone && !isAnswered ? ToUnknown(failure) : await RollBackAsync(failure, serverError);
         }
     }
 
-    /// <summary>The server enforces these limits even if the worker dies. A local setting does not outlive its transaction in a pooler.</summary>
-    private async Task SetTimeoutsAsync(CancellationToken cancellationToken)
+    private async Task<StepExecutionResult?> RunStatementsAsync(CancellationToken cancellationToken)
     {
-        var seconds = (long)Math.Ceiling(context.Invocation.Step.Timeout.TotalSeconds);
-        var scope = _transaction is null ? "SESSION" : "LOCAL";
-        var sql = _database.IsPostgres
-            ? $"SET {scope} lock_timeout = '{LockTimeoutSeconds}s'; SET {scope} statement_timeout = '{seconds}s'; "
-                + $"SET {scope} idle_in_transaction_session_timeout = '{seconds}s'"
-            : $"SET SESSION innodb_lock_wait_timeout = {LockTimeoutSeconds}, lock_wait_timeout = {LockTimeoutSeconds}, wait_timeout = {seconds + 1}";
-        await using var command = session.CreateCommand(new(sql, []), _transaction);
-        await command.ExecuteNonQueryAsync(cancellationToken);
+        foreach (var (index, statement) in statements.Index())
+        {
+            await session.StartStatementAsync(statement, cancellationToken);
+            try
+            {
+                _output.Append(await _runner.RunAsync(statement, cancellationToken)).Append('\n');
+            }
+            catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.ActiveSqlTransaction
+                && _database.MaxRows is null && _hasOneAction && !SqlScript.IsSetting(statement, isPostgres: true))
+            {
+                await RunStandaloneAsync(statements[..index], statement, cancellationToken);
+            }
+
+            var skipped = await session.CompleteStatementAsync(cancellationToken);
+            if (skipped is not null && _hasOneAction)
+                return CreateFailure(skipped) with { IsUnchanged = true };
+            // A failure would discard the changes of the other statements.
+            if (skipped is not null)
+                await context.WarnAsync($"Warning: {skipped}.");
+        }
+
+        return null;
+    }
+
+    /// <summary>Runs a statement that commits on its own, such as VACUUM or CREATE INDEX CONCURRENTLY.</summary>
+    private async Task RunStandaloneAsync(ImmutableArray<SqlStatement> settings, SqlStatement statement, CancellationToken cancellationToken)
+    {
+        var postgres = (PostgresSession)session;
+        await session.ExecuteAsync("ROLLBACK; BEGIN", cancellationToken);
+        // A concurrent statement waits for every older transaction, and does not block reads or writes meanwhile.
+        var lockTimeout = postgres.IsConcurrentStatement ? context.Invocation.Step.Timeout : SqlStatementRunner.LockTimeout;
+        await _runner.SetPostgresTimeoutsAsync("SESSION", lockTimeout, cancellationToken);
+        foreach (var setting in settings)
+            await session.QueryAsync(setting, cancellationToken);
+        await context.Invocation.EnsureLease();
+        cancellationToken.ThrowIfCancellationRequested();
+        _isStandalone = true;
+        await postgres.ExecuteOutsideTransactionAsync(statement.Text, cancellationToken);
+        _output.Append("done\n");
     }
 
     private async Task<StepExecutionResult?> CommitAsync(CancellationToken cancellationToken)
     {
         if (_runner.ChangedRows > _database.MaxRows && !context.Invocation.Step.IsRollback)
-            return await RollBackAsync(new()
-            {
-                Outcome = StepOutcome.Failed,
-                Reason = StepReason.ExpectationFailed,
-                Detail = $"the SQL changes {_runner.ChangedRows} rows, but max_rows is {_database.MaxRows}",
-            });
-        await session.CheckDeferredConstraintsAsync(_transaction!, cancellationToken);
+            return await RollBackAsync(CreateFailure($"the SQL changes {_runner.ChangedRows} rows, but max_rows is {_database.MaxRows}"), null);
+        await session.CheckDeferredConstraintsAsync(cancellationToken);
+        if (_database.IsPostgres)
+        {
+            await context.WarnAsync(await PostgresStatementInspector.CheckRowSecurityAsync(session, cancellationToken));
+            _commit = await PendingCommit.FindAsync(session, cancellationToken);
+        }
+
         await context.Invocation.EnsureLease();
         cancellationToken.ThrowIfCancellationRequested();
         _isCommitting = true;
-        await _transaction!.CommitAsync(cancellationToken);
+        await session.CommitAsync(cancellationToken);
         return null;
     }
 
-    private async Task<StepExecutionResult> RollBackAsync(StepExecutionResult failure)
+    private async Task<StepExecutionResult?> ResolveCommitAsync(Exception error)
     {
-        if (_transaction is null)
-            return failure;
-        bool? isUndone;
-        try
+        // The transaction stays in progress until its connection closes.
+        await session.DisposeAsync();
+        var isCommitted = _commit is null ? null : await _commit.ResolveAsync(context.Connections, time);
+        return isCommitted switch
         {
-            // PostgreSQL commits nothing by itself, so closing the session is enough.
-            isUndone = _database.IsPostgres ? true : await session.RollBackTransactionAsync(_transaction, [], _isCommitting);
-        }
-        catch (Exception error) when (error is DbException or InvalidOperationException)
-        {
-            isUndone = null;
-        }
-
-        return isUndone switch
-        {
-            true => failure with { Detail = failure.Detail + "; nothing was changed", IsUnchanged = true },
-            false => failure with { Detail = failure.Detail + "; changes that the server cannot roll back may remain" },
-            null => ToUnknown(failure),
+            true => null,
+            false => await RollBackAsync(_runner.ReportError(error), null),
+            null => ToUnknown(_runner.ReportError(error)),
         };
+    }
+
+    private async Task<StepExecutionResult> RollBackAsync(StepExecutionResult failure, DbException? serverError)
+    {
+        if (await session.RollBackAsync(serverError) is not { } rollback)
+            return ToUnknown(failure);
+        failure = rollback.IsComplete
+            ? MarkUnchanged(failure)
+            : failure with { Detail = failure.Detail + "; changes that the server cannot roll back may remain", IsPartial = true };
+        return rollback.Advice is null ? failure : failure with { Detail = $"{failure.Detail}; {rollback.Advice}" };
     }
 }

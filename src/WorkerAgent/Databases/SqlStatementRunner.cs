@@ -6,21 +6,63 @@ using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
 
 /// <summary>Runs single statements on a session, and streams their rows to the step's result.</summary>
 internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession session)
 {
+    internal static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(5);
+
     private readonly PlannedDatabase _database = context.Database;
     private readonly SqlResultWriter _results = context.Results;
 
     internal long ChangedRows { get; private set; }
 
-    /// <summary>Returns the line for the step's output, such as <c>3 rows</c>.</summary>
-    internal async Task<string> RunAsync(SqlStatement statement, DbTransaction? transaction, CancellationToken cancellationToken)
+    /// <summary>The statement that was sent last.</summary>
+    internal SqlStatement Current { get; private set; } = new("", []);
+
+    /// <summary>Whether that statement was canceled because its result was too large.</summary>
+    internal bool IsAbandoned { get; private set; }
+
+    private long TimeoutSeconds => ToSeconds(context.Invocation.Step.Timeout);
+
+    /// <summary>Starts a transaction with limits that the server enforces even if the worker dies.</summary>
+    internal async Task BeginAsync(CancellationToken cancellationToken)
     {
-        await using var command = session.CreateCommand(statement, transaction);
+        await session.BeginTransactionAsync(cancellationToken);
+        if (_database.IsPostgres)
+        {
+            await SetPostgresTimeoutsAsync("LOCAL", LockTimeout, cancellationToken);
+            return;
+        }
+
+        var lockSeconds = ToSeconds(LockTimeout);
+        var sql = $"SET SESSION innodb_lock_wait_timeout = {lockSeconds}, lock_wait_timeout = {lockSeconds}, wait_timeout = {TimeoutSeconds + 1}";
+        await session.ExecuteAsync(sql, cancellationToken);
+    }
+
+    internal Task SetPostgresTimeoutsAsync(string scope, TimeSpan lockTimeout, CancellationToken cancellationToken) => session.ExecuteAsync(
+        $"SET {scope} lock_timeout = '{ToSeconds(lockTimeout)}s'; SET {scope} statement_timeout = '{TimeoutSeconds}s'; "
+            + $"SET {scope} idle_in_transaction_session_timeout = '{TimeoutSeconds}s'",
+        cancellationToken);
+
+    /// <inheritdoc cref="SqlErrorReporter.Report"/>
+    internal StepExecutionResult ReportError(Exception error)
+    {
+        var failure = SqlErrorReporter.Report(error, _results);
+        foreach (var line in session.GetErrorDetails(error, Current))
+            _results.AddMessage(line);
+        return failure;
+    }
+
+    /// <summary>Returns the line for the step's output, such as <c>3 rows</c>.</summary>
+    internal async Task<string> RunAsync(SqlStatement statement, CancellationToken cancellationToken)
+    {
+        IsAbandoned = false;
+        Current = _database.IsPostgres ? await PostgresStatementInspector.ApplyTypesAsync(session, statement, cancellationToken) : statement;
+        await using var command = session.CreateCommand(Current);
         // Otherwise the MySQL driver would write the values into the text.
         if (!_database.IsPostgres && !statement.Values.IsEmpty)
             await command.PrepareAsync(cancellationToken);
@@ -37,6 +79,7 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
                 if (isCut && !_database.CanWrite)
                 {
                     await AbandonAsync(command, reader);
+                    IsAbandoned = true;
                     return summary;
                 }
             }
@@ -49,11 +92,12 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
         }
 
         // MySQL's SLEEP() and BENCHMARK() return normally when they are interrupted.
-        if (transaction is not null)
-            cancellationToken.ThrowIfCancellationRequested();
+        cancellationToken.ThrowIfCancellationRequested();
         ChangedRows += Math.Max(0, reader.RecordsAffected);
         return _database.CanWrite && reader.RecordsAffected >= 0 ? FormatRows(reader.RecordsAffected) + " changed" : summary;
     }
+
+    private static long ToSeconds(TimeSpan duration) => (long)Math.Ceiling(duration.TotalSeconds);
 
     private static string FormatRows(long count) => string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? "row" : "rows")}");
 

@@ -31,6 +31,16 @@ internal static class CommandResultEvaluator
     internal static StepExecutionResult Evaluate(
         RunningCommand running, SandboxExitStatus exit, RemoteOutputStream? remoteStderr, CommandStopInfo stopInfo, CapturedCommandOutput captured)
     {
+        var (exitCode, changes) = running.Connector?.DecodeExitCode(exit.ExitCode) ?? (exit.ExitCode, RemainingChanges.NotReported);
+        var result = EvaluateExit(running, exit with { ExitCode = exitCode }, remoteStderr, stopInfo, captured);
+        if (result.Outcome != StepOutcome.Failed || changes == RemainingChanges.NotReported)
+            return result;
+        return result with { IsUnchanged = changes == RemainingChanges.None, IsPartial = changes == RemainingChanges.Some };
+    }
+
+    private static StepExecutionResult EvaluateExit(
+        RunningCommand running, SandboxExitStatus exit, RemoteOutputStream? remoteStderr, CommandStopInfo stopInfo, CapturedCommandOutput captured)
+    {
         if (!exit.AllProcessesExited)
             return new()
             {

@@ -22,7 +22,10 @@ public sealed class DatabasePlanTests
     };
 
     private static readonly InventoryDatabase[] Databases =
-        [Shop, Shop with { Name = "replica", WriteCredential = null }, Shop with { Name = "live", Environment = TargetEnvironment.Prod }];
+    [
+        Shop, Shop with { Name = "replica", WriteCredential = null }, Shop with { Name = "live", Environment = TargetEnvironment.Prod },
+        Shop with { Name = "store", Url = "mariadb://db.example/store" },
+    ];
 
     [Theory]
     [InlineData("SELECT 'UPDATE t SET n = 1'", "", "cred-read")]
@@ -31,6 +34,12 @@ public sealed class DatabasePlanTests
     [InlineData("SELECT 1; " + Update, "", "cred-write")]
     [InlineData("BEGIN; " + Update + "; COMMIT;", "", "cred-write")]
     [InlineData("WITH changed AS (" + Update + " RETURNING id) SELECT * FROM changed", "", "cred-write")]
+    [InlineData("SET search_path = a, b; SET TIME ZONE 'UTC'; SET app.tenant = 7; SELECT 1", "", "cred-read")]
+    [InlineData("SET TRANSACTION READ WRITE; SELECT 1", "", "cred-write")]
+    [InlineData("SET standard_conforming_strings = off; SELECT 1", "", "cred-write")]
+    [InlineData("SET @a = least(1, 2), @@session.time_zone = '+00:00'; SELECT @a", "database: store", "cred-read")]
+    [InlineData("SET @a = 1, @@global.time_zone = '+00:00'", "database: store", "cred-write")]
+    [InlineData("SET @a = 1, GLOBAL time_zone = '+00:00'", "database: store", "cred-write")]
     public void Step_Planned_GetsOnlyTheCredentialItNeeds(string sql, string fields, string expected) =>
         Compile(CreateStep(sql, fields)).Plan!.Steps[0].Credentials.ShouldHaveSingleItem().Id.ShouldBe(expected);
 
@@ -57,6 +66,16 @@ public sealed class DatabasePlanTests
     public void Requirement_OnDatabaseFacts_AppliesIfTrueOrUnknown(string when, string sql, string fields, bool applies) =>
         Compile(CreateStep(sql, fields), when).Problems.Any(problem => problem.Code == "policy_denied").ShouldBe(applies);
 
+    [Theory]
+    [InlineData("shop", "SELECT 1 FROM t WHERE id = {{inputs.n}}; SELECT 2", null)]
+    [InlineData("shop", "SELECT {{inputs.n}}", "sql-typed-inputs")]
+    [InlineData("store", "SELECT 1 FROM t WHERE id = {{inputs.n}}", "sql-typed-inputs")]
+    [InlineData("store", "SELECT '{{inputs.n}}'", null)]
+    [InlineData("store", "USE archive; SELECT 1", "sql-read-sessions")]
+    public void Step_MisreadByOlderWorkers_RequiresACapability(string database, string sql, string? expected) =>
+        Compile(CreateStep(sql, $"database: {database}")).Plan!.Requirements.Capabilities
+            .SingleOrDefault(name => name.StartsWith("sql-", StringComparison.Ordinal)).ShouldBe(expected);
+
     [Fact]
     public void Requirement_OnRowsOrTables_IgnoresCommands() =>
         Compile("command: [uptime]", "step.rows > 0 || 'orders' in step.tables || database.name == 'shop'").Problems.ShouldBeEmpty();
@@ -77,5 +96,8 @@ public sealed class DatabasePlanTests
     }
 
     private static CompileRequest CreateRequest(string step) =>
-        KubePlanFixture.CreateRequest($"database: shop\nsteps: [{{name: S, {step}}}]") with { Databases = Databases.ToImmutableDictionary(d => d.Name) };
+        KubePlanFixture.CreateRequest($"database: shop\ninputs: [{{name: n, type: integer, default: 1}}]\nsteps: [{{name: S, {step}}}]") with
+        {
+            Databases = Databases.ToImmutableDictionary(d => d.Name),
+        };
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Receivers;
+using Cavra.Actors.WorkerAgent.Tests.Execution;
 using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Databases;
@@ -13,6 +14,7 @@ public sealed class DatabaseInstallationFixture : IAsyncLifetime
     internal static readonly Poller Poller = new(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(50));
 
     private NpgsqlDataSource _superuser = null!;
+    private MariaDbServer? _mariaDb;
 
     internal RunningInstallation Installation { get; private set; } = null!;
 
@@ -59,6 +61,19 @@ public sealed class DatabaseInstallationFixture : IAsyncLifetime
         await Installation.DisposeAsync();
         await Webhook.DisposeAsync();
         await _superuser.DisposeAsync();
+        if (_mariaDb is not null)
+            await _mariaDb.DisposeAsync();
+    }
+
+    /// <summary>Starts MariaDB on first use, or skips the test.</summary>
+    internal async Task<MariaDbServer> GetMariaDbAsync()
+    {
+        Assert.SkipWhen(MariaDbServer.SkipReason is not null, MariaDbServer.SkipReason ?? "");
+        if (_mariaDb is not null)
+            return _mariaDb;
+        _mariaDb = new();
+        await _mariaDb.InitializeAsync();
+        return _mariaDb;
     }
 
     internal Task<string> RunAsync(params string[] arguments) =>

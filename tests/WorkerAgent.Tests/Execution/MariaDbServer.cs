@@ -95,13 +95,14 @@ public sealed class MariaDbServer : IAsyncLifetime
         CaCertificatePem = Encoding.ASCII.GetBytes(caCertificate.ExportCertificatePem());
     }
 
-    private string ConnectionString => new MySqlConnectionStringBuilder
+    internal string ConnectionString => new MySqlConnectionStringBuilder
     {
         Server = SocketPath,
         ConnectionProtocol = MySqlConnectionProtocol.UnixSocket,
         UserID = User,
         Database = "shop",
         Pooling = false,
+        SslMode = MySqlSslMode.Disabled,
     }.ConnectionString;
 
     private Process StartProcess(string program, string[] arguments)

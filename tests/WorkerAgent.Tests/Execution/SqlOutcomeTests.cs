@@ -113,6 +113,37 @@ public sealed class SqlOutcomeTests(SqlStepFixture sql)
         (result.Outcome, result.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), result.Detail);
     }
 
+    [Theory]
+    [InlineData(true, "CREATE INDEX CONCURRENTLY once_pkey ON once (id)")]
+    [InlineData(true, "BEGIN; INSERT INTO once VALUES (1); INSERT INTO once VALUES (1); COMMIT")]
+    [InlineData(false, "INSERT INTO once VALUES (1)", ";", "INSERT INTO once VALUES (1)")]
+    [InlineData(false, "BEGIN; INSERT INTO once VALUES (1); COMMIT; SELECT 1 / 0")]
+    public async Task SqlStep_Fails_ReportsWhetherItChangedAnything(bool isUnchanged, params string[] statements)
+    {
+        await sql.ExecuteScalarAsync("DROP TABLE IF EXISTS once; CREATE TABLE once (id int PRIMARY KEY)");
+
+        var result = (await sql.RunStepAsync([sql.PostgresUrl, .. statements])).Execution;
+
+        (result.ExitCode, result.IsUnchanged, result.IsPartial).ShouldBe((1, isUnchanged, !isUnchanged));
+        (await sql.ExecuteScalarAsync("SELECT count(*) FROM once") == "0").ShouldBe(isUnchanged);
+    }
+
+    [MariaDbTheory]
+    [InlineData(true, "InnoDB", "ALTER TABLE once ADD id int")]
+    [InlineData(true, "InnoDB", "INSERT INTO once VALUES (1), (1)")]
+    [InlineData(false, "MyISAM", "INSERT INTO once VALUES (1), (1)")]
+    [InlineData(false, "Aria", "BEGIN; INSERT INTO once VALUES (1), (1); COMMIT")]
+    [InlineData(false, "InnoDB", "INSERT INTO once VALUES (1); INSERT INTO once VALUES (1)")]
+    public async Task SqlStep_FailsOnMariaDb_ReportsWhetherItChangedAnything(bool isUnchanged, string engine, string statement)
+    {
+        await sql.MariaDb.ExecuteScalarAsync($"CREATE OR REPLACE TABLE once (id int PRIMARY KEY) ENGINE={engine}");
+
+        var result = (await sql.RunStepAsync(sql.MariaDbUrl, statement)).Execution;
+
+        (result.ExitCode, result.IsUnchanged, result.IsPartial).ShouldBe((1, isUnchanged, !isUnchanged));
+        (await sql.MariaDb.ExecuteScalarAsync("SELECT count(*) FROM once") == "0").ShouldBe(isUnchanged);
+    }
+
     [MariaDbFact]
     public async Task SqlStep_MariaDbTimeout_CancelsStatementOnServer()
     {

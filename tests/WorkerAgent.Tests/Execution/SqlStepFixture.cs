@@ -87,7 +87,10 @@ public sealed class SqlStepFixture : IAsyncLifetime
             Credentials = MariaDb.CaCertificatePem is { } authority ? [new CredentialFile("authority", authority)] : [],
         };
         var result = await _sandbox.CreateExecutor("127.0.0.0/8").RunStepAsync(step, observer, cancellationToken).WaitAsync(2 * DefaultTimeout);
-        return new SqlStepTestResult(result.Outcome, result.Reason, result.Detail, observer.GetText("stdout"), observer.GetText("stderr"));
+        return new SqlStepTestResult(result.Outcome, result.Reason, result.Detail, observer.GetText("stdout"), observer.GetText("stderr"))
+        {
+            Execution = result,
+        };
     }
 
     /// <summary>Executes a statement on PostgreSQL and returns the first column of the first row.</summary>
@@ -116,7 +119,10 @@ public sealed class SqlStepFixture : IAsyncLifetime
 }
 
 /// <summary>The outcome and output of a SQL step.</summary>
-internal sealed record SqlStepTestResult(StepOutcome Outcome, StepReason? Reason, string? Detail, string Output, string Error);
+internal sealed record SqlStepTestResult(StepOutcome Outcome, StepReason? Reason, string? Detail, string Output, string Error)
+{
+    internal required StepExecutionResult Execution { get; init; }
+}
 
 /// <summary>Starts the databases once for all SQL step tests.</summary>
 [CollectionDefinition(nameof(SqlStepFixture))]

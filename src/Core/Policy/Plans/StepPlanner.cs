@@ -28,6 +28,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
     private readonly KubeStepPlanner _kubePlanner = new(request, checkedInputs.Values);
     private readonly DatabaseStepPlanner _databasePlanner = new(request, checkedInputs.Values);
+    private readonly SqlInputTypePlanner _sqlTypePlanner = new(request, checkedInputs.Values);
     private readonly HostChangePlanner _changePlanner = new(request, checkedInputs.Values);
     private readonly TerminalPlanner _terminalPlanner = new();
     private readonly HashSet<int> _readOnlySteps = [];
@@ -55,6 +56,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     public PlannedStep PlanStep(int number, StepPhase phase, RunbookStep step)
     {
         step = StepConnectorRegistry.FindByName(step.Connector)?.AddInputTypes(step, request.Runbook) ?? step;
+        step = _sqlTypePlanner.AddInputTypes(step);
         var (omitted, template) = _dataPlanner.PlanStepData(number, step);
         var hosts = omitted is null ? _hostPlanner.ResolveHosts(number, step, _inputs) : default;
         // Resolve values even for an omitted step, because its command is still displayed.

@@ -29,6 +29,8 @@ public static class DatabaseGrantWriter
         ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT USAGE ON SEQUENCES TO {writer};
         -- Shows other sessions' queries in pg_stat_activity, including the values in them.
         GRANT pg_monitor TO {reader};
+        -- Row-level security hides rows from both users. To exempt them, run as a superuser:
+        -- ALTER ROLE {reader} BYPASSRLS; ALTER ROLE {writer} BYPASSRLS;
         \password {reader}
         \password {writer}
 

@@ -22,20 +22,22 @@ public static class SqlScript
             && GetKeywords(last, isPostgres) is ["commit" or "end"])
             statements = statements[1..^1];
         problem = FindProblem(command, tokens, statements, isPostgres);
-        return problem is null ? [.. statements] : [];
+        return problem is null ? [.. statements.Select(statement => SqlParameterTypes.ReadMarkers(statement, isPostgres))] : [];
     }
 
     /// <summary>Returns whether the statement only changes a setting of its session.</summary>
     public static bool IsSetting(SqlStatement statement, bool isPostgres) => GetKeywords(statement, isPostgres) is ["set", ..];
 
     /// <summary>Returns whether the statement seems to be a read. Only the read-only transaction makes it one.</summary>
-    internal static bool LooksLikeQuery(SqlStatement statement, bool isPostgres) =>
-        ReadOnlySqlParser.IsReadOnly(statement.Text, GetDialect(isPostgres))
-        || SqlStatementClassifier.LooksLikeQuery(statement.Text, GetDialect(isPostgres));
+    internal static bool LooksLikeQuery(SqlStatement statement, bool isPostgres)
+    {
+        var query = SqlReadSettings.ToQuery(statement.Text, isPostgres);
+        return ReadOnlySqlParser.IsReadOnly(query, GetDialect(isPostgres)) || SqlStatementClassifier.LooksLikeQuery(query, GetDialect(isPostgres));
+    }
 
     /// <summary>Returns whether the server reports how many rows the statement changes, and can still roll them back.</summary>
-    internal static bool HasRowCount(SqlStatement statement, bool isPostgres) =>
-        ReadOnlySqlParser.IsReadOnly(statement.Text, GetDialect(isPostgres))
+    public static bool HasRowCount(SqlStatement statement, bool isPostgres) =>
+        ReadOnlySqlParser.IsReadOnly(SqlReadSettings.ToQuery(statement.Text, isPostgres), GetDialect(isPostgres))
         || (GetKeywords(statement, isPostgres) is ["insert" or "update" or "delete" or "merge" or "replace", ..] words
             && (isPostgres || !words.Contains("returning")));
 
@@ -62,10 +64,10 @@ public static class SqlScript
             : null;
     }
 
-    private static bool ControlsTransaction(string[] keywords) =>
+    internal static bool ControlsTransaction(string[] keywords) =>
         keywords is ["begin" or "commit" or "end" or "rollback" or "abort" or "xa", ..] or ["start" or "prepare", "transaction", ..];
 
-    private static List<SqlStatement> Split(StepCommand command, SqlTokenizeResult tokens, bool isPostgres)
+    internal static List<SqlStatement> Split(StepCommand command, SqlTokenizeResult tokens, bool isPostgres)
     {
         var source = command.Argv[0];
         var statements = new List<SqlStatement>();

@@ -57,6 +57,13 @@ public abstract class RemoteClientConnector : StepConnector
     public override ConnectorLaunch CreateLaunch(ConnectorCall call) => new() { Argv = call.Command.Argv, UsesWorkerExecutable = true };
 
     /// <inheritdoc/>
+    public override (int? ExitCode, RemainingChanges Changes) DecodeExitCode(int? exitCode)
+    {
+        var changes = Array.Find(Enum.GetValues<RemainingChanges>(), value => exitCode - (int)value is ExitFailure or ExitAborted);
+        return (exitCode - (int)changes, changes);
+    }
+
+    /// <inheritdoc/>
     public override ConnectorFailure? ClassifyFailure(ConnectorCall call, ConnectorExitResult exit)
     {
         var lastError = exit.LastOutputLine;

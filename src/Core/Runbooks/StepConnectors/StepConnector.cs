@@ -96,6 +96,12 @@ public abstract class StepConnector
     public virtual StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> inputs) =>
         InputSubstitution.SubstituteInputs(command, inputs);
 
+    /// <summary>Whether the command is a database URL, followed by statements and their values.</summary>
+    internal virtual bool HasSqlArguments => false;
+
+    /// <summary>Separates what the connector's client reports about its changes from the exit code that the step shows.</summary>
+    public virtual (int? ExitCode, RemainingChanges Changes) DecodeExitCode(int? exitCode) => (exitCode, RemainingChanges.NotReported);
+
     /// <summary>Rewrites the step's commands to pass inputs with their declared types, if the connector's program has types.</summary>
     internal virtual RunbookStep AddInputTypes(RunbookStep step, Runbook runbook) => step;
 

@@ -1,5 +1,5 @@
-using System.Data;
 using System.Data.Common;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using MySqlConnector;
 
@@ -7,13 +7,10 @@ namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
 /// <summary>A SQL session with a MySQL or MariaDB server.</summary>
 internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connection = null)
-    : SqlSession(connection ?? new MySqlConnection(CreateSettings(call).ConnectionString))
+    : SqlSession(connection ?? new MySqlConnection(CreateSettings(call).ConnectionString), new(isPostgres: false))
 {
-    /// <summary>
-    /// A savepoint set at the start of the transaction. It disappears on any commit, so it reveals the implicit commits that many
-    /// statements perform.
-    /// </summary>
-    private const string StartSavepoint = "cavra_begin";
+    /// <summary>The number of digits that a <see cref="decimal"/> holds without rounding.</summary>
+    private const int MaxDecimalDigits = 28;
 
     /// <summary>MariaDB's error code for a statement timeout.</summary>
     private const MySqlErrorCode StatementTimeout = (MySqlErrorCode)1969;
@@ -28,7 +25,7 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
     private MySqlConnection TypedConnection => (MySqlConnection)Connection;
 
     /// <inheritdoc/>
-    internal override async Task<DbTransaction> BeginTransactionAsync(CancellationToken cancellationToken)
+    internal override async Task BeginTransactionAsync(CancellationToken cancellationToken)
     {
         if (call.IsDryRun)
         {
@@ -37,52 +34,24 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
             await setLockTimeouts.ExecuteNonQueryAsync(cancellationToken);
         }
 
-        var transaction = call.IsReadOnly
-            ? await TypedConnection.BeginTransactionAsync(IsolationLevel.Unspecified, isReadOnly: true, cancellationToken)
-            : await TypedConnection.BeginTransactionAsync(cancellationToken);
-        await transaction.SaveAsync(StartSavepoint, cancellationToken);
-        return transaction;
+        await ExecuteAsync(call.IsReadOnly ? "START TRANSACTION READ ONLY" : "START TRANSACTION", cancellationToken);
+        await ExecuteAsync($"SAVEPOINT {MySqlRollbackVerifier.StartSavepoint}", cancellationToken);
+        HasTransaction = true;
     }
 
     /// <inheritdoc/>
-    internal override DbCommand CreateCommand(SqlStatement statement, DbTransaction? transaction)
+    internal override Task CommitAsync(CancellationToken cancellationToken) => ExecuteAsync("COMMIT", cancellationToken);
+
+    /// <inheritdoc/>
+    internal override DbCommand CreateCommand(SqlStatement statement)
     {
         _hasPrintedWarnings = false;
 #pragma warning disable CA2100 // The text is the runbook's own: a template in it is refused when the runbook is stored.
-        var command = new MySqlCommand(statement.Text, TypedConnection, (MySqlTransaction?)transaction);
+        var command = new MySqlCommand(statement.Text, TypedConnection);
 #pragma warning restore CA2100
-        foreach (var value in statement.Values)
-            command.Parameters.Add(new MySqlParameter { Value = value });
+        foreach (var (index, value) in statement.Values.Index())
+            command.Parameters.Add(CreateParameter(value, statement.Types.ElementAtOrDefault(index)));
         return command;
-    }
-
-    /// <summary>
-    /// Rolls back and reports whether the rollback was complete. DDL statements commit implicitly and some tables are not transactional;
-    /// the savepoint and the server's warnings reveal both cases.
-    /// </summary>
-    internal override async Task<bool?> RollBackTransactionAsync(DbTransaction transaction, IEnumerable<SqlStatement> executed, bool isCommitting)
-    {
-        if (isCommitting)
-            return null;
-        try
-        {
-            await transaction.RollbackAsync(StartSavepoint, CancellationToken.None);
-            await using var command = new MySqlCommand("SHOW WARNINGS", TypedConnection, (MySqlTransaction)transaction);
-            await using var warnings = await command.ExecuteReaderAsync(CancellationToken.None);
-            // The warning list also contains the failed statement's warnings, so check every entry.
-            while (await warnings.ReadAsync(CancellationToken.None))
-                if (warnings.GetInt32("Code") == (int)MySqlErrorCode.WarningNotCompleteRollback)
-                    return false;
-            return true;
-        }
-        catch (MySqlException error) when (IsServerError(error))
-        {
-            return false;
-        }
-        finally
-        {
-            await transaction.RollbackAsync(CancellationToken.None);
-        }
     }
 
     /// <inheritdoc/>
@@ -96,13 +65,13 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
     /// Prints the last statement's warnings. Skipped if any statement uses <c>FOUND_ROWS</c> or <c>ROW_COUNT</c>, because
     /// <c>SHOW WARNINGS</c> changes their results.
     /// </summary>
-    internal override async Task PrintWarningsAsync(DbTransaction? transaction)
+    internal override async Task PrintWarningsAsync()
     {
         if (_hasPrintedWarnings || call.Statements.Any(s => RowCountFunctions.Any(name => s.Text.Contains(name, StringComparison.OrdinalIgnoreCase))))
             return;
         try
         {
-            await using var command = new MySqlCommand("SHOW WARNINGS", TypedConnection, (MySqlTransaction?)transaction);
+            await using var command = new MySqlCommand("SHOW WARNINGS", TypedConnection);
             await using var warnings = await command.ExecuteReaderAsync(CancellationToken.None);
             while (await warnings.ReadAsync(CancellationToken.None))
                 PrintNotices([$"{warnings.GetString(0)} {warnings.GetInt32(1)}:  {warnings.GetString(2)}"]);
@@ -173,6 +142,22 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
             WarnAboutRejectedSetting(name, error.Message);
         }
     }
+
+    protected override async Task<SqlRollbackResult> VerifyRollbackAsync(DbException? serverError, CancellationToken cancellationToken) =>
+        new(await new MySqlRollbackVerifier(this, Progress).TryRollBackAsync(serverError as MySqlException, cancellationToken));
+
+    private static MySqlParameter CreateParameter(string text, InputType type) => type switch
+    {
+        InputType.String => new() { Value = text },
+        // An omitted input is empty, which the server would read as 0 or false.
+        _ when text.Length == 0 => new() { Value = DBNull.Value },
+        InputType.Boolean when bool.TryParse(text, out var flag) => new() { Value = flag },
+        _ when long.TryParse(text, CultureInfo.InvariantCulture, out var integer) => new() { Value = integer },
+        _ when text.Length > MaxDecimalDigits => new() { Value = text, MySqlDbType = MySqlDbType.NewDecimal },
+        _ when decimal.TryParse(text, CultureInfo.InvariantCulture, out var exact) => new() { Value = exact },
+        _ when double.TryParse(text, CultureInfo.InvariantCulture, out var approximate) => new() { Value = approximate },
+        _ => new() { Value = text },
+    };
 
     private static string FormatInvariant(FormattableString text) => FormattableString.Invariant(text);
 

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Data.Common;
-using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Npgsql;
 using NpgsqlTypes;
@@ -8,9 +8,15 @@ using NpgsqlTypes;
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
 /// <summary>A SQL session with a PostgreSQL server.</summary>
-internal sealed partial class PostgresSession(SqlStepRequest call, NpgsqlConnection? connection = null)
-    : SqlSession(connection ?? new NpgsqlConnection(CreateSettings(call).ConnectionString))
+internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? connection = null)
+    : SqlSession(connection ?? new NpgsqlConnection(CreateSettings(call).ConnectionString), new(isPostgres: true))
 {
+    /// <summary>
+    /// Sent together with a session's last statement. PgBouncer closes a server connection that its client leaves in a transaction, so no
+    /// setting, temporary table or advisory lock reaches the next client. A reset would also remove the pooler's own settings.
+    /// </summary>
+    internal const string HoldSql = "BEGIN";
+
     /// <summary>
     /// Lowers a session setting but never raises it. The setting is skipped when the backend PID differs from the announced one, which
     /// indicates a connection pooler where it would persist for the next client.
@@ -33,30 +39,78 @@ internal sealed partial class PostgresSession(SqlStepRequest call, NpgsqlConnect
 
     private const int DryRunLockTimeoutMs = 2000;
 
+    /// <summary>The server functions that warn about a table that they skip. Their messages are translated, and have no code of their own.</summary>
+    private static readonly string[] SkippingRoutines =
+        ["vacuum_is_relation_owner", "vacuum_is_permitted_for_relation", "vacuum_rel", "analyze_rel", "cluster_is_permitted_for_relation"];
+
+    private PostgresMaintenanceChecker? _maintenance;
+
+    /// <summary>The indexes that were invalid before the current statement.</summary>
+    private List<string> _invalidIndexes = [];
+
     /// <summary>The start time of a dry run's transaction, according to the server's clock.</summary>
     private string? _transactionStartTime;
+
+    internal int SkippedTableCount { get; private set; }
+
+    internal bool IsConcurrentStatement => _maintenance is { IsConcurrent: true };
 
     private NpgsqlConnection TypedConnection => (NpgsqlConnection)Connection;
 
     /// <inheritdoc/>
-    internal override async Task<DbTransaction> BeginTransactionAsync(CancellationToken cancellationToken)
+    internal override async Task BeginTransactionAsync(CancellationToken cancellationToken)
     {
         // Use a short lock timeout so that a dry run and real workloads on the same rows do not block each other.
         if (call.IsDryRun)
             await TightenSettingAsync("lock_timeout", DryRunLockTimeoutMs, cancellationToken);
-        var transaction = await TypedConnection.BeginTransactionAsync(cancellationToken);
-        if (call.IsReadOnly)
-        {
-            await using var command = new NpgsqlCommand("SET TRANSACTION READ ONLY", TypedConnection);
-            await command.ExecuteNonQueryAsync(cancellationToken);
-        }
-
+        await ExecuteAsync(call.IsReadOnly ? "BEGIN READ ONLY" : "BEGIN", cancellationToken);
+        HasTransaction = true;
         _transactionStartTime = call.IsDryRun ? await QueryTransactionStartTimeAsync(cancellationToken) : null;
-        return transaction;
     }
 
     /// <inheritdoc/>
-    internal override async Task CheckDeferredConstraintsAsync(DbTransaction transaction, CancellationToken cancellationToken)
+    internal override Task CommitAsync(CancellationToken cancellationToken) => ExecuteAndHoldAsync([new("COMMIT")], cancellationToken);
+
+    /// <summary>Commits the session's settings, and runs a statement outside a transaction on the same server connection.</summary>
+    internal Task ExecuteOutsideTransactionAsync(string statement, CancellationToken cancellationToken)
+    {
+        HasTransaction = false;
+        return ExecuteAndHoldAsync([new("COMMIT"), new(statement) { AppendErrorBarrier = true }], cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    internal override async Task DiscardSettingsAsync(CancellationToken cancellationToken)
+    {
+        if (HasTransaction || !IsOpen || !call.Statements.Any(statement => SqlStatementAnalyzer.ChangesPostgresSession(statement.Text)))
+            return;
+        try
+        {
+            // PgBouncer reuses the most recent server connection first.
+            await ExecuteAsync(HoldSql, cancellationToken);
+        }
+        catch (Exception error) when (error is NpgsqlException or OperationCanceledException)
+        {
+            // A pooler's admin console and statement mode reject transactions.
+        }
+    }
+
+    /// <inheritdoc/>
+    internal override async Task StartStatementAsync(SqlStatement statement, CancellationToken cancellationToken)
+    {
+        _maintenance = new(this, statement.Text);
+        _invalidIndexes = IsConcurrentStatement ? await _maintenance.ListInvalidIndexesAsync(cancellationToken) : [];
+        await base.StartStatementAsync(statement, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    internal override Task<string?> CompleteStatementAsync(CancellationToken cancellationToken)
+    {
+        Progress.CompleteStatement();
+        return _maintenance!.FindSkippedWorkAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    internal override async Task CheckDeferredConstraintsAsync(CancellationToken cancellationToken)
     {
         await using var command = new NpgsqlCommand("SET CONSTRAINTS ALL IMMEDIATE", TypedConnection);
         await command.ExecuteNonQueryAsync(cancellationToken);
@@ -66,11 +120,11 @@ internal sealed partial class PostgresSession(SqlStepRequest call, NpgsqlConnect
     /// Rolls back the transaction. Returns false if a procedure or script already ended it, which is detected by a changed transaction
     /// start time.
     /// </summary>
-    internal override async Task<bool> TryRollBackDryRunAsync(DbTransaction transaction, IEnumerable<SqlStatement> executed)
+    internal override async Task<bool> TryRollBackDryRunAsync()
     {
         if (await QueryTransactionStartTimeAsync(CancellationToken.None) != _transactionStartTime)
             return false;
-        await transaction.RollbackAsync(CancellationToken.None);
+        await ExecuteAsync("ROLLBACK", CancellationToken.None);
         return true;
     }
 
@@ -81,23 +135,15 @@ internal sealed partial class PostgresSession(SqlStepRequest call, NpgsqlConnect
     }
 
     /// <inheritdoc/>
-    internal override DbCommand CreateCommand(SqlStatement statement, DbTransaction? transaction)
+    internal override DbCommand CreateCommand(SqlStatement statement)
     {
 #pragma warning disable CA2100 // The text is the runbook's own: a template in it is refused when the runbook is stored.
-        var command = new NpgsqlCommand(statement.Text, TypedConnection, (NpgsqlTransaction?)transaction) { AllResultTypesAreUnknown = true };
+        var command = new NpgsqlCommand(statement.Text, TypedConnection) { AllResultTypesAreUnknown = true };
 #pragma warning restore CA2100
         // Leave parameters untyped so that the server infers each type from the statement.
         foreach (var value in statement.Values)
             command.Parameters.Add(new NpgsqlParameter { Value = value, NpgsqlDbType = NpgsqlDbType.Unknown });
         return command;
-    }
-
-    /// <summary>Rolls back the transaction. PostgreSQL's rollback is complete unless a statement ended the transaction itself.</summary>
-    internal override async Task<bool?> RollBackTransactionAsync(DbTransaction transaction, IEnumerable<SqlStatement> executed, bool isCommitting)
-    {
-        if (!isCommitting)
-            await transaction.RollbackAsync(CancellationToken.None);
-        return !executed.Any(statement => TransactionEndRegex().IsMatch(statement.Text));
     }
 
     /// <inheritdoc/>
@@ -146,8 +192,7 @@ internal sealed partial class PostgresSession(SqlStepRequest call, NpgsqlConnect
 
     protected override async Task ConfigureSessionAsync(TimeSpan? statementTimeout, CancellationToken cancellationToken)
     {
-        TypedConnection.Notice += (_, args) => PrintNotices(
-            FormatMessageFields((args.Notice.Severity, args.Notice.MessageText), ("DETAIL", args.Notice.Detail), ("HINT", args.Notice.Hint)));
+        TypedConnection.Notice += (_, args) => HandleNotice(args.Notice);
         // Use ISO dates, because day and month are ambiguous in other styles.
         if (TypedConnection.PostgresParameters.TryGetValue("DateStyle", out var style) && !style.StartsWith("ISO", StringComparison.Ordinal))
         {
@@ -159,6 +204,52 @@ internal sealed partial class PostgresSession(SqlStepRequest call, NpgsqlConnect
             return;
         await TightenSettingAsync("statement_timeout", (int)Math.Min(timeout.TotalMilliseconds, int.MaxValue), cancellationToken);
         await TightenSettingAsync("client_connection_check_interval", ClientCheckIntervalMs, cancellationToken);
+    }
+
+    /// <summary>Sends no ROLLBACK, because closing the session has the same effect.</summary>
+    protected override async Task<SqlRollbackResult> VerifyRollbackAsync(DbException? serverError, CancellationToken cancellationToken)
+    {
+        if (Progress.PossiblyCompleted.Any(kind => kind is SqlStatementKind.End or SqlStatementKind.Immediate))
+            return new(IsComplete: false);
+        if (HasTransaction || Progress.Sent[0] == SqlStatementKind.Begin)
+            return new(IsComplete: true);
+        // Without a context, the error did not come from inside a procedure.
+        var isRejected = serverError is PostgresException
+        {
+            SqlState: ['4', '2', ..] or ['3', 'D' or 'F', ..] or PostgresErrorCodes.ObjectInUse,
+            Where: null,
+        };
+        var mayHaveCommitted = Progress.Completed.Any() || (Progress.Sent.Contains(SqlStatementKind.Compound) && !isRejected);
+        if (!IsConcurrentStatement)
+            return new(IsComplete: !mayHaveCommitted);
+        if (!_maintenance!.ChangesIndex)
+            return new(IsComplete: !mayHaveCommitted && isRejected);
+        var invalid = await _maintenance.ListInvalidIndexesAsync(cancellationToken);
+        var advice = invalid.Count == 0 ? null : PostgresMaintenanceChecker.DescribeInvalidIndexes(invalid);
+        return new(IsComplete: !mayHaveCommitted && invalid.TrueForAll(_invalidIndexes.Contains), advice);
+    }
+
+    private async Task ExecuteAndHoldAsync(NpgsqlBatchCommand[] commands, CancellationToken cancellationToken)
+    {
+        var hold = new NpgsqlBatchCommand(HoldSql);
+        await using var batch = new NpgsqlBatch(TypedConnection);
+        foreach (var command in commands.Append(hold))
+            batch.BatchCommands.Add(command);
+        try
+        {
+            await batch.ExecuteNonQueryAsync(cancellationToken);
+        }
+        catch (Exception error) when (FindServerError(error)?.BatchCommand == hold)
+        {
+            // A cancellation arrived after the work was committed.
+        }
+    }
+
+    private void HandleNotice(PostgresNotice notice)
+    {
+        if (notice.SqlState == PostgresErrorCodes.Warning && SkippingRoutines.Contains(notice.Routine))
+            SkippedTableCount++;
+        PrintNotices(FormatMessageFields((notice.Severity, notice.MessageText), ("DETAIL", notice.Detail), ("HINT", notice.Hint)));
     }
 
     /// <summary>Lowers a timeout or interval setting for the session. A server that rejects the setting can still run the step.</summary>
@@ -222,7 +313,4 @@ internal sealed partial class PostgresSession(SqlStepRequest call, NpgsqlConnect
             IncludeErrorDetail = true,
         };
     }
-
-    [GeneratedRegex(@"(?:^|;|\*/|\n)[ \t\r]*(?:COMMIT|END|ROLLBACK|ABORT|PREPARE\s+TRANSACTION)\b", RegexOptions.IgnoreCase, 1000)]
-    private static partial Regex TransactionEndRegex();
 }

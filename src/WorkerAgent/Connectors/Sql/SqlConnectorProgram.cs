@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 
@@ -24,12 +25,17 @@ internal sealed class SqlConnectorProgram
 
     private string EndStatement => _call.IsReadOnly ? "ROLLBACK" : "COMMIT";
 
+    private bool HasOneAction =>
+        _call.Statements.SelectMany(s => SqlStatementAnalyzer.Classify(s.Text, _call.IsPostgres)).Count(k => k != SqlStatementKind.NoEffect) == 1;
+
     internal static async Task<int> RunAsync(SqlStepRequest call, StepCancellationMonitor cancellation)
     {
         try
         {
             await using var session = SqlSession.Create(call);
-            return await new SqlConnectorProgram(call, cancellation, session).ExecuteStatementsAsync();
+            var exitCode = await new SqlConnectorProgram(call, cancellation, session).ExecuteStatementsAsync();
+            await session.DiscardSettingsAsync(cancellation.Token);
+            return exitCode;
         }
         catch (Exception error) when (error is ArgumentException or FileNotFoundException or DbException)
         {
@@ -39,28 +45,34 @@ internal sealed class SqlConnectorProgram
 
     private async Task<int> ExecuteStatementsAsync()
     {
-        DbTransaction? transaction = null;
         try
         {
             await _session.OpenAsync(_cancellation.RemainingTime, _cancellation.Token);
-            transaction = _call.InTransaction ? await _session.BeginTransactionAsync(_cancellation.Token) : null;
+            if (_call.InTransaction)
+                await _session.BeginTransactionAsync(_cancellation.Token);
             foreach (var statement in _call.Statements)
             {
                 _cancellation.Token.ThrowIfCancellationRequested();
+                await _session.StartStatementAsync(statement, _cancellation.Token);
                 _hasSentStatement = true;
-                await ExecuteStatementAsync(statement, transaction);
+                await ExecuteStatementAsync(statement);
                 _completedStatements++;
+                if (await _session.CompleteStatementAsync(_cancellation.Token) is not { } skipped)
+                    continue;
+                await Console.Error.WriteLineAsync(skipped);
+                if (HasOneAction)
+                    return RemoteClientConnector.ExitFailure + (int)RemainingChanges.None;
             }
 
             if (_call.IsDryRun)
-                return await RollBackDryRunAsync(transaction!);
+                return await RollBackDryRunAsync();
             (_isCommitting, _isReading) = (true, false);
             // A function can have effects even in a read-only transaction, and only a rollback discards them.
             if (_call.IsReadOnly)
-                await transaction!.RollbackAsync(CancellationToken.None);
-            else if (transaction is not null)
+                await _session.ExecuteAsync("ROLLBACK", CancellationToken.None);
+            else if (_call.InTransaction)
                 // Do not cancel a MySQL commit: it may succeed even though the server reports it as interrupted.
-                await transaction.CommitAsync(_call.IsPostgres ? _cancellation.Token : CancellationToken.None);
+                await _session.CommitAsync(_call.IsPostgres ? _cancellation.Token : CancellationToken.None);
             return RemoteClientConnector.ExitSuccess;
         }
         catch (DbException error)
@@ -72,15 +84,15 @@ internal sealed class SqlConnectorProgram
         }
         catch (Exception error) when (error is DbException or TimeoutException or OperationCanceledException or InvalidOperationException)
         {
-            return await PrintFailureAsync(error, transaction);
+            return await PrintFailureAsync(error);
         }
     }
 
-    private async Task ExecuteStatementAsync(SqlStatement statement, DbTransaction? transaction)
+    private async Task ExecuteStatementAsync(SqlStatement statement)
     {
         var hasRows = false;
         _isReading = false;
-        await using (var command = _session.CreateCommand(statement, transaction))
+        await using (var command = _session.CreateCommand(statement))
         {
             await using var reader = await command.ExecuteReaderAsync(_cancellation.Token);
             _isReading = true;
@@ -98,15 +110,15 @@ internal sealed class SqlConnectorProgram
         }
 
         if (hasRows)
-            await _session.PrintWarningsAsync(transaction);
+            await _session.PrintWarningsAsync();
     }
 
     /// <summary>Finishes a dry run by raising any errors that a <c>COMMIT</c> would raise and then rolling back.</summary>
-    private async Task<int> RollBackDryRunAsync(DbTransaction transaction)
+    private async Task<int> RollBackDryRunAsync()
     {
         _isReading = false;
-        await _session.CheckDeferredConstraintsAsync(transaction, _cancellation.Token);
-        return await _session.TryRollBackDryRunAsync(transaction, _call.Statements) ? RemoteClientConnector.ExitSuccess
+        await _session.CheckDeferredConstraintsAsync(_cancellation.Token);
+        return await _session.TryRollBackDryRunAsync() ? RemoteClientConnector.ExitSuccess
             : await PrintErrorAsync(
                 "a statement ended the transaction, or used a table that does not support transactions; changes that were already committed remain "
                 + "in effect", RemoteClientConnector.ExitFailure);
@@ -126,7 +138,7 @@ internal sealed class SqlConnectorProgram
     }
 
     /// <summary>Prints the error and what the server has confirmed about the statements, and returns the exit code.</summary>
-    private async Task<int> PrintFailureAsync(Exception error, DbTransaction? transaction)
+    private async Task<int> PrintFailureAsync(Exception error)
     {
         if (!_hasSentStatement)
             return await PrintErrorAsync(error is OperationCanceledException
@@ -147,31 +159,31 @@ internal sealed class SqlConnectorProgram
         var wasInterrupted = wasCanceled || (_session.IsTimeout(cause) && _cancellation.IsTimedOut);
         // If the client was stopped, print the summary last, because the last line becomes the step's detail. Otherwise print the error
         // first, as the native database clients do.
-        var summary = (message + await RollBackAndDescribeOutcomeAsync(transaction)).ReplaceLineEndings(" ");
-        return await PrintErrorAsync(wasInterrupted ? [.. details, summary] : [summary, .. details], wasInterrupted
-            ? RemoteClientConnector.ExitAborted
-            : RemoteClientConnector.ExitFailure);
+        // MySQL can report an error for a commit that has succeeded.
+        var rollback = _isCommitting && !_call.IsPostgres ? null : await _session.RollBackAsync(_session.FindServerError(cause));
+        if (rollback?.Advice is { } advice)
+            details.Add(advice);
+        var summary = (message + DescribeRollback(rollback)).ReplaceLineEndings(" ");
+        // The server can end a session after it has committed the statement.
+        var isUnchanged = rollback is { IsComplete: true } && (_session.IsOpen || (_call.InTransaction && !_isCommitting));
+        var changes = isUnchanged ? RemainingChanges.None : RemainingChanges.Some;
+        // A read or dry run has no rollback to decide on.
+        if (_call.IsReadOnly || _call.IsDryRun)
+            changes = RemainingChanges.NotReported;
+        if (wasInterrupted)
+            return await PrintErrorAsync([.. details, summary], RemoteClientConnector.ExitAborted + (int)changes);
+        return await PrintErrorAsync([summary, .. details], RemoteClientConnector.ExitFailure + (int)changes);
     }
 
-    /// <summary>Rolls back the transaction, if there is one, and describes which changes of the earlier statements remain in effect.</summary>
-    private async Task<string> RollBackAndDescribeOutcomeAsync(DbTransaction? transaction)
+    private string DescribeRollback(SqlRollbackResult? rollback) => (_call.InTransaction, rollback?.IsComplete, _completedStatements) switch
     {
-        if (transaction is null)
-            return _completedStatements == 0 ? "" : $"; {(_completedStatements == 1 ? "the previous statement remains" : $"the previous {_completedStatements} statements remain")} committed";
-        try
-        {
-            return await _session.RollBackTransactionAsync(transaction, _call.Statements.Take(_completedStatements + 1), _isCommitting) switch
-            {
-                true => "; nothing was changed",
-                false => "; earlier auto-committed changes remain in effect",
-                null => "; the transaction was not committed",
-            };
-        }
-        catch (Exception error) when (error is DbException or InvalidOperationException)
-        {
-            return $"; could not confirm that the transaction was rolled back: {error.Message}";
-        }
-    }
+        (true, null, _) => "; could not confirm that the transaction was rolled back",
+        (true, false, _) => "; earlier auto-committed changes remain in effect",
+        (false, _, 0) => "",
+        (_, true, _) => "; nothing was changed",
+        (_, _, 1) => "; the previous statement remains committed",
+        _ => $"; the previous {_completedStatements} statements remain committed",
+    };
 
     private static Task<int> PrintErrorAsync(string message, int exitCode) => PrintErrorAsync([message.ReplaceLineEndings(" ")], exitCode);
 

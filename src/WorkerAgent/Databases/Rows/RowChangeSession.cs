@@ -119,9 +119,10 @@ internal sealed class RowChangeSession(
     {
         cancellationToken.ThrowIfCancellationRequested();
         MayHaveCommitted = true;
-        if (await transaction.TryCommitAsync())
-            return CommitOutcome.Committed;
+        var isCommitted = await transaction.TryCommitAsync();
         await DisposeAsync();
+        if (isCommitted)
+            return CommitOutcome.Committed;
         return await _resolver.ResolveAsync(transaction.Id, saved, cancellationToken) ?? CommitOutcome.Unknown;
     }
 

@@ -1,4 +1,5 @@
 using System.Data;
+using Cavra.Actors.WorkerAgent.Connectors.Sql;
 using Npgsql;
 using NpgsqlTypes;
 
@@ -63,7 +64,7 @@ internal sealed class RowConnection(NpgsqlConnection connection, CancellationTok
             return;
         try
         {
-            await using var command = new NpgsqlCommand("ROLLBACK", connection) { CommandTimeout = 5 };
+            await using var command = new NpgsqlCommand("ROLLBACK; SELECT pg_advisory_unlock_all()", connection) { CommandTimeout = 5 };
             await command.ExecuteNonQueryAsync(CancellationToken.None);
         }
         catch (NpgsqlException)
@@ -72,12 +73,12 @@ internal sealed class RowConnection(NpgsqlConnection connection, CancellationTok
         }
     }
 
-    /// <summary>Returns false if the outcome is unknown. The connection is then closed, which ends a transaction that is still open.</summary>
+    /// <summary>Returns false if the outcome is unknown. The connection must be closed next, which ends any open transaction.</summary>
     internal async Task<bool> TryCommitAsync()
     {
         try
         {
-            await using var command = new NpgsqlCommand("COMMIT", connection) { CommandTimeout = 15 };
+            await using var command = new NpgsqlCommand($"COMMIT; {PostgresSession.HoldSql}", connection) { CommandTimeout = 15 };
             await command.ExecuteNonQueryAsync(CancellationToken.None);
             return true;
         }

@@ -26,8 +26,22 @@ public sealed class DatabaseConnector : StepConnector
     internal override bool AllowsListsInArgument(string argument, Func<string, bool> isList) => true;
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) =>
-        step.Database?.Jump is { } jump ? new SshConnector().GetRequiredCapabilities(step with { Hosts = [jump] }) : [];
+    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities => [new(SqlParameterTypes.Capability), new(SqlReadSettings.Capability)];
+
+    /// <inheritdoc/>
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
+    {
+        if (step.Database is not { } database)
+            return [];
+        List<string> capabilities = [];
+        if (database.Jump is { } jump)
+            capabilities.AddRange(new SshConnector().GetRequiredCapabilities(step with { Hosts = [jump] }));
+        if (SqlParameterTypes.HasMarkers(step))
+            capabilities.Add(SqlParameterTypes.Capability);
+        if (!database.CanWrite && SqlReadSettings.SharesSession(SqlScript.Parse(step.Command, database.IsPostgres, out _), database.IsPostgres))
+            capabilities.Add(SqlReadSettings.Capability);
+        return [.. capabilities];
+    }
 
     /// <inheritdoc/>
     public override StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> inputs) =>
@@ -37,10 +51,11 @@ public sealed class DatabaseConnector : StepConnector
     public override string? ValidateInputValues(StepCommand template, IReadOnlyDictionary<string, string> inputs) => null;
 
     /// <inheritdoc/>
-    public override StepCommand ToPolicyCommand(StepCommand command) => ToClientCommand(command, isPostgres: true);
+    public override StepCommand ToPolicyCommand(StepCommand command) => ToClientCommand(command, isPostgres: true, canWrite: false);
 
     /// <inheritdoc/>
-    public override StepCommand ToPolicyCommand(PlannedStep step, StepCommand command) => ToClientCommand(command, step.Database?.IsPostgres ?? true);
+    public override StepCommand ToPolicyCommand(PlannedStep step, StepCommand command) =>
+        ToClientCommand(command, step.Database?.IsPostgres ?? true, step.Database?.CanWrite ?? false);
 
     /// <inheritdoc/>
     internal override StepCommand ToDisplayCommand(StepCommand command)
@@ -85,13 +100,14 @@ public sealed class DatabaseConnector : StepConnector
         return SqlScript.IsCheck(bound) || !SqlScript.Parse(bound, isPostgres: false, out _).IsEmpty ? null : problem;
     }
 
-    private static StepCommand ToClientCommand(StepCommand command, bool isPostgres)
+    private static StepCommand ToClientCommand(StepCommand command, bool isPostgres, bool canWrite)
     {
         if (SqlScript.IsCheck(command))
             return new() { Argv = ["pg_isready"] };
         var statements = SqlScript.Parse(command, isPostgres, out _);
+        var texts = statements.Select(statement => canWrite ? statement.Text : SqlReadSettings.ToQuery(statement.Text, isPostgres));
         // The line break ends a trailing comment.
-        var sql = statements.IsEmpty ? command.Argv[0] : string.Join("\n;", statements.Select(statement => statement.Text));
+        var sql = statements.IsEmpty ? command.Argv[0] : string.Join("\n;", texts);
         return new() { Argv = isPostgres ? ["psql", "-c", sql] : ["mysql", "-e", sql] };
     }
 }

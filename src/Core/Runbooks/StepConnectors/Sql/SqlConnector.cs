@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -16,9 +17,18 @@ public sealed class SqlConnector : RemoteClientConnector
     public override ImmutableArray<BuiltInCapability> BuiltInCapabilities => [new(Name), new(DryRunCapability)];
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) =>
-        new[] { step.Command, step.Preview?.Command }.OfType<StepCommand>().Any(c => c.Argv.Contains(SqlStepRequest.DryRunOption))
-            ? [Name, DryRunCapability] : [Name];
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
+    {
+        List<string> capabilities = [Name];
+        if (new[] { step.Command, step.Preview?.Command }.OfType<StepCommand>().Any(c => c.Argv.Contains(SqlStepRequest.DryRunOption)))
+            capabilities.Add(DryRunCapability);
+        if (SqlParameterTypes.HasMarkers(step))
+            capabilities.Add(SqlParameterTypes.Capability);
+        return [.. capabilities];
+    }
+
+    /// <inheritdoc/>
+    internal override bool HasSqlArguments => true;
 
     /// <inheritdoc/>
     internal override StepCommand RestrictToReadOnly(StepCommand command) => command with { Argv = [SqlStepRequest.ReadOnlyMarker, .. command.Argv] };

@@ -1,10 +1,15 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 /// <summary>A SQL statement and its parameter values. The values are bound as parameters and never spliced into the text.</summary>
-public sealed record SqlStatement(string Text, ImmutableArray<string> Values);
+public sealed record SqlStatement(string Text, ImmutableArray<string> Values)
+{
+    /// <summary>The declared type of each value. Empty if all are text.</summary>
+    public ImmutableArray<InputType> Types { get; init; } = [];
+}
 
 /// <summary>
 /// The parsed command of a <c>connector: sql</c> step: <c>[--transaction] [--dry-run] [--json] URL STATEMENT VALUE... [; STATEMENT
@@ -85,7 +90,7 @@ public sealed partial record SqlStepRequest
         var address = new Uri(rest[0]);
         if (SqlUrlOptions.Parse(rest[0], IsPostgresUrl(address), out problem) is not { } settings)
             return null;
-        var statements = SplitStatements(rest.Skip(1)).ToImmutableArray();
+        var statements = SplitStatements(rest.Skip(1)).Select(s => SqlParameterTypes.ReadMarkers(s, IsPostgresUrl(address))).ToImmutableArray();
         if (statements.Any(s => string.IsNullOrWhiteSpace(s.Text)))
             problem = "One of the SQL statements is empty.";
         else if (options.Contains(DryRunOption))

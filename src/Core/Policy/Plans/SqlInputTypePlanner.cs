@@ -1,0 +1,59 @@
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Adds the declared types of inputs and answers to a step's SQL. MySQL would read the text <c>true</c> as false.</summary>
+internal sealed class SqlInputTypePlanner(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+{
+    public RunbookStep AddInputTypes(RunbookStep step)
+    {
+        if (step.Database is not { } name)
+            return StepConnectorRegistry.FindByName(step.Connector) is { HasSqlArguments: true } ? RewriteCommands(step, MarkConnectorCommand) : step;
+        if (request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
+            return step;
+        return RewriteCommands(step, command => command with
+        {
+            Argv = [.. command.Argv.Select(sql => SqlParameterTypes.MarkTemplates(sql, database.IsPostgres, FindType))],
+        });
+    }
+
+    private static RunbookStep RewriteCommands(RunbookStep step, Func<StepCommand, StepCommand> rewrite) => step with
+    {
+        Command = rewrite(step.Command),
+        Rollback = step.Rollback is { } rollback ? rollback with { Command = rewrite(rollback.Command) } : null,
+        Preview = step.Preview is { } preview ? preview with { Command = rewrite(preview.Command) } : null,
+    };
+
+    private StepCommand MarkConnectorCommand(StepCommand command)
+    {
+        var values = StepOutputSubstitution.AddOutputPlaceholders(inputs, StepOutputSubstitution.GetReferencedOutputs(command));
+        if (SqlStepRequest.Parse(ListInputExpander.ExpandArguments(command.Argv, values).Texts, out _) is not { IsPostgres: false } call)
+            return command;
+        var argv = command.Argv.ToList();
+        // The first statement follows the URL, and each other one follows a separator.
+        var position = argv.FindIndex(word => !word.StartsWith("--", StringComparison.Ordinal));
+        foreach (var statement in call.Statements)
+        {
+            if (argv[position + 1] == statement.Text)
+                argv[position + 1] = SqlParameterTypes.MarkMySqlPlaceholders(statement, FindType);
+            position = argv.IndexOf(SqlStepRequest.Separator, position + 1);
+        }
+
+        return command with { Argv = [.. argv] };
+    }
+
+    private InputType FindType(string reference)
+    {
+        if (reference.Split('.') is not ["steps", var stepId, var name])
+            return request.Runbook.GetAllInputDeclarations().FirstOrDefault(input => input.Name == reference)?.Type ?? InputType.String;
+        var answers = request.Runbook.EnumerateAllSteps().Where(s => s.Step.StepId == stepId).SelectMany(s => s.Step.Ask?.Values ?? []);
+        return answers.FirstOrDefault(answer => answer.Name == name)?.Type ?? InputType.String;
+    }
+}

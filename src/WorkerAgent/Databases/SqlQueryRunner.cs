@@ -1,0 +1,51 @@
+using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Execution;
+
+namespace Cavra.Actors.WorkerAgent.Databases;
+
+/// <summary>Runs a step's reads in one read-only session. Closing the session rolls them back.</summary>
+internal static class SqlQueryRunner
+{
+    // Each statement sees current data, and is read-only even if a function in the previous one has changed that.
+    private const string PostgresResetSql = "SET TRANSACTION READ ONLY; SELECT pg_catalog.pg_stat_clear_snapshot(); SAVEPOINT cavra_read";
+    private const string MySqlResetSql = "ROLLBACK; START TRANSACTION READ ONLY";
+
+    internal static async Task<StepExecutionResult> RunAsync(DatabaseStepContext context, CancellationToken cancellationToken)
+    {
+        var statements = context.Statements;
+        var isPostgres = context.Database.IsPostgres;
+        var output = new StringBuilder();
+        await using (var session = await context.OpenSessionAsync(cancellationToken))
+        {
+            var runner = new SqlStatementRunner(context, session);
+            try
+            {
+                await runner.BeginAsync(cancellationToken);
+                foreach (var statement in statements)
+                {
+                    await session.ExecuteAsync(isPostgres ? PostgresResetSql : MySqlResetSql, cancellationToken);
+                    output.Append(await runner.RunAsync(statement, cancellationToken)).Append('\n');
+                    if (isPostgres && runner.IsAbandoned && session.IsOpen)
+                        await RecoverAsync(session, runner, cancellationToken);
+                }
+
+                if (isPostgres && session.IsOpen)
+                    await context.WarnAsync(await PostgresStatementInspector.CheckRowSecurityAsync(session, cancellationToken));
+            }
+            // A driver's other exceptions can quote a value too, so none may reach the worker's log.
+            catch (Exception error) when (error is not OutOfMemoryException)
+            {
+                return runner.ReportError(error);
+            }
+        }
+
+        return await context.CompleteAsync(output.ToString());
+    }
+
+    /// <summary>Canceling a query fails the transaction, and releases the locks that show which tables it read.</summary>
+    private static async Task RecoverAsync(SqlSession session, SqlStatementRunner runner, CancellationToken cancellationToken)
+    {
+        await session.ExecuteAsync("ROLLBACK TO cavra_read", cancellationToken);
+        await PostgresStatementInspector.TryParseAsync(session, runner.Current, cancellationToken);
+    }
+}
