@@ -61,7 +61,7 @@ internal sealed class TriggerEffectClassifier(UndoPlan plan, List<TableChange> e
             var changed = edits.FindAll(row => row.HasChanged(column));
             var rewritten = written.Where(row => row.HasChanged(column)).Select(row => row.OldId).ToHashSet();
             var isRecomputed = changed.TrueForAll(row => row is { IsDerived: true, IsUpdate: true } && rewritten.Contains(row.OldId));
-            if (isRecomputed && (changed.Count > 0 || table.Columns[column].IsTime))
+            if (isRecomputed && rewritten.Count > 0 && (changed.Count > 0 || table.Columns[column].IsTime))
                 exemptions.TriggerColumns.Add(UndoExemptions.FormatColumn(table, column));
         }
     }

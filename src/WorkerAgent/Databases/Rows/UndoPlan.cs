@@ -24,6 +24,8 @@ internal sealed class UndoPlan(RowCapture capture, List<TableChange> edits, Undo
         var replacements = actual.Select(version => new RowChange(version.Values, null) { OldId = version.Id })
             .Concat(intended.Select(values => new RowChange(null, values)));
         var differences = RowChange.Pair(replacements, exemptions.ListRestoredColumns(table)).FindAll(row => !row.IsUpdate);
+        if (table.Key.Length == 0)
+            differences = PairSimilarRows(table, differences);
         var isDirect = CreateMatcher(table, row => !row.IsDerived);
         return RowChange.Pair(differences, table.FindPositions(table.Key)).ConvertAll(row => row with { IsDerived = !isDirect(row) });
     }
@@ -43,4 +45,13 @@ internal sealed class UndoPlan(RowCapture capture, List<TableChange> edits, Undo
         var references = change.Table.FindPositions(change.Table.ForeignKeys.SelectMany(key => key.Columns));
         return change.Filter(row => row.Old is not null && !planned.Contains(row.OldId) && (row.New is null || references.Any(row.HasChanged)));
     });
+
+    /// <summary>Pairs rows by the columns that have kept their values. The result must not depend on the rows' physical order.</summary>
+    private static List<RowChange> PairSimilarRows(RowTable table, List<RowChange> differences)
+    {
+        var stable = table.Positions.Where(column =>
+            RowChange.FormatAll(differences.Select(row => row.Old), [column]) == RowChange.FormatAll(differences.Select(row => row.New), [column]));
+        var ordered = differences.OrderBy(row => RowChange.Format(row.Old ?? row.New, table.Positions), StringComparer.Ordinal);
+        return RowChange.Pair(ordered, [.. stable]);
+    }
 }

@@ -35,6 +35,8 @@ public sealed partial class RowChangeSessionTests
     [InlineData(Totals, Always, "INSERT INTO totals VALUES (2, 0) ON CONFLICT DO NOTHING;" + Add + " WHERE id = 2", Insert, LaterInsert, "1030")]
     [InlineData(Totals, "INSERT", Add, Insert, Nothing, "30")]
     [InlineData(Totals, "INSERT", Add, Delete, LaterInsert, "1030")]
+    [InlineData("CREATE TABLE totals AS SELECT n, 15 AS total FROM generate_series(1, 2) n", "INSERT OR DELETE",
+        "UPDATE totals SET total = total + 1 WHERE (n = 1) = (TG_OP = 'INSERT')", Insert, "UPDATE totals SET n = n WHERE n = 2", "30")]
     [InlineData(Totals, "DELETE", "DELETE FROM totals", Delete, LaterInsert, "30")]
     public async Task TriggerMaintainsATotal_Undo_KeepsItRight(string setup, string events, string body, string sql, string write, string total)
     {

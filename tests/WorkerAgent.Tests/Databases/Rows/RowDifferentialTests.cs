@@ -35,13 +35,21 @@ public sealed class RowDifferentialTests(ITestOutputHelper output)
             await ExecuteAsync(owner, LogicalDecodingOracle.CreateSlotSql);
             var isDone = false;
             var writing = WriteConcurrentlyAsync(other, new Random(seed), () => isDone);
-            for (var index = 0; index < ScriptsPerSchema; index++)
+            try
             {
-                var script = generator.CreateScript();
-                rowCounts.Add(await CheckScriptAsync(session, owner, script, $"Seed {seed}: {string.Join("; ", script.Select(s => s.Text))}"));
+                for (var index = 0; index < ScriptsPerSchema; index++)
+                {
+                    var script = generator.CreateScript();
+                    rowCounts.Add(await CheckScriptAsync(session, owner, script, $"Seed {seed}: {string.Join("; ", script.Select(s => s.Text))}"));
+                }
+            }
+            finally
+            {
+                // Closing a busy connection throws, which would hide a failed assertion.
+                isDone = true;
+                await writing;
             }
 
-            isDone = true;
             (await writing).ShouldBePositive();
             await ExecuteAsync(owner, "SELECT 1 FROM pg_drop_replication_slot('oracle')");
         }
