@@ -92,6 +92,7 @@ internal sealed partial class RunbookCatalogGrain(
         var current = FindLatestDocument(command.RunbookId);
         (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, command.Folders);
         if (folderRefusal is not null) return CreateRefusedReply([], folderRefusal);
+        if (command.IsCreateOnly && current is not null) return CreateRefusedReply([], command.CreateExistsRefusal());
         if (command.IfMatch is { } ifMatch && ifMatch != "*" && ifMatch.Trim('"') != current?.Digest)
             return CreateRefusedReply([], Refusal.Create(ApiError.VersionConflict, current is null
                 ? "The runbook does not exist yet. Omit If-Match to create it."

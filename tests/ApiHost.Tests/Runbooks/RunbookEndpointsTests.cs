@@ -77,6 +77,17 @@ public sealed class RunbookEndpointsTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task PutRunbook_IfNoneMatch_OnlyOneRequestCreatesIt()
+    {
+        var tenant = fixture.CreateTenant();
+
+        var responses = await Task.WhenAll(new[] { FirstVersion, SecondVersion }
+            .Select(text => tenant.Admin.PutAsync(RunbookPath, text, "application/yaml", ("If-None-Match", "*"))));
+
+        responses.Select(response => response.Status).ShouldBe([201, 412], ignoreOrder: true);
+    }
+
+    [Fact]
     public async Task PutRunbook_IfMatchMismatch_Returns412()
     {
         var tenant = fixture.CreateTenant();

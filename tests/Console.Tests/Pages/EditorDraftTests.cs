@@ -20,6 +20,22 @@ public sealed class EditorDraftTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task NewRunbook_TakenId_IsRefused()
+    {
+        await using var admin = await fixture.SignInWithTokenAsync(fixture.CreateTenantToken("taken", "ada", "admin"));
+        admin.IsExpectedError = error => error.Contains("/api/v1/runbooks/rb-new", StringComparison.Ordinal);
+
+        foreach (var (title, outcome) in new[] { ("First", "Saved as version 1."), ("Second", "rb-new already exists") })
+        {
+            await admin.Page.GotoAsync("/runbooks");
+            await admin.Page.GetByRole(AriaRole.Link, new() { Name = "New runbook" }).ClickAsync();
+            await admin.Page.GetByLabel("Runbook source").SetEditorTextAsync($"runbook_id: rb-new\ntitle: {title}\nsteps: [{{command: uptime}}]");
+            await admin.Page.GetByRole(AriaRole.Button, new() { Name = "Save new version" }).ClickAsync();
+            await admin.Page.GetByText(outcome).WaitForAsync();
+        }
+    }
+
+    [Fact]
     public async Task Editor_LeaveWithUnsavedText_PromptsAndRestoresDraft()
     {
         await using var admin = await fixture.SignInAsync("admin");

@@ -29,7 +29,7 @@ public sealed class LiveUpdateTests(ConsoleFixture fixture)
         using var response = await approvers.PostAsJsonAsync($"/api/v1/executions/{run}/approve", new { step_number = 2, approved = true });
         response.IsSuccessStatusCode.ShouldBeTrue(await response.Content.ReadAsStringAsync());
         foreach (var page in new[] { person.Page, second })
-            await Assertions.Expect(page.GetByText("INC-7991")).ToHaveCountAsync(0, new() { Timeout = (float)BrowserUser.WaitTimeout.TotalMilliseconds });
+            await page.Locator(".approval-card", new() { HasText = "INC-7991" }).GetByText("no longer pending").WaitForAsync();
         streamCount.ShouldBe(1);
     }
 

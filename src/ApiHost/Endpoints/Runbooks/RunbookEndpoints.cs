@@ -169,7 +169,11 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             Folders = folders.ToImmutableSortedDictionary(f => f.Key, f => f.First(), StringComparer.Ordinal),
             NamingFile = file,
             ShouldReplace = shouldReplace && file is not null,
+            IsCreateOnly = context.Request.Headers.IfNoneMatch == "*",
         };
+        // During an upgrade, the catalog can be on a server that ignores the condition.
+        if (command.IsCreateOnly && await GetCatalogGrain(context).GetRunbookAsync(command.RunbookId, null) is not null)
+            return command.CreateExistsRefusal();
         var reply = await GetCatalogGrain(context).SaveRunbookAsync(command);
         if (reply.Problems.Length > 0)
         {

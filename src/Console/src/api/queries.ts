@@ -150,7 +150,7 @@ export const useUsual = (runbook: string | undefined) =>
 /** Stores a runbook's text as its next version; with a digest only in place of the version that has it. */
 export const storeRunbook = (id: string, text: string, type: string, digest?: string) =>
   byExample<{ version: number; unchanged: boolean; used_by?: string[] }>(
-    put('/api/v1/runbooks/{id}', { params: { path: { id } }, ...asItIs(text, type, digest ? { 'If-Match': `"${digest}"` } : {}) }),
+    put('/api/v1/runbooks/{id}', { params: { path: { id } }, ...asItIs(text, type, digest ? { 'If-Match': `"${digest}"` } : { 'If-None-Match': '*' }) }),
   )
 
 /** What a start would do. */

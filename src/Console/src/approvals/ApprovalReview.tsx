@@ -21,6 +21,8 @@ interface ApprovalReviewProps {
   item: ApprovalItem
   isOpen: boolean
   isDestructive?: boolean
+  /** Disables the buttons, because the request has just moved or replaced another. */
+  isSettling: boolean
   /** Repeats the ticket beside the buttons, for pages with several requests. */
   showsTicket?: boolean
   /** Context that is not part of the approval. */
@@ -28,7 +30,7 @@ interface ApprovalReviewProps {
 }
 
 /** An approval request in reading order: the summary, the effect, the commands and the decision. */
-export function ApprovalReview({ item, isOpen, isDestructive = false, showsTicket = false, children }: ApprovalReviewProps): ReactNode {
+export function ApprovalReview({ item, isOpen, isSettling, isDestructive = false, showsTicket = false, children }: ApprovalReviewProps): ReactNode {
   const previews = listPreviews(item)
   // A complete diff shows what the programs do, whether or not they are on the allow-list.
   const isExplained =
@@ -61,7 +63,7 @@ export function ApprovalReview({ item, isOpen, isDestructive = false, showsTicke
         ))}
         <ApprovalDetails item={item} rules={rules} />
       </div>
-      {isOpen && <DecisionBar item={item} showsTicket={showsTicket} />}
+      {isOpen && <DecisionBar item={item} showsTicket={showsTicket} isSettling={isSettling} />}
     </>
   )
 }

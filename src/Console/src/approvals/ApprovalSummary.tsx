@@ -10,7 +10,7 @@ import { HostNames, hostTexts, rolloutText } from '../design/Where'
 import { askerOf, sourceNames } from '../workspace/origin'
 import { Purpose } from '../workspace/Purpose'
 import { UserText } from '../workspace/UserText'
-import { describePlaces } from './places'
+import { describePlaces, findField } from './places'
 import { summarizeReversibility } from './reversibility'
 import { groupSteps, stepNumbers, stepsOf } from './steps'
 
@@ -21,6 +21,7 @@ export function ApprovalSummary({ item, isOpen, isDestructive }: { item: Approva
   return (
     <div className="stack tight">
       <Sentence item={item} isOpen={isOpen} />
+      {item.runbook_id === 'undo' && <UndoWarnings steps={item.steps} />}
       <Purpose origin={item.origin} />
       {item.requester_problem && <Note tone="bad" icon="failed"><UserText>{item.requester_problem}</UserText></Note>}
       <Hosts item={item} />
@@ -32,6 +33,14 @@ export function ApprovalSummary({ item, isOpen, isDestructive }: { item: Approva
       </p>
     </div>
   )
+}
+
+const maxUndoWarnings = 3
+
+/** The descriptions of an undo's steps say what it leaves out. A rolling update has a similar one for each wave. */
+function UndoWarnings({ steps }: { steps: readonly ApprovalStep[] }) {
+  const warnings = new Set(steps.flatMap((step) => findField(step, 'description') ?? []))
+  return [...warnings].slice(0, maxUndoWarnings).map((text) => <Note key={text} tone="wait" icon="info"><UserText>{text}</UserText></Note>)
 }
 
 function Sentence({ item, isOpen }: { item: ApprovalItem; isOpen: boolean }) {

@@ -17,7 +17,7 @@ import { formatRunName } from '../executions/profiles'
 import { stepsOf } from './steps'
 
 /** Approve and Reject, which stay at the bottom of the screen while the request scrolls. */
-export function DecisionBar({ item, showsTicket }: { item: ApprovalItem; showsTicket: boolean }): ReactNode {
+export function DecisionBar({ item, showsTicket, isSettling }: { item: ApprovalItem; showsTicket: boolean; isSettling: boolean }): ReactNode {
   return (
     <div className={item.eligible ? 'decision-bar sticky' : 'decision-bar'}>
       <p className="decision-status small">
@@ -27,7 +27,7 @@ export function DecisionBar({ item, showsTicket }: { item: ApprovalItem; showsTi
         {item.expires_at && <> · <Countdown to={item.expires_at} /> left</>}
       </p>
       {item.eligible ? (
-        <VoteForm item={item} />
+        <VoteForm item={item} hasShortcut={!showsTicket} isSettling={isSettling} />
       ) : (
         <>
           <p className="decision-comment muted">
@@ -41,12 +41,13 @@ export function DecisionBar({ item, showsTicket }: { item: ApprovalItem; showsTi
   )
 }
 
-function VoteForm({ item }: { item: ApprovalItem }) {
+function VoteForm({ item, hasShortcut, isSettling }: { item: ApprovalItem; hasShortcut: boolean; isSettling: boolean }) {
   const commands = useCommands()
   const [comment, setComment] = useState('')
   const field = useRef<HTMLTextAreaElement>(null)
   const { asks: needsRole, isKnown, role, setRole } = useRole(item.ticket_id)
-  useKeys({ a: () => field.current?.focus() })
+  // Among several requests, the key could not tell which one is meant.
+  useKeys(hasShortcut ? { a: () => field.current?.focus() } : {})
   const vote = useMutation({
     mutationFn: async (approved: boolean) => {
       const notes = comment.trim()
@@ -60,7 +61,7 @@ function VoteForm({ item }: { item: ApprovalItem }) {
       toast(approved ? 'ok' : 'bad', approved ? 'completed' : 'failed', approved ? 'Approved.' : 'Rejected.')
     },
   })
-  const isDisabled = vote.isPending || !isKnown
+  const isDisabled = vote.isPending || !isKnown || isSettling
   return (
     <>
       {needsRole && <RoleChoice role={role} choose={setRole} />}

@@ -30,7 +30,7 @@ export function InvestigationPage() {
     const text = await (await getFile('/api/v1/investigations/{id}/draft', { params })).text()
     const runbook = /^ {2}id: (\S+)$/m.exec(text)?.[1] ?? 'rb-new'
     writeDraft(draftKey(me, runbook), { text, at: new Date().toISOString() })
-    await navigate({ to: '/runbooks/$id', params: { id: runbook }, search: { edit: '1' } })
+    await navigate({ to: '/runbooks/$id', params: { id: runbook }, search: { edit: 'new' } })
   }
   return (
     <ThingPage

@@ -42,14 +42,16 @@ export function RunbookPage() {
   // While a runbook that does not exist yet is asked for again, it has neither data nor an error; the editor must not go away for that.
   const known = useRef<string>(undefined)
   if (newest.data || missing) known.current = id
+  // A new runbook starts from a template even if its placeholder ID is taken.
+  const edited = edit === 'new' ? undefined : newest.data
   if (edit && me.can('admin') && known.current === id)
     return (
       <Editor
         key={id}
         id={id}
-        text={newest.data?.source ?? template}
-        digest={newest.data?.digest}
-        origin={newest.data?.follows_source ? newest.data.origin : undefined}
+        text={edited?.source ?? template}
+        digest={edited?.digest}
+        origin={edited?.follows_source ? edited.origin : undefined}
         onClose={(saved, isTried) => {
           if (saved && isTried) void navigate({ to: '/executions/new', search: { runbook: saved, profile: 'dev-flex', ticket: `TRY-${saved}` } })
           else void navigate(saved ? { to: '/runbooks/$id', params: { id: saved }, search: {} } : { search: {} })

@@ -42,7 +42,7 @@ export function RunbooksPage() {
       <div className="page-title">
         <h1>Runbooks</h1>
         {me.can('admin') && (
-          <Link to="/runbooks/$id" params={{ id: 'rb-new' }} search={{ edit: '1' }} className="button primary">
+          <Link to="/runbooks/$id" params={{ id: 'rb-new' }} search={{ edit: 'new' }} className="button primary">
             <Icon name="plus" /> New runbook
           </Link>
         )}

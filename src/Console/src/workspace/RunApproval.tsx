@@ -1,11 +1,42 @@
-import { useMemo, type ReactNode } from 'react'
+import { useMemo, useState, type ReactNode } from 'react'
 import { useApprovals, useAskedSteps } from '../api/queries'
+import { useMe } from '../api/session'
 import type { Approval, Session } from '../api/shapes'
 import { ApprovalReview } from '../approvals/ApprovalReview'
+import { getRequestKey } from '../approvals/slots'
+import { useSettling } from '../approvals/useSettling'
 import { Wrong } from '../design/Mark'
 
-/** The open approval of a run. The buttons appear only together with the commands. */
-export function RunApproval({ session, approval }: { session: Session; approval: Approval }): ReactNode {
+/** The open approval of a run. If it replaces one that the user could still have voted on, they must open it first. */
+export function RunApproval({ session, approval }: { session: Session; approval: Approval | undefined }): ReactNode {
+  const me = useMe()
+  const [opened, setOpened] = useState(approval)
+  const [isReplacement, setIsReplacement] = useState(false)
+  if (!approval) return null
+  const open = (): void => {
+    setIsReplacement(opened !== undefined)
+    setOpened(approval)
+  }
+  if (approval.approval_id === opened?.approval_id) {
+    return <OpenApproval key={approval.approval_id} session={session} approval={approval} isReplacement={isReplacement} />
+  }
+  const previous = session.approvals.find((other) => other.approval_id === opened?.approval_id)
+  const hasVoted = previous?.votes.some((vote) => vote.by === me.subject)
+  const canVote = me.can('approver') || me.can('admin')
+  if (!opened || hasVoted || !canVote || getRequestKey(opened) === getRequestKey(approval)) open()
+  return (
+    <section className="question" aria-label="Approval">
+      <p role="status">The previous request is closed. This run has a new one.</p>
+      <div className="row">
+        <button type="button" className="button" onClick={open}>Show the new request</button>
+      </div>
+    </section>
+  )
+}
+
+/** The buttons appear only together with the commands. */
+function OpenApproval({ session, approval, isReplacement }: { session: Session; approval: Approval; isReplacement: boolean }) {
+  const { isSettling } = useSettling(isReplacement)
   const { data: request, error } = useAskedSteps(session.session_id, approval.approval_id)
   const listed = useApprovals().data?.items.find((item) => item.approval_id === approval.approval_id)
   // The request is fetched once, but votes and eligibility change.
@@ -17,7 +48,7 @@ export function RunApproval({ session, approval }: { session: Session; approval:
   const isDestructive = session.steps.some((step) => step.destructive && approval.step_numbers.includes(step.step_number))
   return (
     <section className="run-approval" aria-label="Approval" data-approval={approval.approval_id}>
-      {item && <ApprovalReview item={item} isOpen isDestructive={isDestructive} />}
+      {item && <ApprovalReview item={item} isOpen isSettling={isSettling} isDestructive={isDestructive} />}
       {!item && <div className="review muted">{error ? <Wrong>{`Could not load the steps to approve: ${error.message}`}</Wrong> : 'Loading…'}</div>}
     </section>
   )

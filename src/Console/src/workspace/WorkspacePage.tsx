@@ -150,7 +150,7 @@ function Workspace({ session, now, stream, problem, busy, onLoadAll }: Props) {
         onComment={plain ? undefined : comment}
       />
       {asked !== undefined && <PastNote at={asked} past={past} now={now} problem={problem} whole={tab === 'events' || tab === 'evidence'} />}
-      {approval && <RunApproval key={approval.approval_id} session={now} approval={approval} />}
+      <RunApproval key={`approval ${now.session_id}`} session={now} approval={approval} />
       {question && <Question key={now.session_id} session={now} step={question} linked={linkedQuestion} />}
       {at === undefined && <Waiting wait={wait} />}
       {hasManyHosts && <HostStrip session={session} at={at} chosen={host} onChoose={selectHost} />}

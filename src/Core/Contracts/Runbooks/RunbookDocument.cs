@@ -75,6 +75,12 @@ public sealed record PutRunbook(Actor Actor, string RunbookId, string Text, stri
 
     /// <summary>Whether <see cref="NamingFile"/> takes over the ID, regardless of where the current version came from.</summary>
     [Id(9)] public bool ShouldReplace { get; init; }
+
+    /// <summary>Whether the request fails if the runbook exists.</summary>
+    [Id(10)] public bool IsCreateOnly { get; init; }
+
+    public Refusal CreateExistsRefusal() =>
+        Refusal.Create(ApiError.VersionConflict, $"The runbook {RunbookId} already exists. Choose another ID, or edit that runbook.");
 }
 
 /// <summary>An admin's acceptance of a runbook proposal.</summary>
