@@ -25,6 +25,7 @@ internal static class ApprovalRequestPrinter
         var printer = call.Printer;
         printer.PrintLine("");
         printer.PrintLine($"run {approval.SessionId}, {approval.Title}, started by {approval.RequestedBy}");
+        StepDetailsPrinter.PrintUndoWarnings(printer, approval.RunbookId, approval.Steps.SelectMany(step => step.Fields));
         if (approval.Origin.Reason is { Length: > 0 } reason)
         {
             printer.PrintLine(approval.Origin.Source == "hook" ? $"  alert from {approval.Origin.Name}:" : "  reason:");

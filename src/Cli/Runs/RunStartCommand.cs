@@ -62,6 +62,8 @@ internal static class RunStartCommand
             var session = await StartSessionAsync(call, start, call.GetValue(key) ?? CreateIdempotencyKey());
             var id = session.SessionId;
             if (id == 0) throw new CliFailureException("the server's response has no session_id.");
+            if (!call.Printer.IsJson)
+                StepDetailsPrinter.PrintUndoWarnings(call.Printer, session.RunbookId, session.Steps.SelectMany(step => step.Fields));
             var url = ConsoleLinks.GetRunUrl(call, id);
             if (call.GetValue(web) && !context.OpenBrowser(url)) call.Printer.PrintStatus($"no browser is available to open {url}");
             // When watching with JSON output, print only the events, one per line.

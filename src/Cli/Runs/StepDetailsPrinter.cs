@@ -52,6 +52,16 @@ internal static class StepDetailsPrinter
     /// <summary>Returns whether a person performs the step instead of a command.</summary>
     internal static bool IsManualStep(PreviewStep step) => step.Fields.Any(f => f.Name == "ask");
 
+    /// <summary>The descriptions of an undo's steps say what it leaves out. A rolling update has a similar one for each wave.</summary>
+    internal static void PrintUndoWarnings(CliOutputPrinter printer, string runbookId, IEnumerable<NamedValue> fields)
+    {
+        const int MaxWarnings = 3;
+        if (runbookId != Sessions.PlannedUndo.RunbookId)
+            return;
+        foreach (var warning in fields.Where(field => field.Name == "description").Select(field => field.Value).Distinct().Take(MaxWarnings))
+            printer.PrintWrapped($"warning: {warning}", "");
+    }
+
     /// <summary>Describes where the step runs: in a sandbox, on the worker's machine, or on hosts with their rollout strategy.</summary>
     private static string FormatLocation(PreviewStep step)
     {

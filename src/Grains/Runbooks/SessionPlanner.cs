@@ -69,10 +69,13 @@ internal sealed class SessionPlanner(
     private bool CanSaveOnHosts => format is null or { Level: >= FormatLevel.Eighth };
 
     /// <summary>Plans the run that reverses the request's <see cref="PlanRequest.Undo"/>.</summary>
-    public Task<PlanReply> PlanUndoAsync(PlanRequest request, string registryStamp)
+    public async Task<PlanReply> PlanUndoAsync(PlanRequest request, string registryStamp)
     {
         var runbook = UndoRunbookBuilder.BuildRunbook(request.Undo!, EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment);
-        return PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, "", time.GetUtcNow())!, registryStamp);
+        var reply = await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, "", time.GetUtcNow())!, registryStamp);
+        if (reply.Plan is { } plan && UndoRunbookBuilder.CheckDatabaseAddresses(request.Undo!, plan) is { } moved)
+            return new() { Problems = [moved] };
+        return reply;
     }
 
     /// <summary>Plans the request's ad hoc command.</summary>

@@ -36,7 +36,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             - POST requests that make changes accept an `Idempotency-Key` header. For 24 hours, repeating a request with the same key and body
               returns the original response.
             - List endpoints accept `limit` (1 to 200, default 50) and `cursor`, and return `items` and `next_cursor`.
-            - Versioned objects have an `ETag`. Send it as `If-Match` to avoid overwriting a concurrent change.
+            - Versioned objects have an `ETag`. Send it as `If-Match` to avoid overwriting a concurrent change. With `If-None-Match: *`, saving a runbook never replaces one.
             - For distributed tracing, the server accepts and returns the W3C `traceparent` header.
 
             ## Clients

@@ -32,7 +32,7 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
     public async ValueTask DisposeAsync()
     {
         _proxy.Dispose();
-        await fixture.QueryAsync("DROP TABLE seats, accounts");
+        await fixture.QueryAsync("DROP TABLE seats, accounts CASCADE");
     }
 
     [Fact]
@@ -100,6 +100,42 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
         await WaitForApprovalAsync(undo);
         await ApproveAsync(undo);
         (await ReadAsync()).ShouldBe(Original);
+    }
+
+    [Fact]
+    public async Task GeneratedTime_IsShown_AndPausesOnlyIfItMovesByMoreThanTheClock()
+    {
+        await fixture.QueryAsync("ALTER TABLE accounts ADD days int DEFAULT 30, ADD ends timestamptz, ADD seen timestamptz");
+        var run = await StartAsync("UPDATE accounts SET ends = now() + days * interval '1 day', seen = date_trunc('second', now()) WHERE id = 1");
+        await WaitForApprovalAsync(run);
+        (await RunAsync("approvals", $"{run}")).ShouldMatch(@"(?s)ends \(generated\).*\+ +1 +\d{4}-\d\d-\d\d");
+        await fixture.QueryAsync("UPDATE accounts SET days = 31");
+
+        await Client.ApproveStepAsync(run, 2);
+
+        string.Concat(await Client.WaitForPauseAsync(run)).ShouldContain("digest_mismatch");
+        await Client.SendDirectiveAsync(run, "retry");
+        await WaitForApprovalAsync(run, count: 2);
+        await ApproveAsync(run);
+    }
+
+    [Fact]
+    public async Task InheritedRowsAboveMaxRows_Preview_FailsBeforeApproval()
+    {
+        await fixture.QueryAsync("CREATE TABLE old () INHERITS (accounts); INSERT INTO old VALUES (1, 'a'), (1, 'b'); GRANT ALL ON old TO writer");
+
+        (await fixture.RunFailingAsync("sql", _name, Upgrade, "--max-rows", "1", "-t", _name)).ShouldMention("3 rows ... max_rows");
+    }
+
+    [Fact]
+    public async Task DatabaseAddressChanged_Undo_IsRefused()
+    {
+        var run = await StartAsync(Upgrade);
+        await WaitForApprovalAsync(run);
+        await ApproveAsync(run);
+        await RunAsync("db", "edit", _name, "--url", $"postgresql://127.0.0.1:{_proxy.Port}/postgres");
+
+        (await fixture.RunFailingAsync("run", "undo", $"{run}")).ReplaceLineEndings(" ").ShouldMention("/shop ... /postgres");
     }
 
     [Fact]

@@ -106,6 +106,33 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
     }
 
     [Fact]
+    public async Task Undo_RestartAfterDrainSteps_WarnsFirstThatItSkipsThem()
+    {
+        var run = await _site.StartAsync("""
+            hosts: web-1
+            steps:
+              - {name: Look, command: uptime}
+              - {name: Leave, command: touch /tmp/left, rollback: {command: rm /tmp/left}}
+              - {name: Flag, command: sudo touch /etc/maintenance, rollback: auto}
+              - {command: sudo systemctl restart nginx, rollback: auto}
+              - {command: sudo rm /etc/maintenance, rollback: auto}
+            """);
+        await _site.ApproveAsync(run, "completed");
+
+        var printed = await _site.RunCliAsync("run", "undo", $"{run}");
+
+        var undo = run + 1;
+        await _site.WaitForAsync(undo, "waiting_for_approval");
+        var request = await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(200))
+            .ReadUntilAsync(() => _site.RunCliAsync("approvals", $"{undo}"), text => text.Contains("started by", StringComparison.Ordinal));
+        await _site.ApproveAsync(undo, "completed");
+        printed.ShouldStartWith("warning:");
+        printed.ShouldNotContain("(Look)");
+        foreach (var text in new[] { printed, request })
+            text.ReplaceLineEndings(" ").ShouldMention("warning: ... (Leave) ... (Flag) ... drain");
+    }
+
+    [Fact]
     public async Task Undo_RollingUpdateByTwoUsers_DrainsEachHostAndRestartsItOnceWithItsOldFile()
     {
         await _site.RunOnWebAsync("echo ready >/etc/app-1; echo ready >/etc/app-2");

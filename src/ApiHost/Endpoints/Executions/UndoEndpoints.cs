@@ -22,7 +22,7 @@ internal sealed class UndoEndpoints(CreateSessionHandler createHandler, ISession
             ErrorCodes =
             [
                 ApiError.NothingToUndo, ApiError.TicketBusy, ApiError.TicketRequired, ApiError.PolicyDenied, ApiError.HostsInvalid,
-                ApiError.QuorumUnsatisfiable, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
+                ApiError.QuorumUnsatisfiable, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress, ApiError.DatabaseInvalid,
             ],
             SupportsIdempotencyKey = true,
         }).RequireAuthorization(AccessPolicies.Operator);

@@ -27,4 +27,8 @@ public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Part
 /// <summary>The changes in one cluster, or those that one user made with the same steps on some hosts.</summary>
 /// <param name="Steps">The steps as they ran, without their hosts, newest first.</param>
 [GenerateSerializer, Alias("cavra.undo-part"), Immutable]
-public sealed record UndoPart(PlannedUndo Undo, ImmutableArray<string> Hosts, ImmutableArray<PlannedStep> Steps);
+public sealed record UndoPart(PlannedUndo Undo, ImmutableArray<string> Hosts, ImmutableArray<PlannedStep> Steps)
+{
+    /// <summary>Steps that may have drained a service that this part interrupts, and that the undo skips. Each is a number and a name.</summary>
+    [Id(3)] public ImmutableArray<string> SkippedPreparations { get; init; }
+}

@@ -3,6 +3,7 @@ using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.ReversibleChanges;
 
@@ -19,6 +20,40 @@ public static class UndoRunbookBuilder
         Steps = [.. changes.Parts.Select(part => BuildStep(part, changes.RemainingSteps))],
     };
 
+    /// <summary>Refuses to restore rows into a database other than the one that they came from.</summary>
+    public static Refusal? CheckDatabaseAddresses(UndoableChanges changes, SessionPlan plan)
+    {
+        var moved =
+            from saved in changes.Parts.Select(part => part.Steps[0].Database).OfType<PlannedDatabase>()
+            join current in plan.Steps.Select(step => step.Database).OfType<PlannedDatabase>() on saved.Name equals current.Name
+            where FormatAddress(saved) != FormatAddress(current)
+            select Refusal.Create(ApiError.DatabaseInvalid,
+                $"The address of the database {saved.Name} has changed from {FormatAddress(saved)} to {FormatAddress(current)}. "
+                + "To undo the run, change it back.");
+        return moved.FirstOrDefault();
+    }
+
+    private static string FormatAddress(PlannedDatabase database)
+    {
+        var address = database.Endpoint + new Uri(database.Url).AbsolutePath;
+        return database.Jump is { } jump ? $"{address} via {jump.Address}:{jump.Port}" : address;
+    }
+
+    private static string? DescribeOmissions(UndoPart part, ImmutableArray<int> remainingSteps)
+    {
+        var sentences = new List<string>();
+        if (!part.SkippedPreparations.IsDefaultOrEmpty)
+        {
+            var skipped = string.Join(", ", part.SkippedPreparations.Select(AdHocRunbookBuilder.FormatStepName));
+            sentences.Add($"This undo restarts or stops a service without first repeating {skipped}.");
+            sentences.Add("If the service must be drained, drain it before you approve.");
+        }
+
+        if (!remainingSteps.IsEmpty)
+            sentences.Add($"Not undone, for lack of an automatic rollback: {FormatSteps(remainingSteps)}.");
+        return sentences.Count == 0 ? null : string.Join(' ', sentences);
+    }
+
     private static RunbookStep BuildStep(UndoPart part, ImmutableArray<int> remainingSteps)
     {
         var newest = part.Steps[0];
@@ -28,7 +63,7 @@ public static class UndoRunbookBuilder
         return new()
         {
             Name = $"Undo {FormatSteps(part.Undo.Steps)} of run {part.Undo.Run}",
-            Description = remainingSteps.IsEmpty ? null : $"Not undone, for lack of an automatic rollback: {FormatSteps(remainingSteps)}.",
+            Description = DescribeOmissions(part, remainingSteps),
             Command = command,
             Undo = part.Undo,
             Preview = new(command, []) { IsAuto = true },

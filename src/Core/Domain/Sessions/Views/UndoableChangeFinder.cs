@@ -19,7 +19,8 @@ internal static class UndoableChangeFinder
             .Where(step => IsUndoable(session, step)).ToList();
         var byTarget = GroupSteps(session, steps).Select(group => (group.Host, Undo: CreateUndo(session, group.Host, [.. group.Steps])));
         var parts = byTarget.GroupBy(target => $"{string.Join(',', target.Undo.Steps)} {string.Join(',', target.Undo.ConfirmedSteps)}")
-            .Select(group => CreatePart(session.Plan, group.First().Undo, [.. group.Select(target => target.Host).OfType<string>()]));
+            .Select(group => CreatePart(session.Plan, group.First().Undo, [.. group.Select(target => target.Host).OfType<string>()]))
+            .Select(part => part with { SkippedPreparations = SkippedPreparationFinder.Find(session, part) });
         var remaining = session.Plan.Steps.Where(step => session.Steps[step.Number - 1].MayHaveActed)
             .Where(step => step is { Rollback.Automatic: false } or { Rollback: null, Irreversible: true } or { Rollback: null, Targets: not [] });
         return new(session.Plan.Title, [.. parts], [.. remaining.Where(step => !step.IsRepeatableCheck).Select(step => step.Number)]);

@@ -1,0 +1,39 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Views;
+
+/// <summary>Finds the steps that an undo skips before it interrupts a service. Any change or manual step could have been the drain.</summary>
+internal static class SkippedPreparationFinder
+{
+    private const int MaxSteps = 5;
+
+    /// <summary>Returns the last such steps.</summary>
+    public static ImmutableArray<string> Find(Session session, UndoPart part)
+    {
+        if (part.Steps.Where(IsInterruptedByUndo).MaxBy(step => step.Number) is not { } service)
+            return [];
+        var skipped = session.Plan.Steps.Take(service.Number - 1)
+            .Where(step => step.Wave is null || step.Wave.Hosts.Any(part.Hosts.Contains))
+            .Where(step => IsNotRepeated(step, session.Steps[step.Number - 1]) || IsTemporary(step, service, part));
+        return [.. skipped.TakeLast(MaxSteps).Select(step => $"step {step.Number} ({step.Name})")];
+    }
+
+    private static bool IsInterruptedByUndo(PlannedStep step) =>
+        step.HostChange is { } change && change.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "restart" or "start" });
+
+    private static bool IsNotRepeated(PlannedStep step, StepProgress progress)
+    {
+        if (step.Ask is not null)
+            return progress.State == StepState.Succeeded;
+        var isRead = step.IsProvenReadOnly || step.IsRepeatableCheck || step.IsDryRun;
+        return progress.MayHaveActed && !isRead && step.Rollback is not { Automatic: true };
+    }
+
+    /// <summary>A host's files are restored together, so a maintenance flag that the run set and cleared is not set again.</summary>
+    private static bool IsTemporary(PlannedStep step, PlannedStep service, UndoPart part) => part.Undo.Steps.Contains(step.Number)
+        && part.Steps.Where(later => later.Number > service.Number).SelectMany(ListPaths).Intersect(ListPaths(step), StringComparer.Ordinal).Any();
+
+    private static IEnumerable<string> ListPaths(PlannedStep step) =>
+        step.HostChange!.Items.Where(item => item.IsChangedPath).Select(item => item.Target);
+}
