@@ -147,6 +147,6 @@ public sealed class InspectionClickCountTests(ConsoleFixture fixture)
         var card = person.Page.Locator(".approval-card", new() { HasText = ticket });
         await card.GetByLabel("Comment").FillAsync(comment);
         await card.GetByRole(AriaRole.Button, new() { Name = buttonName, Exact = true }).ClickAsync();
-        await card.WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        await card.GetByText("no longer pending").WaitForAsync();
     }
 }
