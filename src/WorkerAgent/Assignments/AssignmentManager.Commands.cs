@@ -45,6 +45,7 @@ internal sealed partial class AssignmentManager
 
             var execution = new ActiveStepExecution(key)
             {
+                EarlierSteps = assignment.GetStepsBefore(command.StepNumber),
                 LaterSteps = assignment.GetStepsAfter(command.StepNumber),
                 ConnectionDemand = assignment.ConnectionDemand,
             };

@@ -41,6 +41,8 @@ internal sealed class HeldAssignment(AssignFrame frame, ImmutableArray<PlannedSt
 
     internal PlannedStep? FindStep(int number) => steps.FirstOrDefault(step => step.Number == number);
 
+    internal ImmutableArray<PlannedStep> GetStepsBefore(int number) => [.. steps.Where(step => step.Number < number)];
+
     internal ImmutableArray<PlannedStep> GetStepsAfter(int number) => [.. steps.Where(step => step.Number > number)];
 
     /// <summary>Records an attempt. Returns false if a later attempt of the step has already been seen.</summary>
@@ -60,6 +62,8 @@ internal sealed class ActiveStepExecution(StepKey key) : IDisposable
     internal StepKey Key { get; } = key;
 
     internal CancellationTokenSource StopSource { get; } = new();
+
+    internal ImmutableArray<PlannedStep> EarlierSteps { get; init; } = [];
 
     /// <summary>The planned steps that follow this step.</summary>
     internal ImmutableArray<PlannedStep> LaterSteps { get; init; } = [];

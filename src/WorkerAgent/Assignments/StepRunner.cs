@@ -147,6 +147,7 @@ internal sealed partial class StepRunner(
                 AcceptedConflictId = command.AcceptedConflictId,
                 ChangeScope = command.ChangeScope,
                 Uploader = files.CreateArtifactUploader(command, step!, time),
+                EarlierSteps = execution.EarlierSteps,
                 LaterSteps = execution.LaterSteps,
                 ConnectionDemand = execution.ConnectionDemand,
                 IsPauseRequested = () => execution.IsPauseRequested

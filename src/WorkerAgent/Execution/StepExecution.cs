@@ -105,6 +105,9 @@ internal sealed record StepExecution
     /// <summary>Returns whether the session is pausing, in which case no further host is started.</summary>
     internal Func<bool> IsPauseRequested { get; init; } = static () => false;
 
+    /// <summary>The steps that precede this one in the plan.</summary>
+    internal ImmutableArray<PlannedStep> EarlierSteps { get; init; } = [];
+
     /// <summary>The steps that follow this one in the plan.</summary>
     internal ImmutableArray<PlannedStep> LaterSteps { get; init; } = [];
 

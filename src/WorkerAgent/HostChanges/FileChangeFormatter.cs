@@ -9,6 +9,9 @@ internal static class FileChangeFormatter
     /// <summary>Comparisons ignore this note, because saving a file can add a link to it.</summary>
     internal const string HardLinkNote = " (and its hard links)";
 
+    private static readonly (FileExtras Extra, string Name)[] ExtraNames =
+        [(FileExtras.Capabilities, "capabilities"), (FileExtras.Acl, "ACL"), (FileExtras.UserAttributes, "extended attributes")];
+
     /// <param name="otherChanges">The lines that follow the files.</param>
     internal static string Format(
         IEnumerable<(string Path, HostFile Before, HostFile After)> files, IEnumerable<string> otherChanges, Func<string, string> mask)
@@ -52,7 +55,8 @@ internal static class FileChangeFormatter
     {
         var differences = SequenceDiff.FindDifferences(Describe(before), Describe(after)).Select(line => $"{line.Sign} {line.Entry}\n");
         var hasOtherAttributes = before.Attributes.Length > 0 && after.Attributes.Length > 0 && before.Attributes != after.Attributes;
-        return string.Concat(differences) + (hasOtherAttributes ? "  ACLs or extended attributes differ\n" : "");
+        var losses = ExtraNames.Where(entry => after.LostExtras.HasFlag(entry.Extra)).Select(entry => $"- loses its {entry.Name}\n");
+        return string.Concat(differences.Concat(losses)) + (hasOtherAttributes ? "  ACLs or extended attributes differ\n" : "");
     }
 
     private static string[] Describe(HostFile file) => file.Kind switch

@@ -7,13 +7,39 @@ using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 
 /// <summary>Saves a host's state before one attempt of a step, and records and verifies it afterward.</summary>
-/// <param name="saveCall">The call that both saves and records, or null to use one call for each.</param>
-internal sealed class HostChangeAttempt(HostScriptClient client, HostSaveCall? saveCall = null)
+internal sealed class HostChangeAttempt
 {
-    private readonly StepExecution _step = client.Invocation.Step;
+    private readonly HostScriptClient _client;
+    private readonly StepExecution _step;
+    private readonly HostCommandEffects _effects;
+    private readonly HostUseHints _hints;
+    private HostPreview? _preview;
+    private HostSaveCall? _saveCall;
     private HostReport? _saved;
 
-    private HostPreview? Preview => _step.ApprovedPreview as HostPreview;
+    internal HostChangeAttempt(HostScriptClient client)
+    {
+        _client = client;
+        _step = client.Invocation.Step;
+        _preview = _step.ApprovedPreview as HostPreview;
+        _effects = HostCommandAnalyzer.Analyze(_step.Planned!, ConnectorCallFactory.CreateCall(_step, client.Invocation.Host, null).Command);
+        _hints = new(_step.Planned!.HostChange!, _effects);
+    }
+
+    /// <summary>Saves, runs the command and records, with as few calls as the host allows.</summary>
+    internal async Task<StepExecutionResult> RunAsync(Func<Task<StepExecutionResult>> runCommand, CancellationToken cancellationToken)
+    {
+        await using var saveCall = _hints.ShouldQuiesce ? null : _client.CreateSaveCall(_hints.Text);
+        _saveCall = saveCall;
+        if (await SaveAsync(cancellationToken) is { } refusal)
+            return refusal;
+        if (!_hints.ShouldQuiesce)
+            return await CompleteAsync(await runCommand());
+        var result = await QuiesceAsync(cancellationToken) ?? await CompleteAsync(await runCommand());
+        if (result.Outcome != StepOutcome.NotRun)
+            return result;
+        return await RestoreAsync(result, result.Reason ?? StepReason.ExpectationFailed, $"only the services were stopped: {result.Detail}");
+    }
 
     /// <summary>Returns null if the command may run, or else the result for the host.</summary>
     internal async Task<StepExecutionResult?> SaveAsync(CancellationToken cancellationToken)
@@ -21,16 +47,10 @@ internal sealed class HostChangeAttempt(HostScriptClient client, HostSaveCall? s
         if (FindUnplannedTarget() is { } target)
             return StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, _step.Redactor.MaskText(
                 $"with the values of earlier steps, the command changes {target}, which its automatic rollback does not cover"));
-        _saved = await (saveCall?.SaveAsync(cancellationToken) ?? client.SendAsync("save", cancellationToken));
+        _saved = await (_saveCall?.SaveAsync(cancellationToken) ?? _client.SendAsync($"save {_hints.Text}", cancellationToken));
         if (_saved.HasFailed)
-            return _saved.Result with
-            {
-                Outcome = StepOutcome.NotRun,
-                Detail = _saved.Result.Reason is StepReason.Unreachable or StepReason.HostKeyChanged or StepReason.Cancelled
-                    ? _saved.Result.Detail
-                    : $"nothing was changed, because no automatic rollback is possible: {_saved.Result.Detail}. To run it anyway, give it a rollback command or mark it as irreversible (--no-rollback)",
-            };
-        return Preview?.FindMismatchBefore(_saved.GetFiles("before")) is { } path
+            return _saved.Result with { Outcome = StepOutcome.NotRun, Detail = DescribeSaveFailure(_saved.Result) };
+        return _preview?.FindMismatchBefore(_saved.GetFiles("before")) is { } path
             ? await CompleteAsync(StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, $"{path} has changed since the preview"))
             : null;
     }
@@ -41,22 +61,55 @@ internal sealed class HostChangeAttempt(HostScriptClient client, HostSaveCall? s
         // The command may still be running. Without a record, a rollback asks an operator first.
         if (result.Outcome == StepOutcome.Unknown)
             return result;
-        var entry = _saved!.GetValue("entry");
-        var recorded = saveCall is null ? null : await saveCall.TryRecordAsync();
-        recorded ??= await client.SendAsync($"record {entry}", CancellationToken.None);
-        await client.ReportChangesAsync(_saved, recorded);
+        var outcome = DescribeOutcome(result);
+        var recorded = _saveCall is null ? null : await _saveCall.TryRecordAsync(outcome);
+        recorded ??= await _client.SendAsync($"record {_saved!.GetValue("entry")} {outcome}", CancellationToken.None);
+        await _client.ReportChangesAsync(_saved!, recorded);
+        var isUnchanged = !recorded.HasFailed && recorded.Has("unchanged") && !_step.Planned!.HostChange!.IsPartial;
         if (result.Outcome != StepOutcome.Succeeded)
-            return result;
+            return result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) };
         if (recorded.HasFailed)
             return Fail(result, StepReason.ConnectionLost, $"the command succeeded, but its changes were not recorded: {recorded.Result.Detail}");
-        if (Preview?.FindMismatchAfter(_saved.GetFiles("before"), recorded.GetFiles("after")) is not { } mismatch)
+        if (_preview?.FindMismatchAfter(_saved!.GetFiles("before"), recorded.GetFiles("after")) is not { } mismatch)
             return result;
+        return await RestoreAsync(result, StepReason.DigestMismatch, mismatch);
+    }
+
+    private static string? DescribeSaveFailure(StepExecutionResult failure) => failure.Reason switch
+    {
+        StepReason.Unreachable or StepReason.HostKeyChanged or StepReason.Cancelled => failure.Detail,
+        StepReason.ConnectionLost => "the connection was lost before the command started, so nothing was changed. Retry the step",
+        _ => $"nothing was changed, because no automatic rollback is possible: {failure.Detail}. To run it anyway, give it a rollback command or mark it as irreversible (--no-rollback)",
+    };
+
+    private string DescribeOutcome(StepExecutionResult result)
+    {
+        if (result.ExitCode != 0)
+            return "failed";
+        return _effects.CanSkipOperations ? "unknown" : "complete";
+    }
+
+    /// <summary>Performs the stops with which the command begins, and saves the files again. Returns null if the command may run.</summary>
+    private async Task<StepExecutionResult?> QuiesceAsync(CancellationToken cancellationToken)
+    {
+        var stopped = await _client.SendAsync($"quiesce {_saved!.GetValue("entry")}", cancellationToken);
+        if (stopped.HasFailed)
+            return stopped.Result;
+        _saved = await _client.SendAsync($"save {_hints.Text}", cancellationToken);
+        if (_saved.HasFailed)
+            return _saved.Result with { Outcome = StepOutcome.NotRun };
+        _preview = _preview?.AllowContentOf(_saved.GetFiles("before"));
+        return null;
+    }
+
+    private async Task<StepExecutionResult> RestoreAsync(StepExecutionResult result, StepReason reason, string cause)
+    {
         var number = _step.Planned!.Number;
-        var restored = await client.RestoreAsync($"{number} {number} {number}", "-", CancellationToken.None);
+        var restored = await _client.RestoreAsync($"{number} {number} {number} part", "-", CancellationToken.None);
         var outcome = restored.HasFailed || restored.Has("token")
             ? $"It was not restored: {restored.Result.Detail ?? "it has changed again"}"
             : "The step's changes were restored";
-        return Fail(result, StepReason.DigestMismatch, $"{mismatch}. {outcome}");
+        return Fail(result, reason, $"{cause}. {outcome}");
     }
 
     private static StepExecutionResult Fail(StepExecutionResult result, StepReason reason, string detail) =>
@@ -68,8 +121,7 @@ internal sealed class HostChangeAttempt(HostScriptClient client, HostSaveCall? s
         var planned = _step.Planned!;
         if (planned is { Terminal: null, Template: null or { Command: null } } || planned.HostChange!.IsPartial)
             return null;
-        var command = ConnectorCallFactory.CreateCall(_step, client.Invocation.Host, null).Command;
-        var items = HostCommandAnalyzer.Analyze(planned, command).Operations.SelectMany(HostChangeItems.ListSaved).ToList();
+        var items = _effects.Operations.SelectMany(HostChangeItems.ListSaved).ToList();
         var expected = planned.HostChange.Items.Where(item => item.IsChangedPath && item.Action != HostChangeItem.Listed);
         return items.Where(item => item.Action != "cd").Except(planned.HostChange.Items).FirstOrDefault()?.Target
             ?? (expected.Except(items).Any() ? "an unknown path" : null);

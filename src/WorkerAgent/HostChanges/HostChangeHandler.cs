@@ -59,10 +59,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
                 : new() { Outcome = StepOutcome.Failed, Reason = StepReason.DigestMismatch, Detail = "a file has changed since the preview" };
         }
 
-        await using var saveCall = client.CreateSaveCall();
-        var attempt = new HostChangeAttempt(client, saveCall);
-        return await attempt.SaveAsync(cancellationToken)
-            ?? await attempt.CompleteAsync(await commands.RunAsync(invocation with { KeepsConnection = true }, cancellationToken));
+        var command = invocation with { KeepsConnection = true };
+        return await new HostChangeAttempt(client).RunAsync(() => commands.RunAsync(command, cancellationToken), cancellationToken);
     }
 
     public async Task<IReadOnlyDictionary<string, StepExecutionResult>> ApplyToBatchAsync(
@@ -81,7 +79,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         new HostRollbackRunner(commands, invocation, time).RunAsync(cancellationToken);
 
     private static string FormatSelection(PlannedUndo undo) =>
-        $"all {HostScriptClient.FormatSteps(undo.Steps)} {HostScriptClient.FormatSteps(undo.ConfirmedSteps)}";
+        $"all {HostScriptClient.FormatSteps(undo.Steps)} {HostScriptClient.FormatSteps(undo.ConfirmedSteps)} undo";
 
     private static async Task<Dictionary<string, T>> ForEachHostAsync<T>(ImmutableArray<PlannedHost> hosts, Func<string, Task<T>> run)
     {

@@ -16,6 +16,16 @@ internal enum HostFileKind
     Blocked,
 }
 
+/// <summary>What a file has beyond its mode and owner.</summary>
+[Flags]
+internal enum FileExtras
+{
+    None = 0,
+    Acl = 1,
+    Capabilities = 2,
+    UserAttributes = 4,
+}
+
 /// <summary>A user or group on a host.</summary>
 internal readonly record struct HostIdentity(long Id, string Name);
 
@@ -44,7 +54,17 @@ internal sealed record HostFile(HostFileKind Kind)
 
     internal int LinkCount { get; init; } = 1;
 
-    internal bool HasDefaultAcl { get; init; }
+    /// <summary>Identifies a file within one preview, also after it has been written or renamed.</summary>
+    internal string Inode { get; init; } = "";
+
+    internal long Size { get; init; }
+
+    internal FileExtras Extras { get; init; }
+
+    /// <summary>What the previewed step removes from this file, or from the one that it replaces.</summary>
+    internal FileExtras LostExtras { get; init; }
+
+    internal bool HasDefaultAcl => Extras.HasFlag(FileExtras.Acl);
 
     internal bool Exists => Kind is not (HostFileKind.Absent or HostFileKind.Blocked);
 

@@ -63,16 +63,23 @@ internal sealed partial class HostReport
             Attributes = fields[6],
             Stamp = fields[7],
             LinkCount = (int)ParseNumber(fields[8]),
-            HasDefaultAcl = _lines["acl"].Any(line => line[0] == fields[0]),
+            Inode = fields[7],
+            Size = ParseNumber(fields[9]),
+            Extras = ReadExtra("acl", fields[0], FileExtras.Acl)
+                | ReadExtra("capabilities", fields[0], FileExtras.Capabilities)
+                | ReadExtra("attributes", fields[0], FileExtras.UserAttributes),
         };
     }
 
+    private FileExtras ReadExtra(string tag, string path, FileExtras extra) => _lines[tag].Any(line => line[0] == path) ? extra : FileExtras.None;
+
     [GeneratedRegex("""
-        ^( end | last | (error|note|acl)\t.+ | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
-        | (remove|create)(\t[^\t]+){2} | service(\t[^\t]+){3} | conflict(\t[^\t]+){7}
+        ^( end | last | unchanged | reverted | (error|note|acl|capabilities|attributes|uncertain)\t.+
+        | device\t[^\t]+\t[0-9]+ | space\t[^\t]+(\t[0-9]{1,18}){2} | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
+        | (remove|create|rename)(\t[^\t]+){2} | (service|refusal)(\t[^\t]+){3} | conflict(\t[^\t]+){7}
         | host\t[0-9]{1,10}\t[0-7]{1,4}\t[^\t]*\t[a-z]+ | group\t[^\t]+\t[0-9]{1,10} | user\t[^\t]+(\t[0-9]{1,10}){2}\t[0-9\ ]*
         | (current|original|before|after)\t/[^\t]*\t( (absent|blocked)(\t-){3} | (file|directory|link|special)\t[0-7]{1,4}(\t[0-9]{1,10}){2} )
-          (\t[^\t]+){3}\t[0-9]{1,9}(\t[^\t]+){3} )$
+          (\t[^\t]+){3}\t[0-9]{1,9}\t[0-9]{1,18}(\t[^\t]+){2} )$
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, 5000)]
     private static partial Regex LineRegex();
 }

@@ -26,6 +26,9 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
 
     private PlannedStep? Check => _step.LaterSteps.FirstOrDefault(step => step.Number == _scope.CheckStep && step.IsRepeatableCheck);
 
+    /// <summary>Tells a host whether its own entries are all that was rolled back. If they restore no file, it can then omit a restart.</summary>
+    private string Extent => _step.EarlierSteps.Concat(_step.LaterSteps).All(IsKnownToHost) ? "run" : "part";
+
     internal async Task<StepExecutionResult> RunAsync(CancellationToken cancellationToken)
     {
         var result = await RestoreRemainingHostsAsync(cancellationToken);
@@ -48,6 +51,9 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
         return _checkResults.IsEmpty ? result : result with { Detail = DescribeCheck(!_checkResults.Contains(false)) };
     }
 
+    private bool IsKnownToHost(PlannedStep other) => other.Rollback is null
+        || (other is { Rollback.Automatic: true, HostChange: { } change } && change.Account == _step.Planned!.HostChange!.Account);
+
     private Task<StepExecutionResult> RestoreRemainingHostsAsync(CancellationToken cancellationToken)
     {
         var remaining = _step with { Hosts = [.. _step.Hosts.ExceptBy(_restoredHosts, host => host.Name, StringComparer.Ordinal)] };
@@ -59,7 +65,7 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
         var client = new HostScriptClient(commands, invocation with { Host = host, RecordStart = recordStart });
         var number = _step.Planned!.Number;
         var required = HostScriptClient.FormatSteps(_scope.UnconfirmedHosts.Contains(host.Name) ? [] : [number]);
-        var selection = $"{number} {HostScriptClient.FormatSteps(_scope.Steps.Append(number).Distinct())} {required}";
+        var selection = $"{number} {HostScriptClient.FormatSteps(_scope.Steps.Append(number).Distinct())} {required} {Extent}";
         var report = await client.RestoreAsync(selection, _conflictTokens.TryRemove(host.Name, out var accepted) ? accepted : "-", cancellationToken);
         if (report.HasFailed)
             return report.Result;

@@ -28,12 +28,12 @@ internal sealed class HostSaveCall(StepCommandRunner commands, CommandInvocation
     }
 
     /// <summary>Returns null if the call failed or ended early, as on a host that allows only one session per connection.</summary>
-    internal async Task<HostReport?> TryRecordAsync()
+    internal async Task<HostReport?> TryRecordAsync(string outcome)
     {
         try
         {
             _deadline!.CancelAfter(call.Step.Timeout);
-            await _process!.Input!.WriteAsync("record\n"u8.ToArray());
+            await _process!.Input!.WriteAsync(Encoding.ASCII.GetBytes(outcome + "\n"));
         }
         catch (Exception error) when (error is IOException or ObjectDisposedException)
         {

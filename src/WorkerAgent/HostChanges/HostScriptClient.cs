@@ -17,6 +17,9 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     /// <summary>A short timeout is meant for the step's command, and must not interrupt saving or restoring.</summary>
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>A restore may stop and start several services.</summary>
+    private static readonly TimeSpan MinRestoreTimeout = TimeSpan.FromMinutes(5);
+
     internal CommandInvocation Invocation => invocation;
 
     /// <summary>Formats step numbers for a request.</summary>
@@ -47,15 +50,15 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     }
 
     /// <summary>Returns null for a certificate login, whose launcher passes on no further input.</summary>
-    internal HostSaveCall? CreateSaveCall() => invocation.Host!.Certificate ? null : new(commands, CreateCall("save wait"));
+    internal HostSaveCall? CreateSaveCall(string hints) => invocation.Host!.Certificate ? null : new(commands, CreateCall($"save {hints} wait"));
 
     /// <summary>Restores saved entries, and reports each restored path. <c>restore.sh</c> describes the selection and the token.</summary>
     internal async Task<HostReport> RestoreAsync(string selection, string token, CancellationToken cancellationToken)
     {
         var report = await SendAsync($"restore {selection} {token}", cancellationToken);
-        await ReportChangesAsync(report, report);
-        var paths = report.ListFiles("after").Select(entry => $"{(entry.File.Exists ? "restored" : "removed")} {entry.Path}").Distinct();
-        await WriteAsync(string.Concat(paths.Concat(report.GetLines("note").Select(fields => fields[0])).Select(line => line + "\n")));
+        if (!report.Has("reverted"))
+            await ReportChangesAsync(report, report);
+        await WriteAsync(RestoreReportFormatter.FormatResult(report));
         return report;
     }
 
@@ -76,12 +79,14 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     private CommandInvocation CreateCall(string request)
     {
         var step = invocation.Step;
+        var script = HostChangeScript.CreateStep(step.Planned!, step.ChangeScope?.RunKey ?? "", invocation.Host!, step.IsRollback);
+        var minTimeout = request.StartsWith("restore ", StringComparison.Ordinal) ? MinRestoreTimeout : MinTimeout;
         return invocation with
         {
-            Step = ReplaceStep(step, HostChangeScript.CreateStep(step.Planned!, step.ChangeScope!.RunKey, invocation.Host!, step.IsRollback)) with
+            Step = ReplaceStep(step, script) with
             {
-                SecretEnvironment = [new SecretVariable(HostChangeScript.RequestVariable, Encoding.ASCII.GetBytes(request))],
-                Timeout = step.Timeout < MinTimeout ? MinTimeout : step.Timeout,
+                SecretEnvironment = [new SecretVariable(HostChangeScript.RequestVariable, Encoding.UTF8.GetBytes(request))],
+                Timeout = step.Timeout < minTimeout ? minTimeout : step.Timeout,
             },
             Purpose = step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Change,
             KeepsConnection = true,

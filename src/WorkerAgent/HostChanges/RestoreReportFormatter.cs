@@ -1,13 +1,14 @@
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 
-/// <summary>Describes what restoring would change on a host, for a conflict or for the preview of an undo.</summary>
+/// <summary>Describes what restoring has changed on a host, or would change after a conflict or in an undo.</summary>
 internal static class RestoreReportFormatter
 {
     internal static IEnumerable<string> ListConflicts(HostReport report)
     {
-        var cause = report.Has("interrupted") ? "differs from its saved copy" : "was changed by another user or process after the step";
+        var cause = report.Has("interrupted") ? "differs from its saved copy" : "was changed by another user or process during or after the step";
         return report.GetLines("interrupted")
             .Select(line => $"step {line[0]} did not report its end, so it may still be running. Check that its processes have ended")
+            .Concat(report.GetLines("uncertain").Select(line => $"the host does not show whether the step restarted {line[0]}"))
             .Concat(report.GetLines("conflict")
                 .Select(line => line[1] == "blocked" ? $"{line[0]} cannot be checked, because {line[5]}" : $"{line[0]} {cause}"))
             .Distinct(StringComparer.Ordinal);
@@ -19,11 +20,25 @@ internal static class RestoreReportFormatter
     internal static string FormatUndo(HostReport report, Func<string, string> mask) =>
         string.Concat(ListConflicts(report).Select(line => $"Warning: {line}. Approving restores it anyway.\n")) + FormatChanges(report, mask);
 
+    internal static string FormatResult(HostReport report)
+    {
+        var renames = report.GetLines("rename").ToList();
+        var files = report.GetFiles("after")
+            .Where(entry => entry.Value.Exists || !renames.Exists(line => line[0] == entry.Key))
+            .Select(entry => $"{(entry.Value.Exists ? "restored" : "removed")} {entry.Key}");
+        if (report.Has("reverted"))
+            files = ["the files are as they were before this rollback, because a running service did not start with the restored ones"];
+        else if (!report.Has("token"))
+            files = renames.Select(line => $"renamed {line[0]} back to {line[1]}").Concat(files);
+        return string.Concat(files.Concat(report.GetLines("note").Select(line => line[0])).Select(line => line + "\n"));
+    }
+
     private static string FormatChanges(HostReport report, Func<string, string> mask)
     {
         var originals = report.GetFiles("original");
         var files = report.GetFiles("current").Select(entry => (entry.Key, entry.Value, originals.GetValueOrDefault(entry.Key, entry.Value)));
-        var services = report.GetLines("remove").Select(line => $"delete the link {line[0]}")
+        var services = report.GetLines("rename").Select(line => $"rename {line[0]} back to {line[1]}")
+            .Concat(report.GetLines("remove").Select(line => $"delete the link {line[0]}"))
             .Concat(report.GetLines("create").Select(line => $"create the link {line[0]}"))
             .Concat(report.GetLines("service").Select(line => $"{(line is [_, "inactive", not "stop"] ? "start" : line[2])} service {line[0]}"));
         return FileChangeFormatter.Format(files, services, mask);

@@ -1,6 +1,7 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.HostChanges;
 
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 
@@ -66,7 +67,7 @@ internal sealed class ChangeRunner(
     private async Task<StepExecutionResult> DispatchAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
         if (handler is null)
-            return await commands.RunAsync(invocation, cancellationToken);
+            return await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
         try
         {
             return await (invocation.Step switch

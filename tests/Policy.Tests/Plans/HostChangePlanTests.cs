@@ -22,6 +22,8 @@ public sealed class HostChangePlanTests
     [InlineData("{ date; uptime; } > /srv/a 2> /srv/b", "/srv/a /srv/b")]
     [InlineData("echo $(rm /srv/a)", "/srv/a")]
     [InlineData("set -e; mv /etc/a /etc/b; nginx -t; systemctl reload nginx", "/etc/a /etc/b")]
+    [InlineData("systemctl stop db || true; rm /srv/a", "/srv/a")]
+    [InlineData("test -e /srv/a && systemctl stop db && mv /srv/a /srv/a.bak && rm /etc/b", "/srv/a /srv/a.bak /etc/b")]
     public void Compile_EveryEffectIsKnown_InfersRollbackForExactlyThosePaths(string command, string paths)
     {
         var compiled = Compile(FormatStep(command), infers: true);
@@ -53,6 +55,7 @@ public sealed class HostChangePlanTests
     [InlineData("systemctl start reboot.target")]
     [InlineData("systemctl restart 'app*'")]
     [InlineData("sudo touch /srv/d/a; sudo chown app /srv/d")]
+    [InlineData("test -e /srv/b && systemctl stop db && cp /srv/b /srv/a")]
     public void Compile_AnEffectIsNotCovered_NeitherInfersNorAcceptsAuto(string command)
     {
         Compile(FormatStep(command), infers: true).Plan!.Steps[0].Rollback.ShouldBeNull();
@@ -97,8 +100,19 @@ public sealed class HostChangePlanTests
     [Theory]
     [InlineData("date > /srv/a")]
     [InlineData("grep -q x /srv/a || echo x >> /srv/a")]
+    [InlineData("#!/bin/bash\n[[ -e /srv/a ]] && echo x >> /srv/a")]
     public void Compile_ResultDependsOnTheHost_RefusesThePreview(string command) =>
         Compile(FormatStep(command, "preview: auto, rollback: auto")).Plan!.Steps[1].Decision.Rules[0].Id.ShouldBe("preview.auto-unsupported");
+
+    [Theory]
+    [InlineData(200, true)]
+    [InlineData(201, false)]
+    public void Compile_ManyFiles_CountsEachOnce(int count, bool isCovered)
+    {
+        var paths = string.Join(' ', Enumerable.Range(0, count).Select(number => $"/etc/f{number}"));
+
+        (Compile(FormatStep($"sed -i s/a/b/ {paths}"), infers: true).Plan!.Steps[0].Rollback is not null).ShouldBe(isCovered);
+    }
 
     private static string FormatStep(string command, string fields = "") => $"{{command: {JsonSerializer.Serialize(command)}, {fields}}}";
 

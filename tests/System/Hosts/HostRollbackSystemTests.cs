@@ -66,6 +66,29 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
             .Output.ShouldEndWith("8443\n443\nup\n");
     }
 
+    [Theory]
+    [InlineData("web-1", null)]
+    [InlineData("signed", "systemctl restart nginx")]
+    public async Task Command_FailedTestSkipsTheRestart_FailsAndLeavesNginxAlone(string host, string? rollback)
+    {
+        var start = await _site.RunOnWebAsync($"echo mistake >>/etc/nginx/nginx.conf; {ListState}");
+        try
+        {
+            var body = new JsonObject { ["command"] = "nginx -t && systemctl restart nginx", ["hosts"] = new JsonArray(host), ["become"] = "root" };
+            if (rollback is not null)
+                body["rollback"] = rollback;
+            using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
+
+            await _site.ApproveAsync(JsonNode.Parse(await response.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>(), "failed");
+
+            (await _site.RunOnWebAsync(ListState)).ShouldBe(start);
+        }
+        finally
+        {
+            await _site.RunOnWebAsync("sed -i /mistake/d /etc/nginx/nginx.conf");
+        }
+    }
+
     [Fact]
     public async Task Undo_DisabledAndStoppedService_RestoresLinksAndDependents()
     {

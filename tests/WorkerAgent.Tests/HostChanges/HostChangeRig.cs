@@ -27,6 +27,8 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
     /// <summary>The folder's path on this machine.</summary>
     internal string LocalFolder => Directory.CreateDirectory(_host.Root + Folder).FullName;
 
+    internal int Port { get; init; } = 22;
+
     internal string RunKey { get; private set; } = "";
 
     internal ImmutableArray<PlannedStep> Steps { get; private set; }
@@ -34,6 +36,8 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
     internal RecordingStepObserver Observer { get; private set; } = new();
 
     internal string Output => Observer.GetText("stdout") + Observer.GetText("stderr");
+
+    internal bool IsUnchanged => Observer.Chunks.Last(chunk => chunk.Type == "hosts").Hosts[0].IsUnchanged;
 
     internal static string FormatStep(string command, string fields = "") =>
         $"{{command: {JsonSerializer.Serialize(command)}, rollback: auto, {fields}}}";
@@ -48,6 +52,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
         {
             Name = hostName,
             Address = _host.Address,
+            Port = Port,
             User = _host.User,
             KeyCredential = "cred-key",
             HostKeys = [_host.HostKey],
@@ -101,6 +106,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
             Planned = step,
             Command = step.Command,
             ChangeScope = scope,
+            EarlierSteps = Steps[..(step.Number - 1)],
             LaterSteps = Steps[step.Number..],
         };
 

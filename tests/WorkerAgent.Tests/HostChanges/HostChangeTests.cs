@@ -28,7 +28,7 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
         (await rig.RollBackAsync(1, second)).Outcome.ShouldBe(StepOutcome.Succeeded, rig.Output);
 
         (await rig.ShellAsync("cat a; getfacl -s a")).Trim().ShouldBe("old");
-        (await rig.ShellAsync($"cat ../../var/lib/cavra-saved/{rig.RunKey}-gnu/1/1.overwritten")).ShouldContain("theirs");
+        (await rig.ShellAsync($"cat ../../var/lib/cavra-saved/kept-{rig.RunKey}-gnu/1/a")).ShouldContain("theirs");
         (await rig.ShellAsync("stat -c %a ../../var/lib/cavra-saved")).Trim().ShouldBe("700");
     }
 
@@ -263,12 +263,11 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
     {
         await using var rig = await StartAsync(FormatStep(Edit));
         rig.Plan("root", FormatStep(Edit, "preview: auto"), FormatStep("ln -s @/a @/l && echo more >>@/l", "preview: auto")).ShouldBeNull();
-        for (var number = 1; number < 4; number++)
-            await rig.RunAsync(number);
+        await rig.RunAsync(1);
 
-        var result = await rig.RunAsync(4);
+        var result = await rig.RunAsync(2);
 
-        result.Outcome.ShouldBe(StepOutcome.NotRun);
+        result.Outcome.ShouldBe(StepOutcome.Failed);
         result.Detail.ShouldMention("link ... two steps");
     }
 

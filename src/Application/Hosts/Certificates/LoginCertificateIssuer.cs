@@ -64,7 +64,8 @@ public sealed partial class LoginCertificateIssuer(
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no artifacts"));
             if (request.Call == CertifiedCall.Preview && (request.StepAttempt.IsRollback || permit.Step.Preview is null))
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no preview"));
-            if ((request.Call, permit) is (CertifiedCall.Change, { Step.HostChange: null }) or (CertifiedCall.Check, { Check: null }))
+            if ((request.Call, permit) is (CertifiedCall.Change, { Step: { HostChange: null, Rollback: null } })
+                or (CertifiedCall.Check, { Check: null }))
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no files to save or check to repeat"));
             var certificate = BuildCertificate(permit, request, host, login);
             using var correlation = VaultCorrelation.BeginStepScope(
@@ -95,11 +96,10 @@ public sealed partial class LoginCertificateIssuer(
             return ArtifactFetchCallBuilder.CreateCall(step, host, request.Nonce);
         // These steps have no command of their own to run.
         var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
-        if (request.Call is CertifiedCall.Change or CertifiedCall.Check || (step.HostChange is not null && usesOnlyScript))
-        {
-            step = request.Call == CertifiedCall.Check ? permit.Check! : HostChangeScript.CreateStep(step, permit.RunKey!, host, isRollback);
-            return new(step, step.Command, host, request.Nonce) { Become = step.Become };
-        }
+        if (request.Call == CertifiedCall.Check)
+            return new(permit.Check!, permit.Check!.Command, host, request.Nonce) { Become = permit.Check.Become };
+        if (request.Call == CertifiedCall.Change || (step.HostChange is not null && usesOnlyScript))
+            return HostChangeScript.CreateCertifiedCall(step, permit.RunKey!, host, isRollback, request.Nonce);
 
         var call = new ConnectorCall(step, PerHostOutputResolver.GetCommandForHost(step, host.Name, isRollback), host, request.Nonce)
         {

@@ -124,7 +124,8 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
 
     private static string? FindRestoreProblem(PlannedStep step, HostCommandEffects effects, ImmutableArray<HostChangeItem> items)
     {
-        if (items.Length > HostPaths.MaxItems)
+        if (items.Count(item => item.IsChangedPath || item.Action == HostChangeItem.Service) > HostPaths.MaxItems
+            || items.Length > HostPaths.MaxItems * 3)
             return $"it uses more than {HostPaths.MaxItems} files and services";
         if (items.FirstOrDefault(HostPaths.IsProtected) is { } vital)
             return $"{vital.Target} {HostPaths.ProtectedReason}";
@@ -133,6 +134,8 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         var used = items.Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service).Select(HostChangeScript.FormatItem).ToList();
         if (step.Template?.Needs.FirstOrDefault(name => used.Exists(text => text.Contains(name, StringComparison.Ordinal))) is { } output)
             return $"a path or service depends on {output}, which is known only at run time";
+        if (FindLateStop(effects) is { } lateStop)
+            return lateStop;
         var accounts = ListAccounts(effects).ToList();
         if (!accounts.Contains("root"))
             return accounts.Count > 1 ? "it makes changes as several users" : null;
@@ -141,6 +144,26 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             ? $"it gives {handover.Target} to {handover.User}, after which root cannot safely restore the files in it"
             : null;
     }
+
+    /// <summary>A service may write its data while it stops. Hosts can save that only if the stop comes first in the command.</summary>
+    private static string? FindLateStop(HostCommandEffects effects)
+    {
+        var rest = effects.Operations
+            .SkipWhile(operation => operation is not { Kind: HostOperationKind.Service, Name: "stop", IsLeadingStop: false }).ToList();
+        return rest.Find(MayDestroyData) is { } change
+            ? $"{change.Target} cannot be saved after {rest[0].Target} has stopped (begin the command with the stop, or run that on its own)"
+            : null;
+    }
+
+    private static bool MayDestroyData(HostOperation operation) => operation.Kind switch
+    {
+        _ when HostPaths.IsBelow(operation.Target, "/etc") || HostPaths.IsBelow(operation.Target, "/usr") => false,
+        // A name such as data.bak is a backup, which the service does not write.
+        HostOperationKind.Copy or HostOperationKind.Move => !operation.Target.StartsWith(operation.Source, StringComparison.Ordinal),
+        HostOperationKind.Write => !operation.Has("a"),
+        HostOperationKind.Edit or HostOperationKind.Remove => true,
+        _ => false,
+    };
 
     private static bool IsInvalidListedPath(HostChangeItem item) =>
         item.Action == HostChangeItem.Listed && (HostPaths.Normalize(item.Target) is null || item.Target.AsSpan().ContainsAny("*?"));

@@ -13,25 +13,53 @@ public static class HostChangeScript
     /// <summary>The environment variable with the request to the script, such as <c>record 1</c>.</summary>
     public const string RequestVariable = "CAVRA_CHANGE";
 
-    private static readonly string InspectFunctions = LoadScripts("files", "inspect");
-    private static readonly string JournalFunctions = LoadScripts("files", "journal");
-    private static readonly string ServiceFunctions = LoadScripts("services");
-    private static readonly string RestoreFunctions = LoadScripts("restore");
-
-    private static readonly string SaveFunctions = LoadScripts("save") + $$"""
-        protected_reason={{ShellQuoting.QuoteAlways(HostPaths.ProtectedReason)}}
-        is_protected() { case $1/ in {{string.Join('|', HostPaths.ProtectedPaths.Select(path => path + "/*"))}}) return 0 ;; esac; return 1; }
-        is_protected_service() { case $1 in {{string.Join('|', HostPaths.ProtectedServices)}}) return 0 ;; esac; return 1; }
-
-        """;
-
-    /// <summary>Creates the SSH step that runs the script for a step with a <see cref="PlannedStep.HostChange"/>.</summary>
+    /// <summary>Creates the SSH step that runs the script. Without a <see cref="PlannedStep.HostChange"/>, the script only observes.</summary>
     /// <param name="runKey">See <see cref="HostChangeScope.RunKey"/>.</param>
-    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback)
+    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback) => new()
     {
-        var change = step.HostChange!;
-        var isInspection = step is { IsDryRun: true, Undo: null };
-        var (requests, functions) = isInspection ? ("inspect", InspectFunctions) : SelectFunctions(step, isRollback);
+        Number = step.Number,
+        Name = step.Name,
+        Phase = step.Phase,
+        Command = CreateCommand(step, runKey, host, isRollback, HostScriptVersion.Current),
+        Connector = StepConnectorRegistry.DefaultWithHosts,
+        Hosts = [host],
+        Become = SelectAccount(step),
+        Credentials = [new CredentialUse("", RequestVariable, 0)],
+        SandboxProfile = step.SandboxProfile,
+        Decision = step.Decision,
+        Digest = step.Digest,
+    };
+
+    /// <summary>Creates the call whose certificate allows the scripts of this release's workers and of the previous one's.</summary>
+    public static ConnectorCall CreateCertifiedCall(PlannedStep step, string runKey, PlannedHost host, bool isRollback, string nonce)
+    {
+        var scriptStep = CreateStep(step, runKey, host, isRollback);
+        return new(scriptStep, scriptStep.Command, host, nonce)
+        {
+            Become = scriptStep.Become,
+            PreviousCommand = CreateCommand(step, runKey, host, isRollback, HostScriptVersion.Level8),
+        };
+    }
+
+    /// <summary>Returns whether the text can be part of a path on a host.</summary>
+    public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');
+
+    internal static string FormatItem(HostChangeItem item) => string.Join(
+        ' ', new[] { item.Action, item.Target, item.Name, item.Source, item.KeepsLink ? "keep" : "follow" }.Select(ShellQuoting.QuoteAlways));
+
+    private static string? SelectAccount(PlannedStep step) => step switch
+    {
+        // For an argument list, the sudoers rule need not allow a shell.
+        { HostChange: null, Command.Shell: false } or { IsDryRun: true, Undo: null } => null,
+        { HostChange: { } change } => change.Account,
+        _ => step.Become,
+    };
+
+    private static StepCommand CreateCommand(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion version)
+    {
+        if (step.HostChange is not { } change)
+            return new() { Argv = [$"{HostScriptVersion.Observe}main 2>/dev/null\nsay end"], Shell = true };
+        var (requests, functions) = SelectFunctions(step, isRollback, version);
         // Two inventory hosts can be one machine.
         var directory = $"{step.Undo?.RunKey ?? runKey}-{host.Name}";
         var script = string.Create(CultureInfo.InvariantCulture, $$"""
@@ -43,38 +71,22 @@ public static class HostChangeScript
             main
             say end
             """);
-        return new()
-        {
-            Number = step.Number,
-            Name = step.Name,
-            Phase = step.Phase,
-            Command = new() { Argv = [script], Shell = true },
-            Connector = StepConnectorRegistry.DefaultWithHosts,
-            Hosts = [host],
-            Become = isInspection ? null : change.Account,
-            Credentials = [new CredentialUse("", RequestVariable, 0)],
-            SandboxProfile = step.SandboxProfile,
-            Decision = step.Decision,
-            Digest = step.Digest,
-        };
+        return new() { Argv = [script], Shell = true };
     }
-
-    /// <summary>Returns whether the text can be part of a path on a host.</summary>
-    public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');
-
-    internal static string FormatItem(HostChangeItem item) => string.Join(
-        ' ', new[] { item.Action, item.Target, item.Name, item.Source, item.KeepsLink ? "keep" : "follow" }.Select(ShellQuoting.QuoteAlways));
 
     /// <summary>Returns only what the attempt can need, because a host parses the whole script for each request.</summary>
-    private static (string Requests, string Functions) SelectFunctions(PlannedStep step, bool isRollback)
+    private static (string Requests, string Functions) SelectFunctions(PlannedStep step, bool isRollback, HostScriptVersion version)
     {
+        if (step is { IsDryRun: true, Undo: null })
+            return ("inspect", version.Inspect);
         if (isRollback || step.Undo is not null)
-            return (step.IsDryRun ? "survey" : "restore", JournalFunctions + ServiceFunctions + RestoreFunctions);
-        // A step that differs from its preview is restored at once.
+            return (step.IsDryRun ? "survey" : "restore", version.Journal + version.Services + version.Restore);
+        var saving = version.Journal + version.Save;
+        // A step is restored at once if it cannot start after its services have stopped, or if it differs from its preview.
+        if (version.CanQuiesce && step.HostChange!.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "stop" }))
+            return ("save quiesce record restore", saving + version.Services + version.Restore);
         if (step.Preview is { IsAuto: true })
-            return ("save record restore", JournalFunctions + SaveFunctions + ServiceFunctions + RestoreFunctions);
-        return ("save record", JournalFunctions + SaveFunctions + (step.HostChange!.HasServices ? ServiceFunctions : ""));
+            return ("save record restore", saving + version.Services + version.Restore);
+        return ("save record", saving + (step.HostChange!.HasServices ? version.Services : ""));
     }
-
-    private static string LoadScripts(params string[] names) => string.Concat(names.Select(name => EmbeddedShellScript.Load($"changes/{name}.sh")));
 }

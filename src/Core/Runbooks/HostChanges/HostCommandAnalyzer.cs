@@ -17,6 +17,8 @@ public sealed class HostCommandAnalyzer
     private string? _problem;
     private string? _previewProblem;
     private bool _hasTested;
+    private bool _canSkipOperations;
+    private bool _isAtStart = true;
 
     private HostCommandAnalyzer(StrictShellParseResult script, Context context)
     {
@@ -70,6 +72,8 @@ public sealed class HostCommandAnalyzer
         foreach (var statement in _script.Statements)
         {
             var count = _operations.Count;
+            var isFallback = statement is { Joiner: "||", Command.Words: [{ Literal: "true" or ":" }] };
+            _isAtStart &= isFallback || statement is { IsNested: false, IsPiped: false, IsCompound: false, Joiner: not "||" };
             try
             {
                 ReadStatement(statement);
@@ -77,6 +81,7 @@ public sealed class HostCommandAnalyzer
             catch (UnsupportedShellException error)
             {
                 _problem ??= $"it uses {error.Message}";
+                _isAtStart = false;
             }
 
             if (_operations.Count > count)
@@ -85,7 +90,7 @@ public sealed class HostCommandAnalyzer
 
         if (_operations.Find(operation => operation is { Kind: HostOperationKind.Write, Content: null }) is { } write)
             _previewProblem ??= $"the new content of {write.Target} is known only at run time";
-        return new([.. _operations], _problem, _problem ?? _previewProblem);
+        return new([.. _operations], _problem, _problem ?? _previewProblem) { CanSkipOperations = _canSkipOperations };
     }
 
     private void CheckPosition(ShellStatement statement)
@@ -94,10 +99,13 @@ public sealed class HostCommandAnalyzer
             _problem ??= "it makes changes in a loop";
         if (statement.IsNested || statement.Joiner == "||" || (statement.Joiner == "&&" && _hasTested))
             _previewProblem ??= "a change depends on a condition";
+        var rest = _script.Statements.SkipWhile(other => other != statement);
+        _canSkipOperations |= statement.IsNested || (statement.Joiner is not null && rest.Any(other => other.Joiner != "&&"));
     }
 
     private void ReadStatement(ShellStatement statement)
     {
+        _hasTested |= statement.IsCompound;
         foreach (var output in statement.Outputs)
         {
             var content = output.IsStandardOutput && statement is { IsCompound: false, Outputs.Count: 1 } ? ReadOutput(statement) : null;
@@ -115,6 +123,8 @@ public sealed class HostCommandAnalyzer
             EnterDirectory(statement, program, arguments);
         else if (!IsRead(command))
             ReadChange(statement, program, arguments, account);
+        else
+            _isAtStart &= program is "set" or "export" or "echo" or "true" or ":";
     }
 
     private bool IsRead(UnexpandedCommand command) =>
@@ -127,7 +137,9 @@ public sealed class HostCommandAnalyzer
         {
             var script = new StepCommand { Argv = [$"#!/bin/{program}\n{code.Text}"], Shell = true };
             var inner = Analyze(script, _context with { Account = account, Depth = _context.Depth + 1 });
-            _operations.AddRange(inner.Operations);
+            _operations.AddRange(inner.Operations.Select(operation => operation with { IsLeadingStop = operation.IsLeadingStop && _isAtStart }));
+            _isAtStart = false;
+            _canSkipOperations |= inner.CanSkipOperations;
             _problem ??= inner.Problem;
             _previewProblem ??= inner.PreviewProblem;
             return;
@@ -149,7 +161,9 @@ public sealed class HostCommandAnalyzer
         // The step's files do not exist on the host yet when it checks for links and directories.
         if (HostPaths.IsStepFile(operation.Target) || (operation.KeepsSourceLink && HostPaths.IsStepFile(operation.Source)))
             throw new UnsupportedShellException("the step's own files other than as the source of cp or install");
-        _operations.Add(operation with { Account = account });
+        var isStop = operation is { Kind: HostOperationKind.Service, Name: "stop" };
+        _isAtStart &= isStop || operation is { Kind: HostOperationKind.EnterDirectory } or { Kind: HostOperationKind.Service, Name: "disable" };
+        _operations.Add(operation with { Account = account, IsLeadingStop = isStop && _isAtStart });
     }
 
     private void EnterDirectory(ShellStatement statement, string program, IReadOnlyList<ShellWord> arguments)
@@ -157,6 +171,7 @@ public sealed class HostCommandAnalyzer
         var isCertain = program == "cd" && statement is { IsNested: false, IsPiped: false, Joiner: null };
         var directory = isCertain && arguments is [{ Dynamic: false } operand] ? HostPaths.Normalize(operand.Text) : null;
         _context = _context with { Directory = directory };
+        _isAtStart &= directory is not null;
         if (directory is not null)
             Add(new(HostOperationKind.EnterDirectory, directory), _context.Account);
     }

@@ -44,6 +44,9 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
     /// <summary>What a write or an edit puts in the file, or null if only the host can tell.</summary>
     public ContentSource? Content { get; init; }
 
+    /// <summary>Whether this stops a service, and the command does nothing but that beforehand.</summary>
+    public bool IsLeadingStop { get; init; }
+
     /// <summary>Whether a symbolic link as the source is itself copied, moved or linked.</summary>
     public bool KeepsSourceLink => Kind is HostOperationKind.Move or HostOperationKind.HardLink || (Kind == HostOperationKind.Copy && Has("aPd"));
 
@@ -66,4 +69,8 @@ public sealed record ContentSource(string Text)
 /// <param name="Operations">The changes that are known, in order.</param>
 /// <param name="Problem">Why the command may have other effects, as a clause, or null.</param>
 /// <param name="PreviewProblem">Why the result cannot be calculated in advance, as a clause, or null.</param>
-public sealed record HostCommandEffects(ImmutableArray<HostOperation> Operations, string? Problem, string? PreviewProblem);
+public sealed record HostCommandEffects(ImmutableArray<HostOperation> Operations, string? Problem, string? PreviewProblem)
+{
+    /// <summary>Whether the command can succeed without having tried every operation.</summary>
+    public bool CanSkipOperations { get; init; }
+}

@@ -13,7 +13,7 @@ public static class HostPaths
     /// <summary>The maximum total size of the files that one step saves on one host.</summary>
     public const int MaxSavedBytes = 64 * 1024 * 1024;
 
-    internal const string ProtectedReason = "belongs to the host's SSH, sudo, network or kernel configuration, which a rollback depends on";
+    public const string ProtectedReason = "belongs to the host's SSH, sudo, network or kernel configuration, which a rollback depends on";
 
     /// <summary>Shell patterns. Each also covers the paths below it.</summary>
     internal static readonly ImmutableArray<string> ProtectedPaths =
@@ -46,7 +46,7 @@ public static class HostPaths
             : null;
     }
 
-    internal static bool IsProtected(HostChangeItem item) => item.Action == HostChangeItem.Service
+    public static bool IsProtected(HostChangeItem item) => item.Action == HostChangeItem.Service
         ? ProtectedServices.Contains(Path.GetFileNameWithoutExtension(item.Target))
         : item.IsChangedPath && ProtectedPaths.Any(
             pattern => FileSystemName.MatchesSimpleExpression(pattern + "/*", item.Target + "/", ignoreCase: false));

@@ -11,6 +11,9 @@ public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, Planne
     /// <summary>The user that the command runs as on the host, or null for the login user.</summary>
     public string? Become { get; init; }
 
+    /// <summary>The command that a worker of the previous release runs instead, which a login certificate must allow too.</summary>
+    public StepCommand? PreviousCommand { get; init; }
+
     /// <summary>Whether the command reads the rest of standard input. Closing the input then does not kill it, so it must exit by itself.</summary>
     public bool ReadsInput { get; init; }
 

@@ -11,12 +11,15 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
     private HostUser _user = accounts.Login;
     private int _writeCount;
 
+    private FileExtras CopyableExtras => _user.IsRoot ? FileExtras.UserAttributes | FileExtras.Capabilities : FileExtras.UserAttributes;
+
     /// <exception cref="PreviewException">An operation would fail.</exception>
     internal async Task ApplyAsync(ImmutableArray<HostOperation> operations, CancellationToken cancellationToken)
     {
         foreach (var operation in operations)
         {
             _user = accounts.GetUser(operation.Account);
+            RefuseChangeThroughOwnLink(operation);
             switch (operation.Kind)
             {
                 case HostOperationKind.Write: await WriteAsync(operation, cancellationToken); break;
@@ -32,6 +35,20 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
                 case HostOperationKind.ChangeOwner: ChangeOwner(FindExisting(operation.Target, !operation.Has("h")), operation); break;
                 default: break;
             }
+        }
+    }
+
+    /// <summary>A host saves before the step, so it refuses a path that only the step's own link leads to.</summary>
+    private void RefuseChangeThroughOwnLink(HostOperation operation)
+    {
+        try
+        {
+            foreach (var item in HostChangeItems.ListSaved(operation).Where(item => item.IsChangedPath))
+                tree.Resolve(item.Target, followsLastLink: item.Action is not ("replace" or "symlink"));
+        }
+        catch (PreviewException error) when (error.IsOwnLink)
+        {
+            throw new PreviewException($"{error.Message}. Split it into two steps");
         }
     }
 
@@ -65,17 +82,20 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
             Group = inherited != UnixFileMode.None ? parent.Group : _user.Group,
             Digest = kind == HostFileKind.File ? HostFile.ComputeDigest([]) : linkTarget,
             Content = kind == HostFileKind.File ? [] : null,
-            HasDefaultAcl = isDirectory && parent.HasDefaultAcl,
+            Extras = parent.Extras & FileExtras.Acl,
+            Inode = $"new {++_writeCount}",
         });
     }
 
-    private void SetContent(string path, byte[]? content, string? digest = null)
+    private void SetContent(string path, byte[]? content, HostFile? source = null)
     {
         var file = ReadSource(path);
         tree.Update(path, file with
         {
             Content = content is { Length: <= PreviewContentReader.MaxShownBytes } ? content : null,
-            Digest = content is null ? digest : HostFile.ComputeDigest(content),
+            Digest = content is null ? source?.Digest : HostFile.ComputeDigest(content),
+            Size = content?.Length ?? source?.Size ?? file.Size,
+            Extras = file.Extras & ~FileExtras.Capabilities,
             Mode = _user.IsRoot ? file.Mode : FileModes.DropPrivileges(file.Mode),
             Stamp = $"write {++_writeCount}",
         });
@@ -89,6 +109,7 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         tree.Update(path, file with
         {
             Mode = canKeepOwner ? original.Mode : original.Mode & ~FileModes.SetIds,
+            Extras = accounts.UsesBusyBox ? file.Extras : (file.Extras & ~FileExtras.Acl) | (original.Extras & FileExtras.Acl),
             User = canKeepOwner ? original.User : file.User,
             Group = canKeepOwner || (!accounts.UsesBusyBox && _user.CanUseGroup(original.Group)) ? original.Group : file.Group,
         });
@@ -125,7 +146,7 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         if (operation.Name.Length > 0)
             tree.Link(path + operation.Name, path);
         Create(path, HostFileKind.File, original.Mode);
-        SetContent(path, content);
+        SetContent(path, content, original with { Digest = null });
         Preserve(path, original);
     }
 
@@ -155,9 +176,11 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         else
             path = FindExisting(path, true);
         if (source.Kind == HostFileKind.File)
-            SetContent(path, source.Content, source.Digest);
+            SetContent(path, source.Content, source);
         if (operation.Has("ap"))
             Preserve(path, source);
+        if (operation.Has("a") && !accounts.UsesBusyBox)
+            tree.Update(path, tree[path] with { Extras = tree[path].Extras | (source.Extras & CopyableExtras) });
     }
 
     private void Install(HostOperation operation)
@@ -165,7 +188,7 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         var source = operation.Source == "/dev/null" ? HostFile.Absent with { Content = [] } : ReadSource(operation.Source);
         var path = FindDestination(operation);
         Create(path, HostFileKind.File, 0);
-        SetContent(path, source.Content, source.Digest);
+        SetContent(path, source.Content, source);
         ChangeOwner(path, operation);
         var installed = tree[path] with { Mode = UnixFileMode.None };
         tree.Update(path, installed with { Mode = FileModes.Apply(operation.Mode!, installed, UnixFileMode.None, UnixFileMode.None) });
@@ -250,6 +273,7 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
                 var group => accounts.GetIdentity("group", group),
             },
             Mode = file.Kind == HostFileKind.File ? FileModes.DropPrivileges(file.Mode) : file.Mode,
+            Extras = file.Extras & ~FileExtras.Capabilities,
         });
     }
 }

@@ -63,7 +63,7 @@ internal sealed class HostFileTree
                 continue;
             // The target is inspected only if another step uses it, so following the link could give a repeated preview another result.
             if (_placedByStep?.Contains(resolved) == true)
-                throw new PreviewException($"the step makes the link {resolved} and then uses it") { IsInaccessible = true };
+                throw new PreviewException($"the step makes the link {resolved} and then uses it") { IsInaccessible = true, IsOwnLink = true };
             if (++links > MaxLinks)
                 throw PreviewException.ForFailure(path, "has a loop of symbolic links");
             resolved = target.StartsWith('/') ? "/" : HostPaths.GetParent(resolved);

@@ -29,20 +29,42 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
             tree.BeginStep(accounts.Login);
             var before = tree.TakeSnapshot();
             var operations = HostCommandAnalyzer.Analyze(owner, owner.Command).Operations;
+            var user = accounts.GetUser(owner.HostChange!.Account);
+            var limits = new SaveLimitChecker(report, accounts, user);
+            limits.CheckServices(operations);
             await simulator.ApplyAsync(operations, cancellationToken);
-            if (accounts.GetUser(owner.HostChange!.Account).IsRoot)
+            if (user.IsRoot)
                 tree.ThrowIfOthersCanSwapChanges();
             var after = tree.TakeSnapshot();
-            var files = tree.ChangedPaths.Select(path => (path, before.GetValueOrDefault(path, HostFile.Absent), after[path])).ToList();
+            var files = tree.ChangedPaths.Select(path => CompareFile(path, before, after[path])).ToList();
+            limits.CheckFiles(files);
             var services = operations.Where(operation => operation.Kind == HostOperationKind.Service)
                 .Select(operation => $"{operation.Name} service {operation.Target}");
             var text = FileChangeFormatter.Format(files, services, step.Redactor.MaskText);
+            // Other programs may go on writing to a file whose content the step neither changes nor copies.
+            if (operations.All(operation => operation.Source.Length == 0 && operation.Content is null or { Files: [] }))
+                IgnoreUntouchedContent(before, after);
             return new(text, before, after) { Fingerprint = FileChangeFormatter.ComputeFingerprint(files) };
         }
         catch (PreviewException error) when (error.IsInaccessible)
         {
             return new($"Warning: this change is neither previewed nor verified, because {error.Message}.\n", null, null);
         }
+    }
+
+    /// <summary>Accepts what services wrote while they stopped, wherever the step then moves or copies it unchanged.</summary>
+    internal HostPreview AllowContentOf(Dictionary<string, HostFile> saved)
+    {
+        if (Before is null || After is null)
+            return this;
+        // A file that the step only reads is not saved, so its present content is unknown.
+        var outdated = Before.Where(entry => entry.Value.Kind == HostFileKind.File)
+            .Where(entry => saved.GetValueOrDefault(entry.Key)?.Digest != entry.Value.Digest)
+            .Select(entry => entry.Value.Digest).ToHashSet(StringComparer.Ordinal);
+        var after = new Dictionary<string, HostFile>(After, StringComparer.Ordinal);
+        foreach (var (path, file) in After.Where(entry => outdated.Contains(entry.Value.Digest)))
+            after[path] = file with { Digest = null };
+        return this with { After = after };
     }
 
     /// <summary>Returns a path whose saved state is not the inspected one, or null.</summary>
@@ -64,5 +86,25 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
         }
 
         return null;
+    }
+
+    private static (string Path, HostFile Before, HostFile After) CompareFile(string path, Dictionary<string, HostFile> before, HostFile after)
+    {
+        var previous = before.GetValueOrDefault(path, HostFile.Absent);
+        if (after.Kind != HostFileKind.File)
+            return (path, previous, after);
+        var origin = before.Values.FirstOrDefault(file => file.Inode == after.Inode, previous);
+        return (path, previous, after with { LostExtras = (previous.Extras | origin.Extras) & ~after.Extras });
+    }
+
+    private static void IgnoreUntouchedContent(Dictionary<string, HostFile> before, Dictionary<string, HostFile> after)
+    {
+        foreach (var (path, file) in before.Where(entry => entry.Value.Kind == HostFileKind.File).ToList())
+        {
+            if (file.Stamp != after[path].Stamp)
+                continue;
+            before[path] = file with { Digest = null };
+            after[path] = after[path] with { Digest = null };
+        }
     }
 }

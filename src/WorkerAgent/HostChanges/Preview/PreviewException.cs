@@ -6,5 +6,8 @@ internal sealed class PreviewException(string message) : Exception(message)
     /// <summary>Whether the login user cannot read a required path. The preview then shows a warning instead of failing.</summary>
     internal bool IsInaccessible { get; init; }
 
+    /// <summary>Whether a path leads through a link that the same step makes.</summary>
+    internal bool IsOwnLink { get; init; }
+
     internal static PreviewException ForFailure(string path, string problem) => new($"the command would fail, because {path} {problem}");
 }

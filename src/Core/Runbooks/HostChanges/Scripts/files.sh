@@ -2,7 +2,7 @@
 # Functions that examine files on a host with GNU or BusyBox tools. They change nothing. HostChangeScript combines the files in this folder, and
 # HostReport reads their output: lines of tab-separated fields.
 #
-# Login certificates contain a hash of this code without its comment lines. See CertificateScriptBuilder before you change it.
+# Login certificates contain a hash of this code without its comment lines. See HostScriptVersion before you change it.
 
 set -fu
 host_locale=${LC_ALL:-${LC_CTYPE:-${LANG:-C}}}
@@ -34,6 +34,26 @@ has() {
 contains() {
   case $1$newline in *"$newline$2$newline"*) return 0 ;; esac
   return 1
+}
+
+# for_each FUNCTION LIST: calls the function with the tab-separated fields of each line.
+for_each() {
+  local each_function="$1" each_line IFS="$newline"
+  for each_line in $2; do
+    IFS=$tab
+    # shellcheck disable=SC2086
+    set -- $each_line
+    IFS=" $tab$newline"
+    "$each_function" "$@"
+  done
+}
+
+# has_space DIRECTORY BYTES
+has_space() {
+  local free
+  free=$(stat -f -c '%a * %S' -- "$1/") || fail "cannot read the free space in $1"
+  # shellcheck disable=SC2004
+  [ $(($free)) -ge "$2" ]
 }
 
 read_link() {
@@ -139,7 +159,8 @@ summarize() {
   local output
   stamp=-
   [ "$kind" != file ] || stamp="$inode@$mtime"
-  if [ "$kind" = directory ]; then
+  # Hashing a file above the limit could take minutes.
+  if [ "$kind" = directory ] || [ "$size" -gt "$max_bytes" ]; then
     hash_attributes "$(list_attributes "$1")"
   elif [ "$kind" = file ] && [ -r "$1" ]; then
     output=$(sha256sum <"${2:-$1}" && list_attributes "$1")
@@ -147,8 +168,9 @@ summarize() {
     digest=${output%%  -*}
     output=${output#*  -}
     hash_attributes "${output#"$newline"}"
+  elif [ "$kind" = file ]; then
+    attributes="unreadable $size $mtime"
   fi
-  [ "$kind$digest" != file- ] || attributes="unreadable $size $mtime"
   state=$kind$tab$mode$tab$uid$tab$gid$tab$digest$tab$attributes
   details=$links$tab$size$tab$owner$tab$public
 }

@@ -1,9 +1,9 @@
 # shellcheck shell=dash disable=SC2034,SC2154
 # Reports what the worker needs to calculate a preview. It runs as the login user and changes nothing.
 
-visited='' directories=''
+visited='' directories='' files=''
 
-# A preview does not show attributes.
+# A preview needs no checksum of attributes.
 list_attributes() {
   :
 }
@@ -11,21 +11,39 @@ list_attributes() {
 visit() {
   if contains "$visited" "$1"; then return; fi
   visited=$visited$newline$1
-  examine "$1"
-  # Hashing a large file would take longer than a preview should.
-  if [ "$size" -gt "$max_bytes" ]; then summarize "$1" /dev/null; state=$kind$tab$mode$tab$uid$tab$gid$tab-$tab-; else summarize "$1"; fi
+  describe "$1"
   say current "${1:-/}" "$state" "$stamp" "$details"
   case $kind in
-    file) say_content "$1" "$size" ;;
+    file) files=$files$newline$1; say_content "$1" "$size"; say_attributes "$1" ;;
     directory) directories=$directories$newline${1:-/} ;;
   esac
 }
 
-# An ACL on a directory can decide the mode of new files.
+say_attributes() {
+  local names=''
+  if has getfattr; then
+    names=$(getfattr -h -m - -- "$1" 2>/dev/null)
+  elif has getcap && [ -n "$(getcap "$1" 2>/dev/null)" ]; then
+    names=${newline}security.capability
+  fi
+  if contains "$names" security.capability; then say capabilities "$1"; fi
+  case $names in *"${newline}user."*) say attributes "$1" ;; esac
+  if contains "$names" system.posix_acl_access; then say acl "$1"; fi
+}
+
+say_file_systems() {
+  local IFS="$newline"
+  # shellcheck disable=SC2086
+  set -- $directories /var/lib/ /var/tmp/
+  stat -c "device$tab%n$tab%d" -- "$@" 2>/dev/null
+  stat -f -c "space$tab%n$tab%a$tab%S" -- "$@" 2>/dev/null
+}
+
+# A file can lose its ACL, and that of a directory can decide the mode of new files.
 say_acls() {
   local line IFS="$newline"
   # shellcheck disable=SC2045,SC2086
-  for line in $(ls -ldn -- $directories); do
+  for line in $(ls -ldn -- $directories $files); do
     case $line in ??????????+*) say acl "/${line#* /}" ;; esac
   done
 }
@@ -44,7 +62,7 @@ look_up() {
 
 item() {
   case $1 in
-    service) ;;
+    service) check_service "$2" "$3" 2>/dev/null || say refusal "$2" "$3" "$problem" ;;
     user) look_up passwd "$2" ;;
     group) look_up group "$2" ;;
     *)
@@ -62,4 +80,5 @@ main() {
   visit ''
   list_items
   say_acls
+  say_file_systems
 }

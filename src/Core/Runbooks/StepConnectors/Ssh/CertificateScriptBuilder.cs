@@ -54,10 +54,10 @@ public static class CertificateScriptBuilder
 
     private static string ComputeHash(string script) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(script)));
 
-    /// <summary>Builds the forced command for a certificate that allows one script.</summary>
-    /// <param name="legacyScript">The script that a worker from the previous release sends for the same command, if it differs.</param>
-    public static string BuildForcedCommand(string script, string? legacyScript = null) => LauncherTemplate.ReplaceLineEndings("")
-        .Replace("KNOWN", legacyScript is null ? ComputeHash(script) : $"{ComputeHash(script)} {ComputeHash(legacyScript)}", StringComparison.Ordinal)
+    /// <summary>Builds the forced command for a certificate that allows one command.</summary>
+    /// <param name="scripts">The scripts that the workers of each supported release send for it.</param>
+    public static string BuildForcedCommand(params string?[] scripts) => LauncherTemplate.ReplaceLineEndings("")
+        .Replace("KNOWN", string.Join(' ', scripts.OfType<string>().Select(ComputeHash).Distinct()), StringComparison.Ordinal)
         .Replace("REFUSAL", RejectionMessage, StringComparison.Ordinal);
 
     /// <summary>Builds a wrapper that starts a shell and feeds it the script, inserting the input files and secrets at their markers.</summary>

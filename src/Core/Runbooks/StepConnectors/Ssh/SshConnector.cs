@@ -220,10 +220,15 @@ public sealed class SshConnector : StepConnector
     /// host.
     /// </summary>
     /// <param name="loginHost">The host that the certificate is for.</param>
-    public static string GetForcedCommand(ConnectorCall call, PlannedHost loginHost) =>
-        loginHost.Name == call.Host!.Name && new SshConnector().CreateLaunch(call) is var launch
-            ? CertificateScriptBuilder.BuildForcedCommand(launch.InputScript!, launch.LegacyInputScript)
-            : "/bin/false";
+    public static string GetForcedCommand(ConnectorCall call, PlannedHost loginHost)
+    {
+        if (loginHost.Name != call.Host!.Name)
+            return "/bin/false";
+        var connector = new SshConnector();
+        var launch = connector.CreateLaunch(call);
+        var previous = call.PreviousCommand is { } command ? connector.CreateLaunch(call with { Command = command }) : null;
+        return CertificateScriptBuilder.BuildForcedCommand(launch.InputScript, launch.LegacyInputScript, previous?.InputScript);
+    }
 
     internal static ConnectorLogin CreateLogin(PlannedHost host) =>
         new(host.Name, host.Address, host.Port, SshClientConfigBuilder.GetKeyCredentialId(host))

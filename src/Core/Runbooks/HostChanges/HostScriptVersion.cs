@@ -1,0 +1,41 @@
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Runbooks.HostChanges;
+
+/// <summary>
+/// The shell functions that one release sends to hosts. A login certificate allows only exact texts, so the server signs those of the previous
+/// release's workers too. Never change a released version: freeze it like <see cref="Level8"/> before you edit <c>Scripts</c>.
+/// </summary>
+/// <param name="Services">What <paramref name="Save"/> and <paramref name="Restore"/> need for services.</param>
+public sealed record HostScriptVersion(string Inspect, string Journal, string Save, string Services, string Restore)
+{
+    private static readonly string Protection = $$"""
+        protected_reason={{ShellQuoting.QuoteAlways(HostPaths.ProtectedReason)}}
+        is_protected() { case $1/ in {{string.Join('|', HostPaths.ProtectedPaths.Select(path => path + "/*"))}}) return 0 ;; esac; return 1; }
+        is_protected_service() { case $1 in {{string.Join('|', HostPaths.ProtectedServices)}}) return 0 ;; esac; return 1; }
+
+        """;
+
+    public static HostScriptVersion Current { get; } = new(
+        Load("files", "units", "inspect") + Protection,
+        Load("files", "journal", "record"),
+        Load("items", "save") + Protection,
+        Load("units", "services"),
+        Load("conflicts", "keep", "paths", "plan", "activate", "restore"))
+    {
+        CanQuiesce = true,
+    };
+
+    public static HostScriptVersion Level8 { get; } = new(
+        LoadLevel8("files", "inspect"), LoadLevel8("files", "journal"), LoadLevel8("save"), LoadLevel8("services"), LoadLevel8("restore"));
+
+    internal static string Observe { get; } = Load("files", "units", "observe");
+
+    /// <summary>Whether the script can stop services before it saves their files.</summary>
+    internal bool CanQuiesce { get; private init; }
+
+    private static string Load(params string[] names) => string.Concat(names.Select(name => EmbeddedShellScript.Load($"changes/{name}.sh")));
+
+    private static string LoadLevel8(params string[] names) => string.Concat(names.Select(name => EmbeddedShellScript.Load($"changes-8/{name}")));
+}

@@ -1,0 +1,210 @@
+# shellcheck shell=dash disable=SC2034,SC2154
+# Compares the recorded changes with the host's present state, and reports what a restore would do. It changes nothing.
+
+# Reads the `record`, and fails if the step left its path alone. If the original file still exists, `holder` is where the step left it, and
+# `holder_state` how.
+read_change() {
+  local destination holder_record="$record.after"
+  [ ! -e "$record.same" ] || return 1
+  after_state='' after_stamp='' after_size='' holder='' holder_state='' holder_stamp=''
+  if [ -e "$entry/ended" ]; then
+    [ ! -e "$record.shared" ] || holder_record=$record.shared
+    if [ -e "$record.moved" ] && read -r destination <"$record.moved"; then holder_record=$entry/$destination.after; fi
+    read_record "$holder_record"
+    holder=$path holder_state=$saved_state holder_stamp=$saved_stamp
+    read_record "$record.after"
+    read_saved_size
+    after_state=$saved_state after_stamp=$saved_stamp after_size=$saved_size
+  fi
+  read_record "$record"
+  returning=${path%/*}/.cavra-moved-$run_key-${record##*/}
+  [ "$saved_state$saved_stamp" != "$after_state$after_stamp" ]
+}
+
+# `predictions` holds what each path and each file with several names will be when the newer entries have been restored.
+predict() {
+  case $predictions in *"$newline$1$tab"*) ;; *) return 1 ;; esac
+  prediction=${predictions#*"$newline$1$tab"}
+  prediction=${prediction%%"$newline"*}
+  inode=${prediction%%"$tab"*}
+  state=${prediction#*"$tab"}
+}
+
+look_at() {
+  stamp=predicted size=0
+  predict "$1" || describe "$1"
+  if predict "$inode"; then stamp=predicted; fi
+}
+
+# merge_field SAVED AFTER PRESENT
+merge_field() {
+  if [ "$1" = "$2" ]; then wanted=$wanted$tab$3; return; fi
+  wanted=$wanted$tab$1
+  [ "$3" = "$1" ] || [ "$3" = "$2" ] || has_clash=yes
+}
+
+# Sets `wanted` to the present state of a live file without the step's changes. Fails if someone else has changed the same attributes.
+merge_state() {
+  local has_clash='' IFS="$tab"
+  # shellcheck disable=SC2086
+  set -- $saved_state $holder_state $state
+  if [ "$1" != "${13}" ]; then wanted=$saved_state; return 1; fi
+  wanted=$1
+  merge_field "$2" "$8" "${14}"
+  merge_field "$3" "$9" "${15}"
+  merge_field "$4" "${10}" "${16}"
+  wanted=$wanted$tab${17}
+  merge_field "$6" "${12}" "${18}"
+  [ -z "$has_clash" ]
+}
+
+is_open_for_writing() {
+  [ -n "${open_files-}" ] || open_files=$newline$(set +f; find /proc/[0-9]*/fd -type l -perm -200 -exec stat -L -c %i/%w {} + 2>/dev/null)
+  contains "$open_files" "$inode"
+}
+
+# Nobody could accept one version of a file that a service keeps writing, so a token covers its identity instead of its content. The restore
+# keeps the version that it finds.
+add_conflict() {
+  read_metadata "$state"
+  conflict_keys=$conflict_keys$newline$path$tab$metadata
+  case $state/$services in
+    *"${tab}first$tab"*) ;;
+    file*) if is_open_for_writing; then conflict_keys=$conflict_keys$tab$inode; else conflict_keys=$conflict_keys$tab$state; fi ;;
+    *) conflict_keys=$conflict_keys$tab$state ;;
+  esac
+  conflicts=$conflicts${newline}conflict$tab$path$tab$state
+  conflict_paths=$conflict_paths$newline$path
+}
+
+# is_as STATE STAMP: a file without a digest is compared by its stamp.
+is_as() {
+  case $state in
+    blocked*) return 1 ;;
+    file*"$tab-$tab"*) [ -n "$1" ] && has_same_metadata "$state" "$1" && { [ "$stamp" = "$2" ] || [ "$stamp" = predicted ]; } ;;
+    *) [ "$state" = "$1" ] ;;
+  esac
+}
+
+# Succeeds for a file such as a log that another program writes to, if the step only appended to it or created it empty.
+is_file_in_use() {
+  case $state in file*) read_use ;; *) return 1 ;; esac
+  case $use in
+    *[!p0-9]*) ;;
+    *) { [ -e "$record.mixed" ] || [ "$state" != "$after_state" ]; } && is_open_for_writing; return ;;
+  esac
+  case $saved_state in absent*) ;; *) return 1 ;; esac
+  case $use in *[!a]*) [ "$after_size" = 0 ] || return 1 ;; esac
+  [ "$size" != 0 ] && [ ! -e "$record.arrived" ]
+}
+
+# Succeeds if the path has a live file that the step moved there, or if an interrupted restore has taken its file away.
+is_in_transit() {
+  local source
+  case $state in absent*) [ -e "$record.cleared" ]; return ;; esac
+  [ -e "$record.arrived" ] && read -r source <"$record.arrived" && [ -e "$entry/$source.live" ] && [ "$inode" = "${after_stamp%@*}" ]
+}
+
+is_expected() {
+  if is_as "$saved_state" "$saved_stamp" || is_in_transit; then return 0; fi
+  [ ! -e "$record.mixed" ] && is_as "$after_state" "$after_stamp"
+}
+
+check_record() {
+  read_change || return 0
+  wanted=$saved_state
+  look_at "$path"
+  if [ ! -e "$record.live" ]; then
+    if is_file_in_use; then return; fi
+    is_expected || add_conflict
+    if [ -e "$record.shared" ] && [ "${saved_details%%"$tab"*}" != 1 ]; then
+      look_at "$holder"
+      [ "$state" = "$holder_state" ] || [ "$state" = "$saved_state" ] || add_conflict
+    fi
+  else
+    if [ "$holder" != "$path" ] && [ "$state" != "$saved_state" ] && [ "$inode" != "${saved_stamp%@*}" ]; then
+      is_expected || add_conflict
+      if [ -e "$returning" ]; then look_at "$returning"; else look_at "$holder"; fi
+    fi
+    merge_state || add_conflict
+  fi
+  added=$added$newline$path$tab${saved_stamp%@*}$tab$wanted
+  [ "$saved_stamp" = - ] || added=$added$newline${saved_stamp%@*}$tab${saved_stamp%@*}$tab$wanted
+}
+
+is_assumed() {
+  case " $assumed" in *" $entry "*) return 0 ;; esac
+  return 1
+}
+
+find_conflicts() {
+  local added name doubts=''
+  conflicts='' conflict_paths='' conflict_keys='' predictions=''
+  for entry in $assumed $entries; do
+    [ ! -e "$entry/restored" ] || continue
+    added=''
+    for_each_record check_record
+    predictions=$added$predictions
+    [ -e "$entry/ended" ] || doubts=$doubts${newline}interrupted$tab$entry_step
+    if [ -e "$entry/uncertain" ] && read -r name <"$entry/uncertain"; then doubts=$doubts${newline}uncertain$tab$name; fi
+    if is_assumed; then conflicts='' conflict_paths='' conflict_keys='' doubts=''; fi
+  done
+  conflicts=$doubts$conflicts
+  token=-
+  [ -z "$conflicts" ] || token=$(printf %s "$doubts$conflict_keys" | sha256sum)
+  token=${token%% *}
+}
+
+# Everyone who can view the run sees this content, so private files are left out.
+say_public_content() {
+  local IFS="$tab"
+  # shellcheck disable=SC2086
+  set -- "$1" $2 $3
+  if [ "$2" = file ] && [ "${11}" = yes ]; then say_content "$1" "$9"; fi
+}
+
+# Succeeds for the two paths of a rename whose content is no part of the restore. It may grow until the undo is approved.
+is_plain_rename() {
+  ! contains "$conflict_paths" "$path" || return 1
+  if [ -e "$record.moved" ] && [ -e "$record.live" ] && [ "$kind" = absent ]; then
+    say rename "$holder" "$path"
+    has_same_metadata "$saved_state" "$holder_state"
+  else
+    case $saved_state in absent*) is_in_transit ;; *) return 1 ;; esac
+  fi
+}
+
+say_change() {
+  read_change || return 0
+  if is_assumed; then
+    contains "$paths" "$path" || return 0
+    say current "$path" "$saved_state" "$saved_stamp" "$saved_details"
+  else
+    describe "$path"
+    if is_file_in_use; then return; fi
+    if ! contains "$paths" "$path" && is_plain_rename; then return; fi
+    say current "$path" "$state" "$stamp" "$details"
+    if [ -e "$record.live" ] && [ "$holder" = "$path" ] && ! contains "$paths" "$path"; then
+      merge_state
+      say original "$path" "$wanted" "$stamp" "$saved_details"
+    else
+      say original "$path" "$saved_state" "$saved_stamp" "$saved_details"
+    fi
+    paths=$paths$newline$path
+    say_public_content "$path" "$state" "$details"
+  fi
+  [ ! -e "$record.empty" ] || { [ ! -e "$record.link" ] || say_public_content "$record.link" "$saved_state" "$saved_details"; return; }
+  say_public_content "$record.copy" "$saved_state" "$saved_details"
+}
+
+say_changes() {
+  local paths=''
+  for entry in $entries $assumed; do
+    [ ! -e "$entry/restored" ] || continue
+    for_each_record say_change
+    list_enablement_changes
+  done
+  say_services
+  printf '%s\n' "$conflicts"
+  say token "$token"
+}

@@ -1,0 +1,167 @@
+# shellcheck shell=dash disable=SC2034,SC2154
+# Decides what a restore does with services. It changes nothing. `services` has a line "NAME first|later ACTION" for each, in the order in which
+# to start them. `first` means that the service stops before its files are restored.
+
+# Services that the run left stopped start in reverse order. The others follow in the order in which the run last started them.
+list_service_actions() {
+  local entry
+  set --
+  for entry in $entries; do
+    [ -e "$entry/services" ] || continue
+    set -- "$entry/services" "$@"
+    [ ! -e "$entry/running" ] || set -- "$entry/running" "$@"
+  done
+  [ $# = 0 ] || awk -v OFS="$tab" '
+    NF == 1 { if (!($1 in first)) first[$1] = "active"; next }
+    !($1 in first) { first[$1] = $3 }
+    { position[$1] = $2 == "stop" ? -NR : NR }
+    $2 != "attempt" { used[$1] = 1 }
+    $3 == "inactive" || $2 == "stop" { stopped[$1] = 1 }
+    $2 == "reload" { reloaded[$1] = 1 }
+    $2 == "restart" { restarted[$1] = 1 }
+    END {
+      for (name in position) {
+        if (first[name] == "inactive") action = used[name] ? "stop" : "leave"
+        else if (first[name] == "unstable") action = "resume"
+        else if (stopped[name] || restarted[name]) action = "restart"
+        else action = reloaded[name] ? "reload" : "start"
+        print position[name], name, (stopped[name] ? "yes" : "no"), action
+      }
+    }' "$@" | sort -n
+}
+
+# list_difference FILE OTHER: prints the lines that only the first has.
+list_difference() {
+  awk 'FILENAME == ARGV[1] { seen[$0]; next } !($0 in seen)' "$2" "$1"
+}
+
+# Sets `expected` to the units that ran before the steps or the restore, and `started` to those that the steps started.
+read_running_units() {
+  local entry oldest='' unit gained=''
+  healthy=$newline$(list_running_units)
+  expected=$healthy started=''
+  # An interrupted restore has left its own list.
+  [ ! -e "$run/running" ] || expected=$expected$newline$(cat -- "$run/running")
+  for entry in $entries; do
+    if [ ! -e "$entry/services" ] || [ ! -e "$entry/running.after" ]; then continue; fi
+    oldest=$newline$(cat -- "$entry/running")
+    gained="$gained $(list_difference "$entry/running.after" "$entry/running")"
+    # By the time of an undo, people may have stopped other units on purpose.
+    if [ "$scope" = undo ]; then
+      expected=$expected$newline$(list_difference "$entry/running" "$entry/running.after")
+    else
+      expected=$expected$oldest
+    fi
+  done
+  for unit in $gained; do contains "$oldest" "$unit" || started=$started$newline$unit; done
+}
+
+is_linked_to_cause() {
+  local other
+  for other in $(show_unit "$1" Requires,Requisite,BindsTo,PartOf,StopPropagatedFrom,Conflicts,ConflictedBy); do
+    if contains "$causes" "$other"; then return 0; fi
+  done
+  return 1
+}
+
+# Sets `affected` to the expected units that are down because of the named ones. A unit that has failed may lack a declared dependency.
+find_affected_units() {
+  local unit running previous=- causes="$named$started" displaced=''
+  affected=''
+  has_systemd || return 0
+  running=$newline$(list_running_units)
+  for unit in $causes; do displaced="$displaced $(show_unit "$unit" Conflicts)"; done
+  while [ "$previous" != "$affected" ]; do
+    previous=$affected
+    for unit in $expected; do
+      if contains "$running$causes" "$unit"; then continue; fi
+      case "$displaced " in
+        *" $unit "*) ;;
+        *) is_linked_to_cause "$unit" || systemctl is-failed -q -- "$unit" || continue ;;
+      esac
+      affected=$affected$newline$unit causes=$causes$newline$unit
+    done
+  done
+}
+
+# Succeeds if stopping the unit would also stop one that the run did not start.
+is_needed_by_others() {
+  local other
+  has_systemd || return 1
+  for other in $(show_unit "$1" RequiredBy,BoundBy); do
+    if contains "$healthy" "$other" && ! contains "$started$named" "$other"; then return 0; fi
+  done
+  return 1
+}
+
+# Sets `config_test` for the servers that can check their configuration while they run.
+find_config_test() {
+  [ "$me" = 0 ] || return 1
+  case ${1%.service} in
+    nginx) config_test='nginx -tq' ;;
+    apache2 | httpd) config_test='apachectl -t' ;;
+    haproxy) config_test='haproxy -c -f /etc/haproxy/haproxy.cfg' ;;
+    *) return 1 ;;
+  esac
+  if has_systemd; then
+    case $(show_unit "$1" ExecStart) in *nginx*' -'[cp]' '* | *' -f '*' -f '*) return 1 ;; esac
+  fi
+  has "${config_test%% *}"
+}
+
+classify_restored_path() {
+  read_change || return 0
+  case $path in /etc/*) restores=${restores:-settings} ;; *) restores=data ;; esac
+}
+
+# Succeeds if the rollback of the whole run restores no file that a service could have read.
+is_run_intact() {
+  local number=0 entry
+  [ "$scope" = run ] || return 1
+  while entry=$run/$((number += 1)) && [ -d "$entry" ]; do
+    [ -e "$entry/intact" ] || return 1
+  done
+}
+
+name_service() {
+  named=$named$newline$2
+}
+
+# plan_service POSITION NAME WAS_STOPPED ACTION
+plan_service() {
+  local action="$4" timing=later
+  case $action in
+    restart | reload) if is_run_intact; then action=start; fi ;;
+    stop) if is_needed_by_others "$2"; then action=leave; fi ;;
+  esac
+  # A service may overwrite its files while it stops. Those with a configuration test do not, and can stay up if the test fails.
+  case $action/$3/$restores in
+    stop/* | restart/yes/data) timing=first ;;
+    restart/yes/settings | restart/no/data) find_config_test "$2" || timing=first ;;
+  esac
+  services=$services$newline$2$tab$timing$tab$action
+}
+
+plan_services() {
+  local actions entry restores=''
+  services='' named='' affected='' healthy=''
+  actions=$(list_service_actions)
+  [ -n "$actions" ] || return 0
+  for entry in $entries; do
+    [ -e "$entry/restored" ] || for_each_record classify_restored_path
+  done
+  read_running_units
+  for_each name_service "$actions"
+  for_each plan_service "$actions"
+}
+
+say_service() {
+  read_service_state "$1"
+  [ "${3-}" = leave ] || say service "$1" "$service_state" "${3:-start}"
+}
+
+say_services() {
+  [ -n "$services" ] || return 0
+  find_affected_units
+  for_each say_service "$services$affected"
+}

@@ -1,0 +1,106 @@
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Ssh;
+using Cavra.Actors.WorkerAgent.Tests.Sandbox;
+using static Cavra.Actors.WorkerAgent.Tests.HostChanges.HostChangeRig;
+
+namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;
+
+/// <summary>Tests that a restore destroys no data, and that a preview shows what a step would lose or be refused.</summary>
+[Trait("Tier", "Slow")]
+public sealed class HostDataSafetyTests(SandboxFixture sandbox, ChangeHostsFixture fixture)
+    : IClassFixture<SandboxFixture>, IClassFixture<ChangeHostsFixture>
+{
+    [SshHostsTheory]
+    [InlineData("sed -i s/old/new/ @/a; mkdir @/logs", "echo theirs >logs/log", "cat a logs/log", "old theirs")]
+    [InlineData("sed -i s/old/new/ @/a; touch @/log", "echo theirs >>log", "cat a log", "old theirs")]
+    [InlineData("chmod 600 @/a", "echo theirs >>a; chown 5 a", "cat a; stat -c '%a %u' a", "old theirs 644 5")]
+    [InlineData("mv @/a @/b; touch @/a", "echo theirs >>b", "ls; cat a", "a old theirs")]
+    [InlineData("echo ours > @/a; echo made > @/b", "true", "ls; cat a KEPT/*/a KEPT/*/b", "a old ours made")]
+    public async Task Rollback_PathsUsedSince_KeepsAllData(string command, string meanwhile, string query, string expected)
+    {
+        foreach (var host in (string[])["gnu", "busybox"])
+        {
+            await using var rig = await StartAsync("true", FormatStep(command), host);
+            (await rig.RunAsync(1)).Detail.ShouldBeNull();
+            await rig.ShellAsync(meanwhile);
+
+            (await rig.RollBackAsync(1)).Detail.ShouldBeNull(rig.Output);
+
+            var found = await rig.ShellAsync(query.Replace("KEPT", $"../../var/lib/cavra-saved/kept-{rig.RunKey}-{host}", StringComparison.Ordinal));
+            found.Trim().ReplaceLineEndings(" ").ShouldBe(expected, host);
+        }
+    }
+
+    [SshHostsTheory]
+    [InlineData("mv @/big @/big.old")]
+    [InlineData("mv @/big @/t; mv @/a @/big; mv @/t @/a; chmod 600 @/a")]
+    public async Task Rollback_RenamedFileAboveTheLimit_ReturnsWithItsInode(string command)
+    {
+        const string Show = "stat -c '%n %i %s %a' *";
+        await using var rig = await StartAsync("truncate -s 640M big", FormatStep(command, "preview: auto"));
+        var start = await rig.ShellAsync(Show);
+        (await rig.RunAsync(1)).Detail.ShouldBeNull();
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+
+        (await rig.RollBackAsync(2)).Detail.ShouldBeNull(rig.Output);
+
+        (await rig.ShellAsync(Show)).ShouldBe(start);
+    }
+
+    [SshHostsTheory]
+    [InlineData("truncate -s 65M big", "rm @/big", "64 MiB")]
+    [InlineData("ln -s /etc/passwd s", "echo x >> @/s", "/etc/passwd")]
+    [InlineData("true", "ln -s @/a @/l && echo more >> @/l", "two steps")]
+    [InlineData("true", "systemctl enable web", "systemd")]
+    public async Task Preview_StepWouldBeRefused_Fails(string setup, string command, string reason)
+    {
+        await using var rig = await StartAsync(setup, FormatStep(command, "preview: auto"));
+
+        var result = await rig.RunAsync(1);
+
+        result.Outcome.ShouldBe(StepOutcome.Failed);
+        result.Detail.ShouldMention(reason);
+    }
+
+    [SshHostsTheory]
+    [InlineData("cp a b; setfacl -m u:5:r a", "install -m 644 @/b @/a", "ACL")]
+    [InlineData("setfattr -n user.note -v x a", "sed -i s/old/new/ @/a", "extended attributes")]
+    public async Task Preview_StepDropsAnAttribute_ShowsTheLoss(string setup, string command, string loss)
+    {
+        await using var rig = await StartAsync(setup, FormatStep(command, "preview: auto"));
+        var start = await TreeSnapshot.TakeAsync(rig);
+
+        await rig.RunAsync(1);
+
+        rig.Output.ShouldContain($"loses its {loss}");
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+        (await rig.ShellAsync("getfattr -m - a")).ShouldBeEmpty();
+        (await rig.RollBackAsync(2)).Detail.ShouldBeNull();
+        start.ListDifferences(await TreeSnapshot.TakeAsync(rig)).ShouldBeEmpty();
+    }
+
+    [SshHostsFact]
+    public async Task Rollback_EntryOfLevel8Scripts_IsRestored()
+    {
+        const string Command = "sed -i s/old/new/ @/a && mv @/b @/c && chmod 700 @";
+        await using var rig = await StartAsync("echo b >b; ln a hard", FormatStep(Command));
+        var start = await TreeSnapshot.TakeAsync(rig);
+        var script = HostChangeScript.CreateCertifiedCall(rig.Steps[0], rig.RunKey, rig.Steps[0].Hosts[0], false, "n").PreviousCommand!.Argv[0];
+        await File.WriteAllTextAsync(rig.LocalFolder + ".sh", script, TestContext.Current.CancellationToken);
+        var run = $"sudo sh -c 'CAVRA_CHANGE=save sh @.sh && {Command} && CAVRA_CHANGE=\"record 1\" sh @.sh'";
+        (await (await fixture.GetHostsAsync()).RunCommandAsync("gnu", run.Replace("@", rig.Folder, StringComparison.Ordinal))).ExitCode.ShouldBe(0);
+
+        (await rig.RollBackAsync(1)).Detail.ShouldBeNull(rig.Output);
+
+        start.ListDifferences(await TreeSnapshot.TakeAsync(rig)).ShouldBeEmpty();
+    }
+
+    private async Task<HostChangeRig> StartAsync(string setup, string step, string host = "gnu")
+    {
+        var rig = new HostChangeRig(sandbox, await fixture.GetHostsAsync(), host);
+        await rig.ShellAsync($"echo old >a; {setup}");
+        rig.Plan("root", step).ShouldBeNull();
+        return rig;
+    }
+}
