@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.CommandAnalysis;
@@ -5,6 +6,8 @@ namespace Cavra.Actors.CommandAnalysis;
 /// <summary>Finds syntax, builtins and variables of bash that a POSIX <c>sh</c> rejects or reads differently.</summary>
 internal static partial class BashFeatureFinder
 {
+    private static readonly SearchValues<char> BashReadOptions = SearchValues.Create("adnNstu");
+
     /// <summary>Returns the first such feature, such as <c>&amp;&gt;</c>, or null. The result never contains a value from the script.</summary>
     public static string? Find(string script)
     {
@@ -53,7 +56,7 @@ internal static partial class BashFeatureFinder
         ["set", ..] when words.Contains("pipefail") => "set -o pipefail",
         ["trap" or "eval", var code, ..] when ShellScriptParser.Parse(code, isBash: true).BashSyntax is { } syntax => syntax,
         ["trap", .., "ERR" or "DEBUG" or "RETURN"] => $"trap ... {words[^1]}",
-        ["read", ..] when words.Any(word => word.StartsWith('-') && word.AsSpan().ContainsAny("adnNstu")) => "read with options other than -r",
+        ["read", ..] when words.Any(word => word.StartsWith('-') && word.AsSpan().ContainsAny(BashReadOptions)) => "read with options other than -r",
         _ when IsBashBuiltin(words) => words[0],
         _ => null,
     };
