@@ -114,7 +114,8 @@ public sealed class AdHocScriptTests
 
     private static async Task<string> RunBashAsync(string script)
     {
-        using var bash = Process.Start(new ProcessStartInfo("bash") { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        var start = new ProcessStartInfo("bash") { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true };
+        using var bash = Process.Start(start)!;
         var output = bash.StandardOutput.ReadToEndAsync();
         await bash.StandardInput.WriteAsync(script);
         bash.StandardInput.Close();

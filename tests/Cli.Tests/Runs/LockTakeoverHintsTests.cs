@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Client.Models;
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using Cavra.Actors.ConsoleTests.Browser;
-using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 

@@ -61,6 +61,7 @@ public sealed class LiveHost : IAsyncDisposable
         await SetupProgramRunner.RunAsync(_hosts[Name].Root, "bash", $"{tests}/HostChanges/live-services.sh", "install");
         _systemd = Process.Start(new ProcessStartInfo("/bin/sh", [$"{tests}/Sandbox/Units/service-manager.sh", _hosts[Name].Root])
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             Environment = { ["JOIN_NETWORK"] = _hosts.GetNetworkNamespace(Name) },

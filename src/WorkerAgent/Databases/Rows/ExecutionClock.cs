@@ -1,8 +1,11 @@
+using System.Runtime.InteropServices;
+
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 
 /// <summary>When statements ran, by the database's clock, in ticks.</summary>
 /// <param name="Start">The transaction's <c>now()</c>.</param>
 /// <param name="ZoneOffset">The offset of the session's time zone.</param>
+[StructLayout(LayoutKind.Auto)]
 internal readonly record struct ExecutionClock(long Start, long End, long ZoneOffset)
 {
     private const long Second = TimeSpan.TicksPerSecond;
