@@ -32,10 +32,12 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     /// <summary>Returns whether the session may still act on the targets that it has locked.</summary>
     public async Task<bool> AreLocksHeldAsync()
     {
-        if (stored.Current is not { } session)
-            return false;
-        if (!session.Ended) return _isAcquiring || !SessionTargetRules.CanReleaseAllLocks(session);
-        return await HasActiveOrphanAsync(session);
+        var known = stored.Current;
+        if (await IsUsingLocksAsync(known)) return true;
+        if (known is { Ended: true }) return false;
+        // The caller frees the locks on this answer, and another activation may have continued the session.
+        var latest = await stored.ReadLatestAsync();
+        return await IsUsingLocksAsync(latest) || _isAcquiring || !ReferenceEquals(known, stored.Current);
     }
 
     /// <summary>Evaluates an input. If the result is to wait for targets, requests the locks and evaluates the input again.</summary>
@@ -215,6 +217,14 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
             await targets.ReleaseLocksExceptAsync(session.Tenant, session.Id, [.. session.ActedOn], context.UtcNow + MaxClockSkew);
         });
         return decision;
+    }
+
+    private async ValueTask<bool> IsUsingLocksAsync(Session? session)
+    {
+        if (session is null)
+            return false;
+        if (!session.Ended) return _isAcquiring || !SessionTargetRules.CanReleaseAllLocks(session);
+        return await HasActiveOrphanAsync(session);
     }
 
     private async ValueTask<bool> HasActiveOrphanAsync(Session session)

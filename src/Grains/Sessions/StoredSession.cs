@@ -84,6 +84,15 @@ internal sealed partial class StoredSession(
         return await TryEnsureLoadedAsync();
     }
 
+    /// <summary>Returns the session as it is stored. It leaves the in-memory copy alone, so it is safe while another turn commits.</summary>
+    /// <exception cref="StoreUnavailableException">The store cannot be read.</exception>
+    public async Task<Session?> ReadLatestAsync()
+    {
+        var known = Current;
+        if (await journal.GetLastSequenceAsync(context.Id) == (known?.LastSeq ?? 0)) return known;
+        return await journal.LoadHistoryAsync(context.Id) is { } history ? SessionHistoryFold.ReplayEvents(history) : null;
+    }
+
     /// <summary>Creates the context for a decision at the current time.</summary>
     /// <param name="tenant">The tenant to use if the session does not exist yet.</param>
     public DecisionContext CreateDecisionContext(string subject, TenantId? tenant = null)
