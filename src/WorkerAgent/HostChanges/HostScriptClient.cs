@@ -17,8 +17,7 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     /// <summary>A short timeout is meant for the step's command, and must not interrupt saving or restoring.</summary>
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A restore may stop and start several services.</summary>
-    private static readonly TimeSpan MinRestoreTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MinRestoreTimeout = TimeSpan.FromSeconds(HostChangeScript.MinRestoreTimeoutSeconds);
 
     internal CommandInvocation Invocation => invocation;
 

@@ -13,6 +13,9 @@ public static class HostChangeScript
     /// <summary>The environment variable with the request to the script, such as <c>record 1</c>.</summary>
     public const string RequestVariable = "CAVRA_CHANGE";
 
+    /// <summary>A restore may stop and start several services, so a step's shorter timeout does not apply to it.</summary>
+    public const int MinRestoreTimeoutSeconds = 300;
+
     /// <summary>Creates the SSH step that runs the script. Without a <see cref="PlannedStep.HostChange"/>, the script only observes.</summary>
     /// <param name="runKey">See <see cref="HostChangeScope.RunKey"/>.</param>
     public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback) => new()

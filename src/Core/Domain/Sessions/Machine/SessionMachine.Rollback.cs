@@ -121,7 +121,7 @@ internal static partial class SessionMachine
             IsRollback = true,
             AssignmentId = allowed ? session.Placement.Assignment : null,
             ResultBy = allowed
-                ? turn.Now + StepTimeoutCalculator.GetMaxDuration(step, step.Rollback!.TimeoutSeconds) + turn.Options.ResultGracePeriod
+                ? turn.Now + StepTimeoutCalculator.GetMaxDuration(step, isRollback: true) + turn.Options.ResultGracePeriod
                 : null,
         });
         return allowed;

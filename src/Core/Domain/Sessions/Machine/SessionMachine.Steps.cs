@@ -156,7 +156,7 @@ internal static partial class SessionMachine
             Attempt = attempt,
             Approvals = approvals.IsEmpty ? null : approvals,
             AssignmentId = session.Placement.Assignment,
-            ResultBy = turn.Now + StepTimeoutCalculator.GetMaxDuration(step, step.TimeoutSeconds) + turn.Options.ResultGracePeriod,
+            ResultBy = turn.Now + StepTimeoutCalculator.GetMaxDuration(step, isRollback: false) + turn.Options.ResultGracePeriod,
             Targets = step.Targets.IsDefaultOrEmpty ? null : step.Targets,
         });
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -14,13 +15,21 @@ internal static class StepTimeoutCalculator
     private static readonly TimeSpan MaxRolloutDuration = TimeSpan.FromHours(24);
 
     /// <summary>Returns the command's timeout. For a rollout, returns the total for all batches of hosts, capped at 24 hours.</summary>
-    public static TimeSpan GetMaxDuration(PlannedStep step, int timeoutSeconds)
+    public static TimeSpan GetMaxDuration(PlannedStep step, bool isRollback)
     {
+        var timeoutSeconds = GetTimeoutSeconds(step, isRollback);
         if (step.Rollout is not { } rollout || step.Hosts.IsDefaultOrEmpty)
             return TimeSpan.FromSeconds(timeoutSeconds);
         var parallelism = Math.Clamp(rollout.AtOnce, 1, MaxAssumedParallelism);
         var rounds = ((step.Hosts.Length + parallelism - 1) / parallelism) + ((rollout.Canary + parallelism - 1) / parallelism);
         var total = TimeSpan.FromSeconds((double)rounds * (timeoutSeconds + HostOverheadSeconds));
         return total < MaxRolloutDuration ? total : MaxRolloutDuration;
+    }
+
+    private static int GetTimeoutSeconds(PlannedStep step, bool isRollback)
+    {
+        var seconds = isRollback ? step.Rollback!.TimeoutSeconds : step.TimeoutSeconds;
+        var isRestore = isRollback ? step.Rollback!.Automatic : step.Undo is not null;
+        return isRestore && step.HostChange is not null ? Math.Max(seconds, HostChangeScript.MinRestoreTimeoutSeconds) : seconds;
     }
 }
