@@ -6,8 +6,11 @@ namespace Cavra.Actors.WorkerAgent.HostChanges;
 /// <summary>Formats changes to files for approvers. The text has no host name, time or hash of a text file, so equal changes are grouped.</summary>
 internal static class FileChangeFormatter
 {
-    /// <summary>Comparisons ignore this note, because saving a file can add a link to it.</summary>
-    internal const string HardLinkNote = " (and its hard links)";
+    private const string SharedLinksNote = " (and its hard links)";
+    private const string SplitLinksNote = " (and its hard links become a separate file)";
+
+    /// <summary>Comparisons ignore these notes, because saving a file can add a link to it.</summary>
+    internal static readonly string[] HardLinkNotes = [SharedLinksNote, SplitLinksNote];
 
     private static readonly (FileExtras Extra, string Name)[] ExtraNames =
         [(FileExtras.Capabilities, "capabilities"), (FileExtras.Acl, "ACL"), (FileExtras.UserAttributes, "extended attributes")];
@@ -47,9 +50,15 @@ internal static class FileChangeFormatter
     {
         var details = FormatProperties(before, after) + FormatContent(path, before, after, mask);
         var action = details.Length == 0 ? "unchanged" : before.Kind == HostFileKind.Absent ? "create" : after.Exists ? "update" : "delete";
-        var links = action == "update" && after is { Kind: HostFileKind.File, LinkCount: > 1 } ? HardLinkNote : "";
-        return new(path, 0, action, $"{action} {path}{links}", details);
+        return new(path, 0, action, $"{action} {path}{DescribeLinks(action, after)}", details);
     }
+
+    private static string DescribeLinks(string action, HostFile after) => after switch
+    {
+        { IsSplitFromLinks: true } => SplitLinksNote,
+        { Kind: HostFileKind.File, LinkCount: > 1 } when action == "update" => SharedLinksNote,
+        _ => "",
+    };
 
     private static string FormatProperties(HostFile before, HostFile after)
     {

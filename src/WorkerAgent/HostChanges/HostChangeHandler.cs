@@ -28,7 +28,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         {
             var text = RestoreReportFormatter.FormatUndo(report, step.Redactor.MaskText);
             var result = report.Result with { Preview = new UndoPreview(report.GetValue("token") ?? "-") };
-            return await invocation.CompletePreviewAsync(result, text, FileChangeFormatter.HardLinkNote, report.GetValue("token") ?? "");
+            return await invocation.CompletePreviewAsync(result, text, FileChangeFormatter.HardLinkNotes, report.GetValue("token") ?? "");
         }
 
         try
@@ -36,7 +36,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
             var contents = new PreviewContentReader(launcher, step, time, label);
             var preview = await HostPreview.CalculateAsync(report, step, invocation.Host!, contents, cancellationToken);
             return await invocation.CompletePreviewAsync(
-                report.Result with { Preview = preview }, preview.Text, FileChangeFormatter.HardLinkNote, preview.Fingerprint);
+                report.Result with { Preview = preview }, preview.Text, FileChangeFormatter.HardLinkNotes, preview.Fingerprint);
         }
         catch (PreviewException error)
         {

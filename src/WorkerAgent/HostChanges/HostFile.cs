@@ -64,6 +64,9 @@ internal sealed record HostFile(HostFileKind Kind)
     /// <summary>What the previewed step removes from this file, or from the one that it replaces.</summary>
     internal FileExtras LostExtras { get; init; }
 
+    /// <summary>Whether the previewed step replaces a file whose other names keep the old one.</summary>
+    internal bool IsSplitFromLinks { get; init; }
+
     internal bool HasDefaultAcl => Extras.HasFlag(FileExtras.Acl);
 
     internal bool Exists => Kind is not (HostFileKind.Absent or HostFileKind.Blocked);

@@ -18,17 +18,23 @@ internal static class ChangeOutputExtensions
     }
 
     /// <summary>Writes a preview's text, and adds the digest that approvals are bound to.</summary>
-    /// <param name="ignoredNote">Text that the digest does not cover at the end of a heading.</param>
+    /// <param name="ignoredNotes">Text that the digest does not cover at the end of a heading.</param>
     /// <param name="hiddenText">Text that the digest covers, but that is not shown.</param>
     internal static async Task<StepExecutionResult> CompletePreviewAsync(
-        this CommandInvocation invocation, StepExecutionResult result, string text, string ignoredNote = "", string hiddenText = "")
+        this CommandInvocation invocation, StepExecutionResult result, string text, string[]? ignoredNotes = null, string hiddenText = "")
     {
         var shown = await invocation.WriteOutputAsync(text);
-        var compared = shown.Split('\n').Select(
-            line => line is [>= 'a', ..] && line.EndsWith(ignoredNote, StringComparison.Ordinal) ? line[..^ignoredNote.Length] : line);
+        var compared = shown.Split('\n').Select(line => RemoveNote(line, ignoredNotes ?? []));
         var outputs = StepOutputExtractor.ExtractOutputs(invocation.Step, () => string.Join('\n', compared) + hiddenText, out var problem);
         return problem is null
             ? result with { Outputs = outputs, StdoutTail = shown[^Math.Min(shown.Length, SandboxStepExecutor.ResultTailCharacters)..] }
             : result with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = problem };
+    }
+
+    private static string RemoveNote(string line, string[] notes)
+    {
+        var isHeading = line is [>= 'a', ..];
+        var note = Array.Find(notes, note => line.EndsWith(note, StringComparison.Ordinal));
+        return isHeading && note is not null ? line[..^note.Length] : line;
     }
 }

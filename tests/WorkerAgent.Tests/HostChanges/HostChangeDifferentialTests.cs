@@ -120,8 +120,8 @@ public sealed class HostChangeDifferentialTests(SandboxFixture sandbox, ChangeHo
             FormatState(record.After).ShouldBe(after.Entries.GetValueOrDefault(name)?.State, name);
         }
 
-        var shown = preview?.Split('\n').Where(line => line.Split(' ')[0] is "create" or "update" or "delete")
-            .Select(line => line.Split(rig.Folder + "/")[1].Split(" (and its")[0]).ToList();
+        var shown = preview?.Split('\n').Where(line => line.Split(' ')[0] is "create" or "update" or "delete" or "rename")
+            .SelectMany(line => line.Split(" (and its")[0].Split(" to /")).Select(part => part.Split(rig.Folder[1..] + "/")[1]).ToList();
         foreach (var name in before.Entries.Keys.Union(after.Entries.Keys))
         {
             var old = before.Entries.GetValueOrDefault(name);

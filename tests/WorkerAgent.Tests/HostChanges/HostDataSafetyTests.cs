@@ -80,6 +80,35 @@ public sealed class HostDataSafetyTests(SandboxFixture sandbox, ChangeHostsFixtu
         start.ListDifferences(await TreeSnapshot.TakeAsync(rig)).ShouldBeEmpty();
     }
 
+    [SshHostsTheory]
+    [InlineData("mv @/a @/a.old", "rename @/a to @/a.old", true)]
+    [InlineData("mv @/a @/a.1; touch @/a; chmod 600 @/a.1", "create @/a ... update @/a.1 ... 0600 ... rename @/a to @/a.1", true)]
+    [InlineData("mv @/a @/live", "create @/live ... +old", false)]
+    [InlineData("mv @/a @/a.1; cp @/a.1 @/b", "create @/b ... +old", false)]
+    public async Task Step_RenamedFileGrowsAfterThePreview_RunsOnlyIfTheFileIsSetAside(string command, string preview, bool runs)
+    {
+        await using var rig = await StartAsync("true", FormatStep(command, "preview: auto"));
+        await rig.RunAsync(1);
+        rig.Output.ShouldMention(preview.Replace("@", rig.Folder, StringComparison.Ordinal));
+        await rig.ShellAsync("echo more >>a");
+
+        var result = await rig.RunAsync(2);
+
+        result.Outcome.ShouldBe(runs ? StepOutcome.Succeeded : StepOutcome.NotRun, result.Detail);
+    }
+
+    [SshHostsFact]
+    public async Task Preview_StepSplitsAHardLink_SaysSo()
+    {
+        await using var rig = await StartAsync("ln a hard", FormatStep("sed -i s/old/new/ @/a", "preview: auto"));
+
+        await rig.RunAsync(1);
+
+        rig.Output.ShouldMention("hard links ... separate");
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+        (await rig.ShellAsync("cat hard")).ShouldBe("old\n");
+    }
+
     [SshHostsFact]
     public async Task Rollback_EntryOfLevel8Scripts_IsRestored()
     {

@@ -38,6 +38,8 @@ public sealed class LiveHostRollbackTests(SandboxFixture sandbox, LiveHost host)
     [InlineData("mv /srv/live/data /srv/live/data.bak", "")]
     [InlineData("rm /srv/live/data", "")]
     [InlineData("chmod 600 /srv/live/data", "preview: auto")]
+    [InlineData("mv /srv/live/data /srv/live/data.bak", "preview: auto")]
+    [InlineData("systemctl stop store && mv /srv/live/data /srv/live/data.bak", "preview: auto")]
     public async Task Rollback_FileInUse_KeepsItsInodeAndEveryRecord(string command, string fields)
     {
         const string ShowFiles = "stat -c '%n %i %a %h' /srv/live/*";

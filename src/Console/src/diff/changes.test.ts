@@ -9,6 +9,10 @@ it('keeps content that looks like a file header or a removed line', () => {
   expect(change!.lines.map((line) => line.kind)).toEqual(['meta', 'removed', 'context'])
 })
 
+it('lists a rename as a change of its own', () => {
+  expect(parse('update /a', 'rename /b to /b.old').map((change) => change.action)).toEqual(['update', 'rename'])
+})
+
 it('keeps text in other formats', () => {
   expect(parse('spec:', '  + bucket')[0]!.lines).toEqual([
     { kind: 'context', text: 'spec:' },

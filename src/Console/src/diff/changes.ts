@@ -14,7 +14,7 @@ export interface Change {
   lines: DiffLine[]
 }
 
-const headingPattern = /^(?:(delete|evict|update|create|insert|unchanged) (\S.*)|([a-z-]+) (service \S+))$/
+const headingPattern = /^(?:(delete|evict|update|create|insert|rename|unchanged) (\S.*)|([a-z-]+) (service \S+))$/
 const hostsPattern = /^([\w.-]+)(?:, [\w.-]+)*(?: and \d+ more)?:$/
 
 export const isDeletion = (action: string): boolean => action === 'delete' || action === 'evict'

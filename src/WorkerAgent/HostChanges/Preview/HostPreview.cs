@@ -38,12 +38,12 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
             var after = tree.TakeSnapshot();
             var files = tree.ChangedPaths.Select(path => CompareFile(path, before, after[path])).ToList();
             limits.CheckFiles(files);
+            var renames = ConcurrentWriteFilter.IgnoreUntouchedContent(operations, before, after);
+            files = ConcurrentWriteFilter.OmitRenames(files, renames);
             var services = operations.Where(operation => operation.Kind == HostOperationKind.Service)
                 .Select(operation => $"{operation.Name} service {operation.Target}");
-            var text = FileChangeFormatter.Format(files, services, step.Redactor.MaskText);
-            // Other programs may go on writing to a file whose content the step neither changes nor copies.
-            if (operations.All(operation => operation.Source.Length == 0 && operation.Content is null or { Files: [] }))
-                IgnoreUntouchedContent(before, after);
+            var otherChanges = renames.Select(rename => $"rename {rename.Source} to {rename.Destination}").Concat(services);
+            var text = FileChangeFormatter.Format(files, otherChanges, step.Redactor.MaskText);
             return new(text, before, after) { Fingerprint = FileChangeFormatter.ComputeFingerprint(files) };
         }
         catch (PreviewException error) when (error.IsInaccessible)
@@ -94,17 +94,10 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
         if (after.Kind != HostFileKind.File)
             return (path, previous, after);
         var origin = before.Values.FirstOrDefault(file => file.Inode == after.Inode, previous);
-        return (path, previous, after with { LostExtras = (previous.Extras | origin.Extras) & ~after.Extras });
-    }
-
-    private static void IgnoreUntouchedContent(Dictionary<string, HostFile> before, Dictionary<string, HostFile> after)
-    {
-        foreach (var (path, file) in before.Where(entry => entry.Value.Kind == HostFileKind.File).ToList())
+        return (path, previous, after with
         {
-            if (file.Stamp != after[path].Stamp)
-                continue;
-            before[path] = file with { Digest = null };
-            after[path] = after[path] with { Digest = null };
-        }
+            LostExtras = (previous.Extras | origin.Extras) & ~after.Extras,
+            IsSplitFromLinks = previous is { Kind: HostFileKind.File, LinkCount: > 1 } && previous.Inode != after.Inode,
+        });
     }
 }
