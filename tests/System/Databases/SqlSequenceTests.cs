@@ -1,3 +1,5 @@
+using Cavra.Actors.Testing;
+
 namespace Cavra.Actors.SystemTests.Databases;
 
 /// <summary>
@@ -8,7 +10,7 @@ namespace Cavra.Actors.SystemTests.Databases;
 public sealed class SqlSequenceTests(DatabaseInstallationFixture fixture, ITestOutputHelper output)
 {
     private static readonly string[] Schemas = ["plain", "managed"];
-    private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly Poller Writer = new(TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(50));
 
     private int _writes;
 
@@ -61,9 +63,11 @@ public sealed class SqlSequenceTests(DatabaseInstallationFixture fixture, ITestO
         var both = Task.WhenAll(native, managed);
         // Capturing rows fails if they never stop changing, so there the shared balance changes only between steps.
         var account = sequence.Mode == SqlRollbackMode.Automatic ? 3 : 1;
-        using var timer = new PeriodicTimer(WriteInterval);
-        while (!both.IsCompleted && await timer.WaitForNextTickAsync())
+        await Writer.UntilAsync(async () =>
+        {
             await WriteAsync(target, account);
+            return both.IsCompleted;
+        });
 
         var run = await managed;
         var description = $"CAVRA_SQL_SEQUENCES=1:{seed}\n{sequence.ToYaml()}\n{run.Summary}";
