@@ -71,7 +71,7 @@ internal static class PostgresStatementInspector
         try
         {
             var tables = await session.QueryAsync(new(RowSecuritySql, []), cancellationToken);
-            return tables.Count == 0 ? null : $"Warning: row-level security may hide rows of {string.Join(", ", tables)} from this user.";
+            return tables.Count == 0 ? null : PostgresSession.FormatRowSecurityWarning(tables);
         }
         catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {

@@ -38,6 +38,7 @@ internal static class SqlErrorReporter
         { SqlState: "55P03" } or MySqlException { Number: 1205 } => "a lock timeout",
         { SqlState: "42501" } or MySqlException { Number: 1044 or 1142 or 1143 or 1227 } => "a missing privilege",
         { SqlState: "25006" } => "a write in a read-only transaction. To run the SQL as a change, give it a rollback or say why it has none",
+        { SqlState: "42701" or "42710" or "42P06" or "42P07" } or MySqlException { Number: 1050 or 1060 or 1061 } => "a name that already exists",
         { SqlState: ['4', '2', ..] } => "a syntax error or an unknown name",
         { SqlState: ['2', '3', ..] } => "a constraint violation",
         { SqlState: ['2', '2', ..] } => "an invalid value",

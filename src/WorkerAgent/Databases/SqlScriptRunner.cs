@@ -89,7 +89,7 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
             }
 
             var skipped = await session.CompleteStatementAsync(cancellationToken);
-            if (skipped is not null && _hasOneAction)
+            if (skipped is not null && (_hasOneAction || SqlStatementAnalyzer.AreMaintenance(statements.Select(each => each.Text))))
                 return CreateFailure(skipped) with { IsUnchanged = true };
             // A failure would discard the changes of the other statements.
             if (skipped is not null)

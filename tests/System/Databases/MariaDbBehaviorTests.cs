@@ -83,6 +83,21 @@ public sealed class MariaDbBehaviorTests(DatabaseInstallationFixture fixture) : 
         (await ReadBalancesAsync()).ShouldBe("1234567890123456789,100");
     }
 
+    [Theory]
+    [InlineData("sql: 'UPDATE sums SET total = total + {{inputs.amount}}'")]
+    [InlineData("connector: sql, command: ['URL', 'UPDATE sums SET total = total + ?', '{{inputs.amount}}']")]
+    public async Task NumberInput_LongerThanADotNetDecimal_KeepsEveryDigit(string step)
+    {
+        await _target.QueryAsync("CREATE OR REPLACE TABLE sums (total decimal(38, 18)); INSERT INTO sums VALUES (1)");
+
+        await _target.RunAsync($$"""
+            inputs: [{name: amount, type: number, default: '1234567890.123456789012345678'}]
+            steps: [{name: Change, {{step.Replace("URL", _target.Url.Replace("//", "//app@"))}}}]
+            """);
+
+        (await _target.QueryAsync("SELECT concat(total) FROM sums")).ShouldBe("1234567891.123456789012345678");
+    }
+
     [Fact]
     public async Task Reads_InOneScript_ShareTheirSession()
     {

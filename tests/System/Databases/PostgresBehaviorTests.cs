@@ -37,6 +37,7 @@ public sealed class PostgresBehaviorTests(DatabaseInstallationFixture fixture) :
     [InlineData("UPDATE team.items SET n = 0 WHERE id = 3", "^failed: not_run")]
     [InlineData("VACUUM ANALYZE orders", "^failed: .*skipped")]
     [InlineData("ANALYZE orders", "^failed: .*skipped")]
+    [InlineData("ANALYZE team.items; ANALYZE orders", "^failed: .*skipped")]
     public async Task Step_DoesNothing_FailsWithoutRollback(string sql, string expected)
     {
         (await _target.RunStepAsync(sql, Rollback, "expect: {stdout_matches: ^1 row|done}")).Summary.ShouldMatch(expected);
@@ -159,6 +160,9 @@ public sealed class PostgresBehaviorTests(DatabaseInstallationFixture fixture) :
             $"{run.View["outputs"]!["1"]}".ShouldMatch(Warning);
             (await fixture.RunAsync("run", "result", $"{run.Id}", "--step", "1")).ShouldMatch(Warning);
         }
+
+        var url = _target.Url.Replace("//", "//writer@");
+        $"{(await _target.RunAsync($"steps: [{{name: Change, connector: sql, command: ['{url}', '{Change}']}}]")).View["outputs"]}".ShouldMatch(Warning);
     }
 
     [Theory]

@@ -36,6 +36,24 @@ public static partial class SqlParameterTypes
         return statement with { Text = text };
     }
 
+    /// <summary>Casts numbers that are too long for the driver. It sends them as text, with which the server would calculate in floating point.</summary>
+    public static SqlStatement AddMySqlCasts(SqlStatement statement, int maxLength)
+    {
+        if (statement.Types.IsEmpty)
+            return statement;
+        var text = new StringBuilder(statement.Text);
+        foreach (var (index, end) in FindPlaceholderEnds(statement.Text, isPostgres: false).Take(statement.Types.Length).Index().Reverse())
+        {
+            var value = statement.Values[index];
+            if (statement.Types[index] == InputType.String || value.Length <= maxLength || value.AsSpan().ContainsAny('e', 'E'))
+                continue;
+            var scale = value.Split('.') is [_, var fraction] ? fraction.Length : 0;
+            text.Insert(end, FormattableString.Invariant($" AS DECIMAL(65, {scale}))")).Insert(end - 1, "CAST(");
+        }
+
+        return statement with { Text = text.ToString() };
+    }
+
     internal static bool HasMarkers(PlannedStep step) =>
         new[] { step.Command, step.Rollback?.Command, step.Preview?.Command }.Any(command => command?.Argv.Any(HasMarkers) == true);
 

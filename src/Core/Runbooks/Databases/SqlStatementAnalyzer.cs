@@ -34,6 +34,10 @@ public static class SqlStatementAnalyzer
         return words.Zip(words.Skip(1)).Any(pair => pair is (";", "set") or ("set_config", "("));
     }
 
+    /// <summary>Returns whether the statements only maintain PostgreSQL tables, so that a failure discards no other work.</summary>
+    public static bool AreMaintenance(IEnumerable<string> statements) =>
+        statements.All(sql => ListWords(sql, isPostgres: true) is ["vacuum" or "analyze" or "analyse" or "cluster" or "set", ..]);
+
     /// <summary>Returns a statement's tokens in lowercase. Strings and quoted names are empty.</summary>
     public static string[] ListWords(string sql, bool isPostgres) =>
     [

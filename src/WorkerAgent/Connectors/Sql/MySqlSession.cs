@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using MySqlConnector;
 
@@ -47,7 +48,7 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
     {
         _hasPrintedWarnings = false;
 #pragma warning disable CA2100 // The text is the runbook's own: a template in it is refused when the runbook is stored.
-        var command = new MySqlCommand(statement.Text, TypedConnection);
+        var command = new MySqlCommand(SqlParameterTypes.AddMySqlCasts(statement, MaxDecimalDigits).Text, TypedConnection);
 #pragma warning restore CA2100
         foreach (var (index, value) in statement.Values.Index())
             command.Parameters.Add(CreateParameter(value, statement.Types.ElementAtOrDefault(index)));
@@ -153,7 +154,7 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
         _ when text.Length == 0 => new() { Value = DBNull.Value },
         InputType.Boolean when bool.TryParse(text, out var flag) => new() { Value = flag },
         _ when long.TryParse(text, CultureInfo.InvariantCulture, out var integer) => new() { Value = integer },
-        _ when text.Length > MaxDecimalDigits => new() { Value = text, MySqlDbType = MySqlDbType.NewDecimal },
+        _ when text.Length > MaxDecimalDigits => new() { Value = text },
         _ when decimal.TryParse(text, CultureInfo.InvariantCulture, out var exact) => new() { Value = exact },
         _ when double.TryParse(text, CultureInfo.InvariantCulture, out var approximate) => new() { Value = approximate },
         _ => new() { Value = text },

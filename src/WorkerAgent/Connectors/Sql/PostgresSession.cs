@@ -24,6 +24,13 @@ internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? con
     private const string TightenSettingSql =
         "SELECT set_config(name, $1, false) FROM pg_settings WHERE name = $2 AND setting::int NOT BETWEEN 1 AND $1::int AND pg_backend_pid() = $3";
 
+    private const string RowSecuritySql = """
+        SELECT c.oid::regclass::text FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace, string_to_array($1, chr(10)) names
+        WHERE CASE WHEN relrowsecurity AND (nspname || '.' || relname = ANY (names) OR (relname = ANY (names) AND pg_table_is_visible(c.oid)))
+            THEN pg_catalog.row_security_active(c.oid) END
+        ORDER BY 1 LIMIT 10
+        """;
+
     private static readonly FrozenDictionary<TlsMode, SslMode> SslModes = new Dictionary<TlsMode, SslMode>
     {
         [TlsMode.Disable] = SslMode.Disable,
@@ -91,6 +98,26 @@ internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? con
         catch (Exception error) when (error is NpgsqlException or OperationCanceledException)
         {
             // A pooler's admin console and statement mode reject transactions.
+        }
+    }
+
+    internal static string FormatRowSecurityWarning(IEnumerable<string> tables) =>
+        $"Warning: row-level security may hide rows of {string.Join(", ", tables)} from this user.";
+
+    /// <inheritdoc/>
+    internal override async Task PrintRowSecurityWarningAsync(CancellationToken cancellationToken)
+    {
+        var names = call.Statements.Select(statement => statement.Text)
+            .Where(text => SqlStatementAnalyzer.ListWords(text, isPostgres: true).Any(word => word is "from" or "update" or "merge" or "table"))
+            .SelectMany(text => SqlStatementAnalyzer.ListNames(text, isPostgres: true)).ToList();
+        try
+        {
+            if (names.Count > 0 && await QueryAsync(new(RowSecuritySql, [string.Join('\n', names)]), cancellationToken) is [_, ..] tables)
+                WriteNotice(FormatRowSecurityWarning(tables));
+        }
+        catch (PostgresException error) when (IsOpen && !IsTimeout(error))
+        {
+            // Servers that only speak PostgreSQL's protocol lack its catalogs.
         }
     }
 

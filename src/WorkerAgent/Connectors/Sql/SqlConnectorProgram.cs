@@ -48,6 +48,7 @@ internal sealed class SqlConnectorProgram
         try
         {
             await _session.OpenAsync(_cancellation.RemainingTime, _cancellation.Token);
+            await _session.PrintRowSecurityWarningAsync(_cancellation.Token);
             if (_call.InTransaction)
                 await _session.BeginTransactionAsync(_cancellation.Token);
             foreach (var statement in _call.Statements)
@@ -60,7 +61,7 @@ internal sealed class SqlConnectorProgram
                 if (await _session.CompleteStatementAsync(_cancellation.Token) is not { } skipped)
                     continue;
                 await Console.Error.WriteLineAsync(skipped);
-                if (HasOneAction)
+                if (HasOneAction || SqlStatementAnalyzer.AreMaintenance(_call.Statements.Select(each => each.Text)))
                     return RemoteClientConnector.ExitFailure + (int)RemainingChanges.None;
             }
 

@@ -133,6 +133,9 @@ internal abstract class SqlSession(DbConnection connection, SqlProgress progress
     /// <summary>Prints the warnings of a successful statement that returned rows, for servers that do not send them automatically.</summary>
     internal virtual Task PrintWarningsAsync() => Task.CompletedTask;
 
+    /// <summary>Warns if policies hide rows of a table that the step names. Call it before the first statement.</summary>
+    internal virtual Task PrintRowSecurityWarningAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     internal abstract ColumnKind GetColumnKind(DbDataReader reader, int column);
 
     /// <summary>Returns a non-null value in the server's text format. Booleans are <c>True</c> or <c>False</c>.</summary>

@@ -22,7 +22,21 @@ internal static class GeneratedValueMasker
 
     /// <summary>Returns whether the change writes times that are rounded, so that two executions in a row could get the same one.</summary>
     internal static bool HasRoundedTimes(IEnumerable<TableChange> changes) =>
-        ListNewCells(changes).Any(cell => cell.Definition.IsTime && (cell.Definition.Type.AsSpan().ContainsAny('0', '1', '2') || IsTruncated(cell)));
+        ListNewCells(changes).Any(cell => cell.Definition.IsTime ? IsRounded(cell) : QuotesClock(cell));
+
+    private static bool IsRounded(Cell cell) => cell.Definition.Type.AsSpan().ContainsAny('0', '1', '2') || IsTruncated(cell);
+
+    /// <summary>Returns whether a text or number contains the clock's second, as <c>:MM:SS</c> or as Unix time.</summary>
+    private static bool QuotesClock(Cell cell)
+    {
+        if (cell.IsInsertedIndirectly)
+            return false;
+        var start = new DateTimeOffset(cell.Change.Clock.Start, TimeSpan.Zero);
+        var zone = TimeSpan.FromTicks(cell.Change.Clock.ZoneOffset);
+        return new[] { start, start.AddSeconds(1) }
+            .SelectMany(time => new FormattableString[] { $":{time + zone:mm:ss}", $"{time.ToUnixTimeSeconds()}" })
+            .Any(text => cell.Value.Contains(FormattableString.Invariant(text), StringComparison.Ordinal));
+    }
 
     /// <summary>Returns whether a time could be the clock's, truncated to seconds and moved by whole minutes.</summary>
     private static bool IsTruncated(Cell cell)

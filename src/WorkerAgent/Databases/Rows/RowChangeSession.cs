@@ -50,7 +50,7 @@ internal sealed class RowChangeSession(
         }
 
         throw new RowChangeException(
-            "the change has a different effect each time, so it cannot be previewed. It uses random values, or its rows keep changing");
+            "the change has a different effect each time, so it cannot be previewed. It uses random values, writes the time as text or a number, or its rows keep changing");
     }
 
     /// <summary>Runs the statements and their undo, and rolls both back. Throws if the undo does not restore the rows.</summary>
@@ -59,6 +59,8 @@ internal sealed class RowChangeSession(
         var saved = new SavedRows(await capture.RunAsync(statements), new());
         if (saved.Serialize().Length > SavedObject.MaxBytes)
             throw RowChangeException.ForTooManyBytes();
+        if (saved.Changes.FirstOrDefault(change => change.HasUncertainInserts) is { } uncertain)
+            throw RowChangeException.ForTriggerRows(uncertain.Table);
         try
         {
             var undo = await new RowUndoer(capture, saved, isRehearsal: true).UndoAsync();

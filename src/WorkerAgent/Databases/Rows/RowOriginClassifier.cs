@@ -23,17 +23,30 @@ internal static class RowOriginClassifier
         var reach = new Dictionary<string, List<string>>();
         foreach (var name in statements.SelectMany(statement => statement.Targets).Select(table => table.Name).Distinct())
             reach[name] = await connection.QueryColumnAsync(ReachedTablesSql, name);
-        return IncludeCascades(changes.ConvertAll(change =>
+        var classified = new List<TableChange>();
+        foreach (var change in changes)
         {
             var table = change.Table;
             var writers = statements.FindAll(statement => statement.Targets.Exists(target => reach[target.Name].Contains(table.Name)));
+            var returned = keys.FindAll(key => key.Table.Root == table.Root);
             if (writers.Count == 0)
-                return MarkDerived(change, _ => true) with { IsIndirect = true };
-            if (!writers.TrueForAll(statement => ReturnsComparableKeys(statement, table)))
-                return change;
-            var returned = keys.Where(key => key.Table.Root == table.Root).Select(key => key.Table.FormatKey(key.Row)).ToHashSet();
-            return MarkDerived(change, row => !row.Sides.Any(side => returned.Contains(table.FormatKey(side))));
-        }));
+            {
+                classified.Add(MarkDerived(change, _ => true) with { IsIndirect = true });
+            }
+            else if (writers.TrueForAll(statement => ReturnsComparableKeys(statement, table)))
+            {
+                var direct = returned.Select(key => key.Table.FormatKey(key.Row)).ToHashSet();
+                classified.Add(MarkDerived(change, row => !row.Sides.Any(side => direct.Contains(table.FormatKey(side)))));
+            }
+            else
+            {
+                var reached = writers.SelectMany(statement => statement.Targets).SelectMany(target => reach[target.Name]).ToHashSet();
+                var isUncertain = change.Inserted > 0 && await MayHaveTriggerInsertsAsync(connection, changes, table, writers, returned.Count, reached);
+                classified.Add(change with { HasUncertainInserts = isUncertain });
+            }
+        }
+
+        return IncludeCascades(classified);
     }
 
     /// <summary>Classifies a record of an earlier release, which did not save the origin of its rows.</summary>
@@ -58,6 +71,26 @@ internal static class RowOriginClassifier
         from pair in ListLostValues(parent, key.ParentColumns).Join(
             ListLostValues(child, key.Columns), lost => lost.Value, lost => lost.Value, (first, second) => (first.Row, second.Row))
         select pair;
+
+    /// <summary>Looks for signs that the statements did not insert all of a table's new rows. Their keys cannot show that.</summary>
+    /// <param name="returnedCount">The number of the table's rows that the statements reported.</param>
+    /// <param name="reached">The tables that the statements can change themselves.</param>
+    private static async Task<bool> MayHaveTriggerInsertsAsync(
+        RowConnection connection, List<TableChange> changes, RowTable table, List<RowStatement> writers, int returnedCount, HashSet<string> reached)
+    {
+        if (writers.TrueForAll(statement => statement.ReturnsKeys && statement.Targets[0].Root == table.Root))
+        {
+            // A row that moves to another partition is also deleted.
+            var partitions = changes.FindAll(change => change.Table.Root == table.Root);
+            return partitions.Sum(change => change.Inserted + change.Updated) > returnedCount;
+        }
+
+        // A view's trigger that updates or deletes rows may also write to a log that the view reads.
+        var isNamed = writers.Exists(statement => statement.Targets.Exists(target => target.Root == table.Root));
+        if (!isNamed && changes.Exists(change => reached.Contains(change.Table.Name) && change.Inserted < change.Rows.Count))
+            return true;
+        return (await TriggerCatalog.ReadAsync(connection, changes)).MayInsertInto(table.Root);
+    }
 
     private static IEnumerable<(RowChange Row, string Value)> ListLostValues(TableChange change, string[] names)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Npgsql;
 
@@ -18,13 +19,15 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         var plan = await transaction.Writer.QueryColumnAsync($"EXPLAIN (VERBOSE, COSTS OFF, FORMAT JSON)\n{statement.Text}", statement.Values);
         var queries = JsonNode.Parse(plan[0], documentOptions: new() { MaxDepth = 1000 })!.AsArray();
         var writes = queries.OfType<JsonObject>().SelectMany(query => ListWrites(query["Plan"]!)).ToList();
+        if (queries.Count > 1)
+            writes = OmitRuleActions(writes, statement.Text);
         if (writes.Count == 0)
             throw new RowChangeException("only INSERT, UPDATE, DELETE and MERGE can be previewed and undone");
         var targets = new List<RowTable>();
         foreach (var write in writes)
             targets.Add(await transaction.Tables.ReadAsync($"{ReadName(write, "Schema")}.{ReadName(write, "Relation Name")}"));
 
-        if (writes is not [var only] || only != queries[0]!["Plan"])
+        if (queries.Count > 1 || writes is not [var only] || only != queries[0]!["Plan"])
             return new(statement, targets);
         var wrapped = statement with { Text = Wrap(statement.Text, only, targets[0]) };
         return await IsValidAsync(transaction.Writer, wrapped) ? new(wrapped, targets, ReturnsKeys: true) : new(statement, targets);
@@ -48,6 +51,18 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         {
             throw RowChangeException.ForTooManyRows();
         }
+    }
+
+    /// <summary>A rule's actions are planned as further queries. Their rows count as a trigger's, so that an undo keeps them.</summary>
+    private static List<JsonNode> OmitRuleActions(List<JsonNode> writes, string text)
+    {
+        if (writes.Count <= 1)
+            return writes;
+        var names = SqlStatementAnalyzer.ListNames(text, isPostgres: true).Select(name => name.Split('.')[^1]).ToHashSet(StringComparer.Ordinal);
+        var named = writes.FindAll(write => names.Contains((string)write["Relation Name"]!));
+        if (named.Count != 1)
+            throw new RowChangeException("rules turn the statement into several changes, so Cavra cannot tell which of them to undo");
+        return named;
     }
 
     private static string Wrap(string text, JsonNode write, RowTable table)

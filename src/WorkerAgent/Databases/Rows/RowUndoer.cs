@@ -89,12 +89,26 @@ internal sealed class RowUndoer(RowCapture capture, SavedRows saved, bool isRehe
         await ClassifyAsync(tables);
         foreach (var table in tables.Where(table => _exemptions.RepairedTables.Contains(table.Root)))
         {
-            if (_plan.ListEdits(table).Exists(row => row is { IsDerived: true, IsOverwriting: true, New: not null }))
+            if (!_plan.ListEdits(table).Exists(row => row is { IsDerived: true, IsOverwriting: true, New: not null }))
+                _repairing.Add(table.Root);
+            else if (!HaveTriggersRenewedTimes(table, await capture.ListChangesAsync()))
                 throw RowChangeException.ForComputedValues(table);
-            _repairing.Add(table.Root);
         }
 
         await RepairAsync();
+    }
+
+    /// <summary>
+    /// Returns whether the rehearsal repaired only times that triggers have now set again, such as <c>updated_at</c>. It could not see that,
+    /// because <c>now()</c> stays the same within its transaction.
+    /// </summary>
+    private bool HaveTriggersRenewedTimes(RowTable table, List<TableChange> effects)
+    {
+        if (saved.Exemptions.FindRepairedTimes(table) is not { } columns)
+            return false;
+        var renewed = TableChange.ListRows(effects, table).Where(row => row.IsUpdate && columns.TrueForAll(row.HasChanged));
+        var renewedIds = renewed.Select(row => row.OldId).ToHashSet();
+        return _plan.ListEdits(table).Where(row => row.IsDerived).All(row => row.IsUpdate && renewedIds.Contains(row.OldId));
     }
 
     private async Task ClassifyAsync(List<RowTable> tables)

@@ -8,7 +8,7 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 /// <param name="IsOriginal">Whether all rows are as they were before the change.</param>
 internal sealed record TableMatch(TableChange Edits, TableChange Conflicts, bool IsOriginal)
 {
-    /// <summary>Whether the undo writes none of the rows itself.</summary>
+    /// <summary>Whether the undo writes none of the rows itself, or only their times.</summary>
     internal required bool IsLeftToTriggers { get; init; }
 
     /// <summary>The locations of the rows that match either side of the change.</summary>
@@ -54,7 +54,7 @@ internal static class SavedRowMatcher
                 new(table, [.. conflicts]),
                 ComputeHash(current.Select(version => version.Values), columns) == saved.OriginalHashes.GetValueOrDefault(table.Name))
             {
-                IsLeftToTriggers = change.Rows.All(row => row.IsDerived) && !saved.Exemptions.RepairedTables.Contains(table.Root),
+                IsLeftToTriggers = IsLeftToTriggers(change, saved.Exemptions),
                 FoundIds = current.ConvertAll(version => version.Id),
             });
         }
@@ -67,6 +67,12 @@ internal static class SavedRowMatcher
     {
         var hasRestoredRows = matches.Exists(match => !match.IsLeftToTriggers);
         return matches.TrueForAll(match => match.IsOriginal || (hasRestoredRows && match.IsLeftToTriggers));
+    }
+
+    private static bool IsLeftToTriggers(TableChange change, UndoExemptions exemptions)
+    {
+        var repairsOnlyTimes = change.Rows.All(row => row.IsUpdate) && exemptions.FindRepairedTimes(change.Table) is not null;
+        return change.Rows.All(row => row.IsDerived) && (repairsOnlyTimes || !exemptions.RepairedTables.Contains(change.Table.Root));
     }
 
     private static void CheckDefinition(RowTable table, RowTable saved)

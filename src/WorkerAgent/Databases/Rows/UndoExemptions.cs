@@ -24,6 +24,15 @@ internal sealed record UndoExemptions
     internal int[] ListRestoredColumns(RowTable table) =>
         [.. table.Positions.Where(column => !table.Columns[column].IsComputed && !TriggerColumns.Contains(FormatColumn(table, column)))];
 
+    /// <summary>Returns the columns that the rehearsal repaired, or null unless all of them are times.</summary>
+    internal List<int>? FindRepairedTimes(RowTable table)
+    {
+        if (RepairedColumns is null)
+            return null;
+        var columns = table.Positions.Where(column => RepairedColumns.Contains(FormatColumn(table, column))).ToList();
+        return columns.TrueForAll(column => table.Columns[column].IsTime) ? columns : null;
+    }
+
     internal UndoExemptions Copy() => new()
     {
         HistoryTables = [.. HistoryTables],

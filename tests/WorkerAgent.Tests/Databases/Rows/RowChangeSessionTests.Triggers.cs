@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Databases.Rows;
@@ -9,6 +10,10 @@ public sealed partial class RowChangeSessionTests
     private const string Always = "INSERT OR UPDATE OR DELETE";
     private const string Totals = "CREATE TABLE totals (id int PRIMARY KEY, total int, note text); INSERT INTO totals VALUES (1, 30);";
     private const string KeylessTotals = "CREATE TABLE totals AS SELECT 30 AS total;";
+    private const string StampedTotals = Totals + "ALTER TABLE totals ADD updated_at timestamptz;";
+    private const string StampTrigger = "CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.updated_at = now(); RETURN NEW; END $$;"
+        + "CREATE TRIGGER stamp BEFORE UPDATE ON totals FOR EACH ROW EXECUTE FUNCTION stamp()";
+
     private const string Add = "UPDATE totals SET total = total + coalesce(NEW.amount, 0) - coalesce(OLD.amount, 0)";
     private const string Audit = "CREATE TABLE audit (id serial PRIMARY KEY, entry text, up int);";
     private const string CascadingAudit = Audit + "ALTER TABLE audit ADD FOREIGN KEY (up) REFERENCES orders ON DELETE CASCADE;";
@@ -26,6 +31,9 @@ public sealed partial class RowChangeSessionTests
     [Theory]
     [InlineData(Totals, Always, Add, Delete, LaterInsert, "1030")]
     [InlineData(Totals, Always, Add, Insert, LaterInsert, "1030")]
+    [InlineData(StampedTotals, Always, Add + ", updated_at = now()", Delete, LaterInsert, "1030")]
+    [InlineData(StampedTotals + StampTrigger, Always, Add, Delete, LaterInsert, "1030")]
+    [InlineData(StampedTotals + StampTrigger, Always, Add, Insert, LaterInsert, "1030")]
     [InlineData(KeylessTotals, Always, Add, Delete, LaterInsert, "1030")]
     [InlineData(Totals, Always, "UPDATE totals SET total = total + 1", Pay, LaterInsert, "33")]
     [InlineData(Totals + "UPDATE totals SET total = 20;", Always, "UPDATE totals SET total = (SELECT max(amount) FROM orders)",
@@ -66,6 +74,7 @@ public sealed partial class RowChangeSessionTests
     [Theory]
     [InlineData(Audit, "UPDATE OR DELETE", Log, Delete, "DELETE")]
     [InlineData(Audit, "INSERT", Log, Insert, "INSERT")]
+    [InlineData(Audit + "CREATE RULE log AS ON DELETE TO orders DO ALSO INSERT INTO audit (entry) VALUES ('rule')", Always, "NULL", Delete, "rule")]
     [InlineData(Audit, Always, "UPDATE audit SET up = 0;" + Log, Pay, "UPDATE UPDATE")]
     [InlineData(CascadingAudit + "INSERT INTO audit (entry, up) VALUES ('old', 2);", Always, Log, Delete, "old DELETE INSERT")]
     public async Task AuditTrigger_Undo_KeepsEveryAuditRow(string setup, string events, string body, string sql, string entries)
@@ -89,6 +98,29 @@ public sealed partial class RowChangeSessionTests
 
         (await Should.ThrowAsync<RowChangeException>(() => PreviewAsync(Insert))).Message.ShouldContain(reason);
     }
+
+    [Theory]
+    [InlineData("CREATE TABLE audit (entry text, up int)", Pay, "INSERT INTO audit VALUES ('manual')")]
+    [InlineData(Audit, "WITH paid AS (" + Pay + ") INSERT INTO audit (entry) VALUES ('manual')")]
+    [InlineData(Audit + """
+        CREATE VIEW shown AS SELECT *, (SELECT count(*) FROM audit) FROM orders;
+        CREATE FUNCTION g() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE orders SET amount = NEW.amount; RETURN NEW; END $$;
+        CREATE TRIGGER g INSTEAD OF UPDATE ON shown FOR EACH ROW EXECUTE FUNCTION g()
+        """, "UPDATE shown SET amount = 1 WHERE id = 1")]
+    public async Task AuditRowsCannotBeToldFromTheStatementsOwn_Rehearsal_IsRefused(string setup, params string[] statements)
+    {
+        await CreateTriggerAsync(setup, "UPDATE", Log);
+
+        var error = await Should.ThrowAsync<RowChangeException>(() => _session.RehearseAsync([.. statements.Select(sql => new SqlStatement(sql, []))]));
+
+        error.Message.ShouldContain("added to public.audit");
+    }
+
+    [Theory]
+    [InlineData("status = 'fixed at ' || now()::timestamp(0)")]
+    [InlineData("amount = extract(epoch FROM now())")]
+    public async Task ClockInAnotherType_Preview_IsRefusedInsteadOfPausingLater(string assignment) =>
+        (await Should.ThrowAsync<RowChangeException>(() => PreviewAsync($"UPDATE orders SET {assignment}"))).Message.ShouldContain("different effect");
 
     [Theory]
     [InlineData(Totals, "INSERT", Add, Insert, LaterInsert, "computes in public.totals")]
