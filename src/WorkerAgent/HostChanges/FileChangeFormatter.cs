@@ -82,6 +82,8 @@ internal static class FileChangeFormatter
         var isFile = after.Kind == HostFileKind.File;
         if (wasFile == isFile && (!isFile || (before.Digest == after.Digest && (after.Digest is not null || before.Stamp == after.Stamp))))
             return "";
+        if (before.IsBusy)
+            return "  content not shown: a service may still write to the file. Its last version is kept\n";
         if (before.IsPrivate || after.IsPrivate || GetContent(before) is not { } oldBytes || GetContent(after) is not { } newBytes)
             return "  content not shown: the file is private, or larger than 256 KiB\n";
         if (!IsText(oldBytes) || !IsText(newBytes))

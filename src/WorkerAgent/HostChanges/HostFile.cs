@@ -46,6 +46,9 @@ internal sealed record HostFile(HostFileKind Kind)
     /// <summary>Null if the file is private or too large to show.</summary>
     internal byte[]? Content { get; init; }
 
+    /// <summary>Whether a service keeps writing to the file, so that nobody could approve one version of its content.</summary>
+    internal bool IsBusy { get; init; }
+
     /// <summary>A checksum of the ACLs and extended attributes.</summary>
     internal string Attributes { get; init; } = "";
 

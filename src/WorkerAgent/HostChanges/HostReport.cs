@@ -60,6 +60,7 @@ internal sealed partial class HostReport
             User = ReadIdentity(fields[3], names[0]),
             Group = ReadIdentity(fields[4], names[^1]),
             Content = file.Kind == HostFileKind.File ? _contents.GetValueOrDefault(fields[5]) : null,
+            IsBusy = _lines["busy"].Any(line => line[0] == fields[0]),
             Attributes = fields[6],
             Stamp = fields[7],
             LinkCount = (int)ParseNumber(fields[8]),
@@ -74,7 +75,7 @@ internal sealed partial class HostReport
     private FileExtras ReadExtra(string tag, string path, FileExtras extra) => _lines[tag].Any(line => line[0] == path) ? extra : FileExtras.None;
 
     [GeneratedRegex("""
-        ^( end | last | unchanged | reverted | (error|note|acl|capabilities|attributes|uncertain)\t.+
+        ^( end | last | unchanged | reverted | (error|note|warning|acl|capabilities|attributes|uncertain|busy)\t.+
         | device\t[^\t]+\t[0-9]+ | space\t[^\t]+(\t[0-9]{1,18}){2} | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
         | (remove|create|rename)(\t[^\t]+){2} | (service|refusal)(\t[^\t]+){3} | conflict(\t[^\t]+){7}
         | host\t[0-9]{1,10}\t[0-7]{1,4}\t[^\t]*\t[a-z]+ | group\t[^\t]+\t[0-9]{1,10} | user\t[^\t]+(\t[0-9]{1,10}){2}\t[0-9\ ]*

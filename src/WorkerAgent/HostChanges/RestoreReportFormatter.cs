@@ -41,6 +41,7 @@ internal static class RestoreReportFormatter
             .Concat(report.GetLines("remove").Select(line => $"delete the link {line[0]}"))
             .Concat(report.GetLines("create").Select(line => $"create the link {line[0]}"))
             .Concat(report.GetLines("service").Select(line => $"{(line is [_, "inactive", not "stop"] ? "start" : line[2])} service {line[0]}"));
-        return FileChangeFormatter.Format(files, services, mask);
+        var warnings = report.GetLines("warning").Select(line => $"Warning: {line[0]}.\n").Distinct(StringComparer.Ordinal);
+        return string.Concat(warnings) + FileChangeFormatter.Format(files, services, mask);
     }
 }

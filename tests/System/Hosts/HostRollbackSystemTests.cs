@@ -129,6 +129,41 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
     }
 
     [Fact]
+    public async Task Undo_RotatedLogGrowsAfterThePreview_RestoresItAndKeepsTheNewerOne()
+    {
+        await _site.RunOnWebAsync("echo old >/srv/queue.log");
+        var run = await _site.StartAsync("""
+            hosts: web-1
+            become: root
+            steps: [{command: "mv /srv/queue.log /srv/queue.log.1; systemctl restart queue", rollback: auto}]
+            """);
+        await _site.ApproveAsync(run, "completed");
+        await _site.RunOnWebAsync("echo first >/srv/queue.log");
+        var undo = await _site.UndoAsync(run);
+        await _site.WaitForAsync(undo, "waiting_for_approval");
+        await _site.RunOnWebAsync("echo second >>/srv/queue.log");
+
+        await _site.ApproveAsync(undo, "completed");
+
+        (await _site.RunOnWebAsync($"cat /srv/queue.log /var/lib/cavra-saved/kept-{run}-*/*/queue.log")).ShouldBe("old\nfirst\nsecond");
+    }
+
+    [Fact]
+    public async Task Undo_StartedServiceIsNowNeeded_SaysThatItStays()
+    {
+        await _site.RunOnWebAsync("systemctl stop queue");
+        var run = await _site.StartAsync("{hosts: web-1, become: root, steps: [{command: systemctl start queue, rollback: auto}]}");
+        await _site.ApproveAsync(run, "completed");
+        await _site.RunOnWebAsync("systemctl start consumer");
+
+        var undo = await _site.UndoAsync(run);
+        await _site.ApproveAsync(undo, "completed");
+
+        (await _site.RunCliAsync("run", "logs", $"{undo}", "--step", "1")).ShouldMention("Warning: queue.service ... need it");
+        (await _site.RunOnWebAsync("systemctl is-active queue consumer")).ShouldBe("active\nactive");
+    }
+
+    [Fact]
     public async Task Undo_RestartAfterDrainSteps_WarnsFirstThatItSkipsThem()
     {
         var run = await _site.StartAsync("""

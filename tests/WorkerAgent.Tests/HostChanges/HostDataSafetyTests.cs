@@ -89,7 +89,7 @@ public sealed class HostDataSafetyTests(SandboxFixture sandbox, ChangeHostsFixtu
     {
         await using var rig = await StartAsync("true", FormatStep(command, "preview: auto"));
         await rig.RunAsync(1);
-        rig.Output.ShouldMention(preview.Replace("@", rig.Folder, StringComparison.Ordinal));
+        rig.Output.ReplaceLineEndings(" ").ShouldMention(preview.Replace("@", rig.Folder, StringComparison.Ordinal));
         await rig.ShellAsync("echo more >>a");
 
         var result = await rig.RunAsync(2);

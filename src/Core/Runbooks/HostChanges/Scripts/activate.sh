@@ -49,7 +49,7 @@ list_first_stop() {
 list_wanted_service() {
   local other
   case $3 in
-    leave) say note "$1: left as it is" ;;
+    leave) say_left_service note "$1" ;;
     stop) say note "$1: state restored (inactive, by stop)" ;;
     resume) systemctl start --no-block -- "$1"; say note "$1: left to systemd, which was already restarting it before the run" ;;
     *)

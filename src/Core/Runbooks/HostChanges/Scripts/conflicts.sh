@@ -174,6 +174,13 @@ is_plain_rename() {
   fi
 }
 
+# Succeeds for a file in conflict that will probably differ again before anyone has approved its undo.
+is_busy() {
+  if [ "$scope/$kind" != undo/file ] || ! contains "$conflict_paths" "$path"; then return 1; fi
+  case $path in /etc/*) ;; *) case $services in *"${tab}first$tab"*) return 0 ;; esac ;; esac
+  is_open_for_writing
+}
+
 say_change() {
   read_change || return 0
   if is_assumed; then
@@ -181,7 +188,7 @@ say_change() {
     say current "$path" "$saved_state" "$saved_stamp" "$saved_details"
   else
     describe "$path"
-    if is_file_in_use; then return; fi
+    if is_file_in_use; then say warning "$path stays as it is, because others have added to it"; return; fi
     if ! contains "$paths" "$path" && is_plain_rename; then return; fi
     say current "$path" "$state" "$stamp" "$details"
     if [ -e "$record.live" ] && [ "$holder" = "$path" ] && ! contains "$paths" "$path"; then
@@ -191,7 +198,7 @@ say_change() {
       say original "$path" "$saved_state" "$saved_stamp" "$saved_details"
     fi
     paths=$paths$newline$path
-    say_public_content "$path" "$state" "$details"
+    if is_busy; then say busy "$path"; else say_public_content "$path" "$state" "$details"; fi
   fi
   [ ! -e "$record.empty" ] || { [ ! -e "$record.link" ] || say_public_content "$record.link" "$saved_state" "$saved_details"; return; }
   say_public_content "$record.copy" "$saved_state" "$saved_details"

@@ -155,9 +155,14 @@ plan_services() {
   for_each plan_service "$actions"
 }
 
+# say_left_service TAG NAME
+say_left_service() {
+  say "$1" "$2 stays as it is, because the run did not start it or other units now need it"
+}
+
 say_service() {
   read_service_state "$1"
-  [ "${3-}" = leave ] || say service "$1" "$service_state" "${3:-start}"
+  if [ "${3-}" = leave ]; then say_left_service warning "$1"; else say service "$1" "$service_state" "${3:-start}"; fi
 }
 
 say_services() {
