@@ -93,6 +93,26 @@ public class LockTakeoverTests
     });
 
     [Fact]
+    public void Takeover_LostCommandConfirmedAsEnded_CancelFreesTheOtherLocks() => VirtualCluster.RunScenario(async c =>
+    {
+        var lost = await c.ConnectWorkerAsync();
+        lost.Script = _ => new(3000);
+        await c.StartSessionAsync(Plan(Step(1) with { Targets = ["host:a", "host:b"], TimeoutSeconds = 3600 }));
+        await c.AdvanceTimeAsync(10);
+        await lost.KillAsync();
+        await c.AdvanceTimeAsync(120);
+        await c.ConnectWorkerAsync("worker-b");
+        await StartWaitingAsync(c, Repair, 2);
+        await TakeOverAsync(c, isEndConfirmed: true);
+
+        await c.SendDirectiveAsync(DirectiveKind.Cancel);
+
+        await c.StartSessionAsync(Plan(Step(1) with { Targets = ["host:b"] }), 3);
+        await c.AdvanceTimeAsync(60);
+        (await c.GetViewAsync(3)).State.ShouldBe(SessionState.Completed);
+    });
+
+    [Fact]
     public void Takeover_HolderPausedAgain_IsOfferedAgain() => VirtualCluster.RunScenario(async c =>
     {
         var worker = await PauseHolderAsync(c);

@@ -87,6 +87,8 @@ internal static class LockTakeoverRules
             YieldedTargets = session.YieldedTargets.Union(targets),
             TakenOverBy = e.TakenOverBy,
             RollbackIfStoppedBy = null,
+            // Taking over after an unknown outcome needs a confirmation that the command has ended.
+            Orphans = e.Takeovers.Any(locks => locks.HasUnknownOutcome) ? [] : session.Orphans,
         };
     }
 

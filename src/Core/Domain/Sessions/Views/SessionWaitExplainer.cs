@@ -28,7 +28,7 @@ internal static class SessionWaitExplainer
             TenantId = session.Tenant,
             State = session.State,
             WaitingFor = DescribeWait(session, now, locks, isQueuedOnWorker) + silenceWarning
-                + string.Concat(lockHolders.Where(h => h.State == SessionState.Paused).Select(DescribePausedLockHolder)),
+                + string.Concat(lockHolders.Select(DescribeLockHolder)),
             QueuePosition = dispatch?.QueuePosition,
             NextTryAt = GetNextRetryTime(session),
             Workers = dispatch?.Workers ?? (isQueuedOnWorker ? [CreateFullWorkerFit(session)] : []),
@@ -36,8 +36,13 @@ internal static class SessionWaitExplainer
             Approvals = session.OpenApproval is { } open ? [open.Id] : [],
         };
 
-    private static string DescribePausedLockHolder(SessionView holder) =>
-        $"; run {holder.SessionId} is paused{FormatActorAndDetail(holder.StoppedBy, holder.Detail)}";
+    private static string DescribeLockHolder(SessionView holder) => holder.State switch
+    {
+        SessionState.Paused => $"; run {holder.SessionId} is paused{FormatActorAndDetail(holder.StoppedBy, holder.Detail)}",
+        SessionState.Completed or SessionState.Failed or SessionState.Cancelled =>
+            $"; run {holder.SessionId} has ended, but keeps its lock until its command has stopped or timed out",
+        _ => "",
+    };
 
     private static string FormatActorAndDetail(string? actor, string? detail) =>
         (actor is null ? "" : " by " + actor) + (detail is null ? "" : ": " + detail);
