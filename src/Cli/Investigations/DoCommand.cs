@@ -256,11 +256,13 @@ internal sealed class DoCommand
 
         await view.CloseAsync();
         var isOutputDamaged = view is RemoteCommandView commandView && commandView.WarnIfOutputAltered();
-        if (watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code)
-            return code;
-        if (watched.State != "completed")
+        var exitCode = watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0);
+        // An exit code explains a failure, but not that the run is paused and holds its locks.
+        if (watched.State == "paused" || (watched.State != "completed" && exitCode is null))
             watched.PrintSummary(call.Printer.PrintStatus);
-        else if (watched.UndoHint is { } undo)
+        if (exitCode is not null)
+            return exitCode.Value;
+        if (watched is { State: "completed", UndoHint: { } undo })
             call.Printer.PrintStatus(undo);
         return isInputDropped || (isOutputDamaged && watched.State == "completed") ? ExitCodes.Failed : ExitCodes.FromSessionState(watched.State);
     }

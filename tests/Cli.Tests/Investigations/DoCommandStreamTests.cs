@@ -71,6 +71,26 @@ public sealed class DoCommandStreamTests
     }
 
     [Fact]
+    public async Task Do_CommandFailsAndItsRunPauses_SaysSoAndKeepsTheExitCode()
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST " + CommandsPath, """{"session_id":7,"state":"queued","last_event_seq":1,"steps":[{"step_number":1}]}""", 201)
+            .AddResponse("GET /api/v1/executions/7", """{"session_id":7,"state":"paused","last_event_seq":3,"steps":[{"step_number":1,"exit_code":9}]}""")
+            .AddEventScript(async connection =>
+            {
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "session.queued", """{"from":null,"to":"queued"}"""));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(2, "execution.step.failed", """{"exit_code":9}""", 1));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(3, "session.paused", """{"from":"executing","to":"paused"}"""));
+                await connection.CloseAsync(1000);
+            });
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--run", "3", "--", "touch", "/etc/motd")).ShouldBe(9, cli.Error);
+
+        cli.Error.ShouldMention("run 7 paused");
+    }
+
+    [Fact]
     public async Task Do_PipedText_IsSentAsHereDocument()
     {
         await using var api = await StartApiAsync("");
