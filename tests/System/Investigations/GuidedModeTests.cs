@@ -99,8 +99,8 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
         await fixture.Client.WaitForEventAsync(run, "approval.notified");
         await fixture.Client.ApproveStepAsync(run, 1, voter: "approver");
         var failure = (await fixture.Client.ReadEventsUntilAsync(run, e => e["event"]?.ToString() == "execution.step.failed"))[^1]["payload"]!;
-        await SendAsync($"/api/v1/executions/{run}/cancel", new() { ["reason"] = "end of the test" });
 
+        (await fixture.Client.WaitForEndAsync(run))[^1]["event"]!.ToString().ShouldBe("session.failed");
         failure["outcome"]!.ToString().ShouldBe("not_run");
         failure["detail"]!.ToString().ShouldContain("rule destructive.root");
     }
