@@ -56,10 +56,13 @@ public sealed class HostSetupTests(DefaultInstallationFixture fixture) : IDispos
             output.ShouldMatch("bad-2  not added: .*port 2 .*bad-2=ADDRESS:PORT");
         }
 
+        // Before an installation's first prod run, the login test waits for a policy preset instead.
+        var first = await fixture.Client.StartSessionAsync("FIRST-PROD", "rb-host-health", "prod-standard");
+        await RunAsync(0, $"run cancel {first} --reason started");
         var json = await RunAsync(0, $"host add bad-1={address} --user deploy --env prod {options} --replace -o json");
         var result = JsonNode.Parse(json[json.IndexOf('{', StringComparison.Ordinal)..])!["items"]![0]!;
         result["status"]!.ToString().ShouldBe("untested", json);
-        var session = result["session_id"]!.GetValue<long>();
+        var session = result["session_id"].ShouldNotBeNull(json).GetValue<long>();
         await RunAsync(0, $"approve {session}");
         (await fixture.Client.WaitForEndAsync(session))[^1]["event"]!.ToString().ShouldBe("session.completed");
         await RunAsync(0, "host remove bad-1");
