@@ -160,9 +160,6 @@ public sealed class PostgresBehaviorTests(DatabaseInstallationFixture fixture) :
             $"{run.View["outputs"]!["1"]}".ShouldMatch(Warning);
             (await fixture.RunAsync("run", "result", $"{run.Id}", "--step", "1")).ShouldMatch(Warning);
         }
-
-        var url = _target.Url.Replace("//", "//writer@");
-        $"{(await _target.RunAsync($"steps: [{{name: Change, connector: sql, command: ['{url}', '{Change}']}}]")).View["outputs"]}".ShouldMatch(Warning);
     }
 
     [Theory]

@@ -131,7 +131,7 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
     [Fact]
     public async Task Undo_RotatedLogGrowsAfterThePreview_RestoresItAndKeepsTheNewerOne()
     {
-        await _site.RunOnWebAsync("echo old >/srv/queue.log");
+        await _site.RunOnWebAsync("mkdir -p /srv; echo old >/srv/queue.log");
         var run = await _site.StartAsync("""
             hosts: web-1
             become: root

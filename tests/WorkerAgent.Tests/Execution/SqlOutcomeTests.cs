@@ -103,6 +103,17 @@ public sealed class SqlOutcomeTests(SqlStepFixture sql)
     }
 
     [Fact]
+    public async Task SqlStep_RowSecurityHidesRows_Warns()
+    {
+        await sql.ExecuteScalarAsync("CREATE TABLE hidden AS SELECT 1 id; ALTER TABLE hidden ENABLE ROW LEVEL SECURITY");
+
+        var result = await sql.RunStepAsync(sql.PostgresUrl + "?options=-c%20role%3Dpg_write_all_data", "UPDATE hidden SET id = 2");
+
+        result.Error.ShouldMention("row-level security ... hidden");
+        result.Error.ShouldContain("0 rows changed");
+    }
+
+    [Fact]
     public async Task SqlStep_DatabaseUnreachable_ReportsNotRun()
     {
         using var proxy = sql.CreatePostgresProxy();
