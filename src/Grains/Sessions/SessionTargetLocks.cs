@@ -162,8 +162,9 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
             return;
         }
 
-        // Keep the targets locked while an orphaned attempt may still act. Waiting sessions retry until it has ended.
-        if (!SessionTargetRules.CanReleaseAllLocks(session) || await HasActiveOrphanAsync(session)
+        // Keep the targets locked while an orphaned attempt may still act. Waiting sessions retry until it has ended. Before the session's
+        // end, such an attempt's targets count as acted on.
+        if (!SessionTargetRules.CanReleaseAllLocks(session) || (session.Ended && await HasActiveOrphanAsync(session))
             || await context.TryApplyEffectAsync(() => GetLockGrain(session).ReleaseLocksAsync(session.Id)))
             _releaseDue = false;
     }
