@@ -36,7 +36,7 @@ public static partial class SqlParameterTypes
         return statement with { Text = text };
     }
 
-    /// <summary>Casts numbers that are too long for the driver. It sends them as text, with which the server would calculate in floating point.</summary>
+    /// <summary>Casts numbers that the driver must send as text, with which the server would calculate in floating point.</summary>
     public static SqlStatement AddMySqlCasts(SqlStatement statement, int maxLength)
     {
         if (statement.Types.IsEmpty)

@@ -41,7 +41,8 @@ internal static class RowOriginClassifier
             else
             {
                 var reached = writers.SelectMany(statement => statement.Targets).SelectMany(target => reach[target.Name]).ToHashSet();
-                var isUncertain = change.Inserted > 0 && await MayHaveTriggerInsertsAsync(connection, changes, table, writers, returned.Count, reached);
+                var isUncertain = change.Inserted > 0
+                    && await MayHaveTriggerInsertsAsync(connection, changes, table, writers, returned.Count, reached);
                 classified.Add(change with { HasUncertainInserts = isUncertain });
             }
         }

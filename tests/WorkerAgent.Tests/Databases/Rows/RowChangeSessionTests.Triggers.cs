@@ -111,9 +111,9 @@ public sealed partial class RowChangeSessionTests
     {
         await CreateTriggerAsync(setup, "UPDATE", Log);
 
-        var error = await Should.ThrowAsync<RowChangeException>(() => _session.RehearseAsync([.. statements.Select(sql => new SqlStatement(sql, []))]));
+        var rehearsal = _session.RehearseAsync([.. statements.Select(sql => new SqlStatement(sql, []))]);
 
-        error.Message.ShouldContain("added to public.audit");
+        (await Should.ThrowAsync<RowChangeException>(rehearsal)).Message.ShouldContain("added to public.audit");
     }
 
     [Theory]
