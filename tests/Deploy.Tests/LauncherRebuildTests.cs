@@ -11,7 +11,8 @@ public sealed class LauncherRebuildTests : IDisposable
         mkdir -p artifacts/obj/Cli/release artifacts/bin/Cli/release artifacts/bin/Simulator/release
         cp src/Program.cs artifacts/obj/Cli/release/Cavra.Actors.Cli.dll
         touch artifacts/bin/Cli/release/Cavra.Actors.Cli.dll artifacts/bin/Simulator/release/Cavra.Actors.Simulator.dll
-        echo built >>../builds
+        echo "$*" >>../builds
+        [ ! -e ../during-build ] || sh ../during-build >../during-build.out 2>&1 || true
         """;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-built-").FullName;
@@ -43,6 +44,29 @@ public sealed class LauncherRebuildTests : IDisposable
 
         (await LaunchAndCountBuildsAsync("changed")).ShouldBe(1);
         (await LaunchAndCountBuildsAsync("changed")).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Analyze_AfterAnOrdinaryBuild_RunsTheAnalyzersAndIsReused()
+    {
+        await CreateCheckoutAsync("linted");
+
+        await RunCommandAsync("./linted/cavra simulate && ./linted/cavra analyze && ./linted/cavra simulate");
+
+        var builds = await File.ReadAllLinesAsync(Path.Combine(_folder, "builds"));
+        builds.Select(arguments => arguments.Contains("RunAnalyzers=false", StringComparison.Ordinal)).ShouldBe([true, false]);
+    }
+
+    [Fact]
+    public async Task Command_WhileUpBuilds_SaysThatCavraIsStartingAndBuildsNothing()
+    {
+        await CreateCheckoutAsync("starting");
+        await RunCommandAsync("echo 'rm ../during-build; ./cavra run list' >during-build; ln -s /bin/echo starting/deploy/packages/version");
+
+        await RunCommandAsync("./starting/cavra up && ./starting/cavra run list");
+
+        (await File.ReadAllTextAsync(Path.Combine(_folder, "during-build.out"))).ShouldContain("Cavra is starting");
+        (await File.ReadAllLinesAsync(Path.Combine(_folder, "builds"))).ShouldHaveSingleItem();
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

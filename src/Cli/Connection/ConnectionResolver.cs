@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Installation.Files;
 
@@ -105,6 +106,8 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
             return (saved.Server, saved);
         }
         if (DevFiles is [var local, ..]) return (ServerUrlParser.Parse(local.Api), null);
+        if (IsLocalInstanceStarting())
+            throw new ApiUnreachableException($"Cavra is starting. Try again when `{context.CommandName} up` reports that it is running.");
         if (arguments.Identity is null && context.GetVariable("CAVRA_DATA") is { } data)
             throw new ApiUnreachableException(
                 $"no server is configured: CAVRA_DATA is set to {data}, but no development instance is running there. Start one with "
@@ -112,6 +115,13 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
         throw new ApiUnreachableException(arguments.Identity is null
             ? $"no server is configured. Log in with `{context.CommandName} login SERVER`, or start a local instance with `{context.CommandName} up`."
             : $"--as requires a local development instance, but none is running. Start one with `{context.CommandName} up`.");
+    }
+
+    private bool IsLocalInstanceStarting()
+    {
+        var data = ApiConnectionSettings.FindDataDirectory(context);
+        return OperatingSystem.IsLinux() && !File.Exists(data.DevFilePath) && File.Exists(data.PidsFilePath)
+            && PidsFile.Read(data.PidsFilePath) is { } pids && ProcessOwnershipChecker.IsInstanceSupervisor(data, pids.Up);
     }
 
     private ApiConnectionSettings UseSavedLogin(SavedContext saved) => saved.Tokens is { } tokens

@@ -22,6 +22,21 @@ public sealed class UpExternalIssuerTests(UpExternalIssuerTests.ExternalIssuerFi
     }
 
     [Fact]
+    public async Task Command_BeforeTheServerHasPublishedItsAddress_SaysThatCavraIsStarting()
+    {
+        var hidden = _up.Data.DevFilePath + ".hidden";
+        File.Move(_up.Data.DevFilePath, hidden);
+        try
+        {
+            (await _up.RunCommandAsync("run", "list")).Output.ShouldContain("Cavra is starting");
+        }
+        finally
+        {
+            File.Move(hidden, _up.Data.DevFilePath);
+        }
+    }
+
+    [Fact]
     public async Task DownAndReset_CopyOfRunningInstance_LeaveOriginalRunning()
     {
         var dev = DevFile.Read(_up.Data.DevFilePath)!;
@@ -45,7 +60,7 @@ public sealed class UpExternalIssuerTests(UpExternalIssuerTests.ExternalIssuerFi
         (await http.GetAsync(new Uri(dev.Api + "/readyz"))).IsSuccessStatusCode.ShouldBeTrue();
     }
 
-    /// <summary>One instance shared by both tests. Neither test stops it.</summary>
+    /// <summary>One instance shared by all tests. None of them stops it.</summary>
     public sealed class ExternalIssuerFixture : IAsyncLifetime
     {
         internal UpProcessHarness Up { get; } = new();

@@ -23,8 +23,8 @@ internal sealed partial class ManualMiddleware(RequestDelegate next, string fold
     private const string BasePlaceholder = "/__cavra_docs__/";
 
     private const string NotBuiltMessage =
-        "The documentation site is not built. Its pages are in the repository's docs folder.\n" +
-        "To build the site, install Node.js 20.19 or newer and run ./cavra up again.\n";
+        "The documentation site is not built yet. Its pages are in the repository's docs folder.\n" +
+        "./cavra up builds the site in the minutes after it starts, with Node.js 20.19 or newer. Problems are in artifacts/manual.log.\n";
 
     private static readonly FrozenDictionary<string, string> ContentTypesByExtension = new Dictionary<string, string>
     {
