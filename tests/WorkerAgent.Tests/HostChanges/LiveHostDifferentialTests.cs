@@ -12,6 +12,8 @@ namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;
 [Trait("Tier", "Slow")]
 public sealed class LiveHostDifferentialTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
+    private const int MaxHosts = 5;
+
     private readonly ConcurrentBag<string> _outcomes = [];
     private readonly ConcurrentBag<string> _faults = [];
 
@@ -22,7 +24,7 @@ public sealed class LiveHostDifferentialTests(SandboxFixture sandbox) : IClassFi
             .Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToList();
         var seeds = new ConcurrentQueue<int>(Enumerable.Range(setting[1], setting[0]));
 
-        await Task.WhenAll(Enumerable.Range(0, Math.Clamp(setting[0] / 10, 1, 5)).Select(_ => RunOnNewHostAsync(seeds)));
+        await Task.WhenAll(Enumerable.Range(0, Math.Clamp(setting[0] / 10, 1, MaxHosts)).Select(_ => RunOnNewHostAsync(seeds)));
 
         TestContext.Current.TestOutputHelper!.WriteLine(string.Join(", ", _outcomes.CountBy(text => text)));
         Assert.True(_faults.IsEmpty, $"{_faults.Count} faults\n{string.Join("\n\n", _faults.Take(20))}");
@@ -32,6 +34,19 @@ public sealed class LiveHostDifferentialTests(SandboxFixture sandbox) : IClassFi
     private async Task RunOnNewHostAsync(ConcurrentQueue<int> seeds)
     {
         await using var host = new LiveHost();
+        try
+        {
+            await RunSequencesAsync(host, seeds);
+        }
+        catch (InvalidOperationException error)
+        {
+            // The other hosts' results must still be reported.
+            _faults.Add($"a host has broken down: {error}");
+        }
+    }
+
+    private async Task RunSequencesAsync(LiveHost host, ConcurrentQueue<int> seeds)
+    {
         while (seeds.TryDequeue(out var seed))
         {
             await using var rig = await host.CreateRigAsync(sandbox);
