@@ -69,7 +69,8 @@ PERL
     ;;
   files)
     find /srv/live /etc/store.conf /etc/nginx -printf '%p %y %m %u\n' | sort
-    grep -rv '^record' /srv/live /etc/store.conf /etc/nginx | sort
+    # When cp overwrites the data while the store appends to it, the rest of a record can remain.
+    grep -rvE '^(record|[0-9]+-[0-9]+$)' /srv/live /etc/store.conf /etc/nginx | sort
     ;;
   lost)
     # Prints the acknowledged records that none of the given paths has.

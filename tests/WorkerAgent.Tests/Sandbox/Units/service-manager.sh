@@ -10,6 +10,13 @@ if [ "${2:-}" != inside ]; then
   group=$groups/$(basename "$(dirname "$root")")
   mkdir -p "$group"
   echo $$ >"$group/cgroup.procs"
+  # systemd also tracks processes in the unified hierarchy, where hosts that have the same units would remove each other's groups.
+  unified=
+  if [ -n "${JOIN_NETWORK:-}" ] && [ -e /sys/fs/cgroup/unified/cgroup.procs ]; then
+    unified=/sys/fs/cgroup/unified$(sed -n 's/^0:://p' /proc/self/cgroup)/${group##*/}
+    mkdir -p "$unified"
+    echo $$ >"$unified/cgroup.procs"
+  fi
   # JOIN_NETWORK names an existing network namespace to use instead of a new one.
   if [ -n "${JOIN_NETWORK:-}" ]; then set -- nsenter "--net=$JOIN_NETWORK" unshare; else set -- unshare --net; fi
   "$@" --fork --pid --mount --uts --ipc --cgroup --mount-proc --kill-child sh "$0" "$root" inside </dev/null >"$root.log" 2>&1 &
@@ -19,7 +26,10 @@ if [ "${2:-}" != inside ]; then
     kill -KILL $(cat "/proc/$outer/task/$outer/children") "$outer" || :
     wait "$outer" || :
     echo $$ >"$groups/cgroup.procs"
-    until find "$group" -depth -type d -exec rmdir {} +; do sleep 0.01; done
+    [ -z "$unified" ] || echo $$ >"${unified%/*}/cgroup.procs"
+    for own in "$group" ${unified:+"$unified"}; do
+      until find "$own" -depth -type d -exec rmdir {} +; do sleep 0.01; done
+    done
     umount "$groups"
   }
   trap end EXIT
