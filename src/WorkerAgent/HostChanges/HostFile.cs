@@ -16,7 +16,7 @@ internal enum HostFileKind
     Blocked,
 }
 
-/// <summary>What a file has beyond its mode and owner.</summary>
+/// <summary>A file's ACL, capabilities and extended attributes.</summary>
 [Flags]
 internal enum FileExtras
 {
@@ -46,7 +46,7 @@ internal sealed record HostFile(HostFileKind Kind)
     /// <summary>Null if the file is private or too large to show.</summary>
     internal byte[]? Content { get; init; }
 
-    /// <summary>Whether a service keeps writing to the file, so that nobody could approve one version of its content.</summary>
+    /// <summary>Whether a service keeps writing to the file, so that its content would change before an approval.</summary>
     internal bool IsBusy { get; init; }
 
     /// <summary>A checksum of the ACLs and extended attributes.</summary>

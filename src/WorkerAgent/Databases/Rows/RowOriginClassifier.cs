@@ -86,12 +86,16 @@ internal static class RowOriginClassifier
             return partitions.Sum(change => change.Inserted + change.Updated) > returnedCount;
         }
 
-        // A view's trigger that updates or deletes rows may also write to a log that the view reads.
+        // A view's trigger may also write to a log that the view reads. Tables that inherit from one parent have the same columns.
         var isNamed = writers.Exists(statement => statement.Targets.Exists(target => target.Root == table.Root));
-        if (!isNamed && changes.Exists(change => reached.Contains(change.Table.Name) && change.Inserted < change.Rows.Count))
+        var related = changes.FindAll(change => reached.Contains(change.Table.Name));
+        if (!isNamed && related.Exists(change => change.Inserted < change.Rows.Count || !HaveSameColumns(change.Table, table)))
             return true;
         return (await TriggerCatalog.ReadAsync(connection, changes)).MayInsertInto(table.Root);
     }
+
+    private static bool HaveSameColumns(RowTable first, RowTable second) =>
+        first.Columns.Select(column => column.Name).SequenceEqual(second.Columns.Select(column => column.Name));
 
     private static IEnumerable<(RowChange Row, string Value)> ListLostValues(TableChange change, string[] names)
     {

@@ -53,7 +53,7 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         }
     }
 
-    /// <summary>A rule's actions are planned as further queries. Their rows count as a trigger's, so that an undo keeps them.</summary>
+    /// <summary>A rule's actions are planned as further queries. Their rows are treated like a trigger's, so an undo keeps them.</summary>
     private static List<JsonNode> OmitRuleActions(List<JsonNode> writes, string text)
     {
         if (writes.Count <= 1)

@@ -6,7 +6,7 @@ internal sealed record TableChange(RowTable Table, IReadOnlyList<RowChange> Rows
     /// <summary>Whether no statement names the table or one that it inherits from, so that a trigger, function or foreign key changed it.</summary>
     internal bool IsIndirect { get; init; }
 
-    /// <summary>Whether a trigger may have added some of the rows that count as direct, so that an undo must not delete them.</summary>
+    /// <summary>Whether a trigger may have inserted some of the rows that are classified as direct. An undo must not delete them.</summary>
     internal bool HasUncertainInserts { get; init; }
 
     internal ExecutionClock Clock { get; init; }

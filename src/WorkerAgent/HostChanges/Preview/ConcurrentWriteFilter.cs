@@ -2,7 +2,7 @@ using Cavra.Actors.Runbooks.HostChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
 
-/// <summary>Leaves content that a step does not touch out of its preview, so that other programs can go on writing to those files.</summary>
+/// <summary>Leaves content that a step does not touch out of its preview, so that other programs can keep writing to those files.</summary>
 internal static class ConcurrentWriteFilter
 {
     /// <summary>Removes the digests of such content from both states, and returns the files that the step only sets aside.</summary>

@@ -107,6 +107,13 @@ public sealed partial class RowChangeSessionTests
         CREATE FUNCTION g() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE orders SET amount = NEW.amount; RETURN NEW; END $$;
         CREATE TRIGGER g INSTEAD OF UPDATE ON shown FOR EACH ROW EXECUTE FUNCTION g()
         """, "UPDATE shown SET amount = 1 WHERE id = 1")]
+    [InlineData(Audit + """
+        CREATE VIEW shown AS SELECT *, (SELECT count(*) FROM audit) FROM orders;
+        CREATE FUNCTION g() RETURNS trigger LANGUAGE plpgsql AS $$
+            BEGIN INSERT INTO orders VALUES (NEW.id); INSERT INTO audit (entry) VALUES ('added'); RETURN NEW; END $$;
+        CREATE TRIGGER g INSTEAD OF INSERT ON shown FOR EACH ROW EXECUTE FUNCTION g();
+        DROP TRIGGER f ON orders
+        """, "INSERT INTO shown (id) VALUES (3)")]
     public async Task AuditRowsCannotBeToldFromTheStatementsOwn_Rehearsal_IsRefused(string setup, params string[] statements)
     {
         await CreateTriggerAsync(setup, "UPDATE", Log);
