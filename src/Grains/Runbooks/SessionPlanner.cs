@@ -73,7 +73,7 @@ internal sealed class SessionPlanner(
     {
         var runbook = UndoRunbookBuilder.BuildRunbook(request.Undo!, EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment);
         var reply = await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, "", time.GetUtcNow())!, registryStamp);
-        if (reply.Plan is { } plan && UndoRunbookBuilder.CheckDatabaseAddresses(request.Undo!, plan) is { } moved)
+        if (reply.Plan is { } plan && UndoRunbookBuilder.CheckTargets(request.Undo!, plan) is { } moved)
             return new() { Problems = [moved] };
         return reply;
     }

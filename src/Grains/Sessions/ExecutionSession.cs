@@ -15,6 +15,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Streams;
 using Cavra.Actors.Wire;
@@ -169,8 +170,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Stop: null } attempt || attempt.Key != key)
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
         var step = session.Plan.Steps[run.StepNumber - 1];
-        var hosts = step.Database is { } database ? [database.ToHost()] : step.Hosts;
-        if (hosts.IsDefault || hosts.FirstOrDefault(h => h.Name == host) is not { } plannedHost)
+        if (StepTarget.ForStep(step).SshDestinations.FirstOrDefault(h => h.Name == host) is not { } plannedHost)
             return new() { Refusal = Refusal.Create(ApiError.NoSuchHost, "the step does not run on this host") };
         return new()
         {

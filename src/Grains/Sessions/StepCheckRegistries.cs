@@ -4,9 +4,9 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Sessions;
@@ -54,5 +54,5 @@ public sealed class StepCheckRegistries(
 
     private bool CanBeNewerThanCaches(SessionPlan plan, TenantId tenant) =>
         !plan.PolicyRevision.StartsWith(policy.GetForTenant(tenant).DecisionRevision, StringComparison.Ordinal)
-        || !plan.Rounds.IsDefaultOrEmpty || plan.Steps.Any(step => !step.Hosts.IsDefaultOrEmpty || step is not { Cluster: null, Database: null });
+        || !plan.Rounds.IsDefaultOrEmpty || plan.Steps.Any(step => StepTarget.ForStep(step).IsInInventory);
 }

@@ -7,7 +7,7 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.StepChecks;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;

@@ -4,12 +4,11 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Adds a step's Kubernetes cluster, its credential and its locks to the plan.</summary>
+/// <summary>Adds a step's Kubernetes cluster and its credential to the plan.</summary>
 internal sealed class KubeStepPlanner(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
 {
     private readonly StepClusterResolver _resolver = new(request.KubeClusters, EnvironmentProfileCatalog.GetRules(request.Profile).Environment);
@@ -37,10 +36,10 @@ internal sealed class KubeStepPlanner(CompileRequest request, IReadOnlyDictionar
     }
 
     /// <summary>
-    /// Restricts the step to reading, or locks the namespaces that its commands change and confines it to them. The worker's proxy enforces
+    /// Restricts the step to reading, or to the namespaces that its commands change, which are then locked. The worker's proxy enforces
     /// both, so a command that was misunderstood fails instead of changing something that is not locked.
     /// </summary>
-    public PlannedStep ConfineAndLock(PlannedStep planned, RunbookStep step, bool isReadOnly)
+    public PlannedStep Confine(PlannedStep planned, bool isReadOnly)
     {
         if (planned.Cluster is not { } cluster || planned.Omitted is not null)
             return planned;
@@ -54,11 +53,7 @@ internal sealed class KubeStepPlanner(CompileRequest request, IReadOnlyDictionar
                 + $"Set `namespace: {other}` on the step.";
         else if (cluster.WriteNamespaces.IsEmpty && changed is not null)
             cluster = cluster with { WriteNamespaces = changed.Count == 0 ? [cluster.DefaultNamespace] : [.. changed] };
-        return planned with
-        {
-            Cluster = cluster,
-            Targets = step.Lock ? [.. planned.Targets.Union(TargetLockNames.ForCluster(cluster), StringComparer.Ordinal)] : planned.Targets,
-        };
+        return planned with { Cluster = cluster };
     }
 
     /// <summary>Returns the namespaces that the step and its rollback change, or null if they could change anything in the cluster.</summary>

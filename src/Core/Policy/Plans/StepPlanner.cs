@@ -8,9 +8,9 @@ using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -94,10 +94,11 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             planned = planned with { Omitted = planned.Omitted ?? "this run is read-only", Template = null };
         else if (omitted is null && step.Ask is null)
             _changedHosts.UnionWith((hosts.IsDefault ? [] : hosts.Select(h => h.Name)).Concat(step.Wave?.TargetHosts ?? []));
-        // Read-only steps do not lock their hosts, so they neither block other runs nor wait for them.
-        if (step.Lock && !hosts.IsDefaultOrEmpty && _readOnlySteps.Contains(number))
-            planned = planned with { Targets = CollectLockTargets(step, default) };
-        planned = _kubePlanner.ConfineAndLock(planned, step, _readOnlySteps.Contains(number));
+        var isReadOnly = _readOnlySteps.Contains(number);
+        planned = _kubePlanner.Confine(planned, isReadOnly);
+        // Reads take no locks, so they neither block other runs nor wait for them.
+        if (step.Lock && !isReadOnly)
+            planned = AddLocks(planned);
         planned = _changePlanner.AddHostChange(planned, step);
         return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
     }
@@ -161,7 +162,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Expect = step.Expect,
             Writable = InputSubstitution.SubstituteInputs(step.Writable, _inputs),
             Network = CollectNetworkDestinations(step, connector, values),
-            Targets = CollectLockTargets(step, hosts),
+            Targets = InputSubstitution.SubstituteInputs(step.Targets, _inputs),
             Connector = step.Connector == StepConnectorRegistry.Default ? null : step.Connector,
             Hosts = hosts,
             Inventory = _hostPlanner.ResolveKnownHosts(number, step, _inputs, hosts),
@@ -246,14 +247,11 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     private static IEnumerable<StepCommand> ListCommandAndRollback(RunbookStep step) =>
         new[] { step.Command, step.Rollback?.Command }.OfType<StepCommand>();
 
-    /// <summary>
-    /// Returns the targets to lock. Hosts are locked like declared targets so that two runs cannot restart the same service concurrently.
-    /// </summary>
-    private ImmutableArray<string> CollectLockTargets(RunbookStep step, ImmutableArray<PlannedHost> hosts)
+    /// <summary>Locks the step's target like a declared one, so that two runs cannot restart the same service concurrently.</summary>
+    private static PlannedStep AddLocks(PlannedStep planned)
     {
-        var declared = InputSubstitution.SubstituteInputs(step.Targets, _inputs);
-        return hosts.IsDefaultOrEmpty || !step.Lock ? declared
-            : [.. declared.Concat(hosts.Select(h => TargetLockNames.ForHost(h.Name))).Distinct(StringComparer.Ordinal)];
+        var locks = StepTarget.ForStep(planned).LockNames.ToList();
+        return locks.Count == 0 ? planned : planned with { Targets = [.. planned.Targets.Union(locks, StringComparer.Ordinal)] };
     }
 
     private PolicyDecision PlaceholderDecision => new() { Verdict = Verdict.Deny, Reason = "", Revision = request.PolicyRevision };

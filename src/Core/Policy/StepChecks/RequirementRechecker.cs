@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.StepChecks;
@@ -105,19 +106,13 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
         : ReadsLabels(condition) && DescribeLabelChange(step) is { Length: > 0 } change ? change
         : "This did not apply when the run was planned.";
 
-    private PlannedStep WithCurrentLabels(PlannedStep step) =>
-        step.Cluster is { } planned && request.Inventory?.Clusters.GetValueOrDefault(planned.Name) is { } cluster
-            ? step with { Cluster = planned with { Labels = cluster.Labels } }
-            : step.Database is { } pinned && request.Inventory?.Databases.GetValueOrDefault(pinned.Name) is { } database
-            ? step with { Database = pinned with { Labels = database.Labels } }
-            : step;
+    private RelabeledTarget? FindNewLabels(PlannedStep step) =>
+        request.Inventory is { } inventory ? StepTarget.ForStep(step).FindNewLabels(inventory) : null;
+
+    private PlannedStep WithCurrentLabels(PlannedStep step) => FindNewLabels(step)?.Step ?? step;
 
     private string DescribeLabelChange(PlannedStep step) =>
-        step.Cluster is { } planned && !planned.Labels.SequenceEqual(WithCurrentLabels(step).Cluster!.Labels)
-            ? $"The labels of the Kubernetes cluster {planned.Name} changed after this run was planned."
-            : step.Database is { } pinned && !pinned.Labels.SequenceEqual(WithCurrentLabels(step).Database!.Labels)
-            ? $"The labels of the database {pinned.Name} changed after this run was planned."
-            : HostLabelChange;
+        FindNewLabels(step) is { } target ? $"The labels of {target.Subject} changed after this run was planned." : HostLabelChange;
 
     private string DescribeHostLabelChange()
     {

@@ -1,17 +1,9 @@
-using Cavra.Actors.Databases;
-using Cavra.Actors.Hosts;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.StepChecks;
-
-/// <summary>A tenant's current hosts and Kubernetes clusters, by name.</summary>
-public sealed record CurrentInventory(IReadOnlyDictionary<string, InventoryHost> Hosts, IReadOnlyDictionary<string, KubernetesCluster> Clusters)
-{
-    public IReadOnlyDictionary<string, InventoryDatabase> Databases { get; init; } = ImmutableDictionary<string, InventoryDatabase>.Empty;
-}
 
 /// <summary>What the check needs to know about a run's progress. Steps are identified by their number.</summary>
 public interface IRunProgress

@@ -1,6 +1,7 @@
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.StepChecks;
@@ -71,7 +72,7 @@ public static class StepChecker
     /// <summary>Spares the most common steps the analysis that finds a run's first change.</summary>
     private static bool CanPlanBeOutdated(StepCheckRequest request, PlannedStep step) =>
         request.HasPolicyChanged || request.Policy.HasRequirements || request.Policy.ReadsChangeRecords
-        || !step.Hosts.IsDefaultOrEmpty || step is not { Cluster: null, Database: null } || !request.Plan.Rounds.IsDefaultOrEmpty;
+        || StepTarget.ForStep(step).IsInInventory || !request.Plan.Rounds.IsDefaultOrEmpty;
 
     private static StepCheckResult.Denied? FindDenial(StepCheckRequest request, PlannedStep step) =>
         FindInventoryDenial(request, step, "") ?? CommandRechecker.FindStepDenial(request, step);

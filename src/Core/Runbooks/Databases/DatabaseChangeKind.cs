@@ -5,6 +5,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
@@ -52,6 +53,33 @@ internal sealed class DatabaseChangeKind : ChangeKind
     public override RunbookStep RestrictToPreview(RunbookStep step) => step with { IsDryRun = true, Targets = [] };
 
     public override PlannedStep RestrictToPreview(PlannedStep step) => step with { IsDryRun = true };
+
+    public override string? GetUndoScope(PlannedStep step) => step.Database?.Name;
+
+    public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part) => undo with
+    {
+        Connector = PlannedDatabase.ConnectorName,
+        Database = part.Steps[0].Database?.Name,
+        // The connector takes its text as one argument.
+        Command = new() { Argv = [string.Join(' ', undo.Command.Argv)] },
+    };
+
+    public override Refusal? CheckUndoTarget(PlannedStep original, PlannedStep undo)
+    {
+        if (original.Database is not { } saved || undo.Database is not { } current)
+            return null;
+        if (saved.Name != current.Name || FormatAddress(saved) == FormatAddress(current))
+            return null;
+        return Refusal.Create(ApiError.DatabaseInvalid,
+            $"The address of the database {saved.Name} has changed from {FormatAddress(saved)} to {FormatAddress(current)}. "
+            + "To undo the run, change it back.");
+    }
+
+    private static string FormatAddress(PlannedDatabase database)
+    {
+        var address = database.Endpoint + new Uri(database.Url).AbsolutePath;
+        return database.Jump is { } jump ? $"{address} via {jump.Address}:{jump.Port}" : address;
+    }
 
     private static bool IsRowChange(SqlStatement statement)
     {

@@ -3,6 +3,7 @@ using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using static Cavra.Actors.Runbooks.Targets.RecheckRules<Cavra.Actors.Databases.InventoryDatabase, Cavra.Actors.Databases.PlannedDatabase>;
 using static Cavra.Actors.Runbooks.Targets.TargetFieldFactory<Cavra.Actors.Databases.InventoryDatabase>;
 
 namespace Cavra.Actors.Runbooks.Databases;
@@ -22,44 +23,64 @@ public static class DatabaseFieldDefinitions
             CreateEnvironment("database", "Environment that the database belongs to", (d, v) => d with { Environment = v }),
             CreateName("url", "The database's URL, such as postgresql://db-1/shop?sslmode=verify-full", 1024, d => d.Url, WithUrl) with
             {
+                Recheck = Compare((planned, d) => DescribeDifference("URL", planned.Url, d.Url)),
                 IsRequired = true,
                 IsAudited = true,
                 IsInSummary = true,
                 Validate = d => [ValidateUrl(d)],
                 Option = new("--url", "URL of the database, such as postgresql://db-1/shop?sslmode=verify-full or mysql://db-2/shop", "URL"),
             },
-            CreateReadOnly<string>("engine", d => d.Engine, (d, _) => d) with { IsDerived = true },
+            CreateDerived("engine", d => d.Engine),
             CreateText(
                 "certificate_authority", "The PEM certificates of the server's CA. With them, sslmode defaults to verify-full",
                 KubeClusterValidator.MaxCertificateAuthorityLength, d => d.CertificateAuthority, (d, v) => d with { CertificateAuthority = v }) with
             {
+                Recheck = Compare((planned, d) => planned.CertificateAuthority == d.CertificateAuthority ? null : "certificate authority changed"),
                 IsInSummary = true,
                 Validate = d => [KubeClusterValidator.ValidateCertificateAuthority(d.CertificateAuthority)],
                 Option = new("--ca-file", "PEM file of the server's CA. With it, sslmode defaults to verify-full.", "FILE"),
             },
             CreateName(
                 "jump_host", "The inventory host through which workers connect", 253,
-                d => d.JumpHost, (d, v) => d with { JumpHost = v }) with { IsAudited = true },
+                d => d.JumpHost, (d, v) => d with { JumpHost = v }) with
+            {
+                IsAudited = true,
+                Recheck = MustMatch(planned => planned.Jump?.Name),
+            },
             CreateName(
                 "read_user", "The user for reads (default: the URL's user, or cavra_read)", MaxNameLength,
-                d => d.ReadUser, (d, v) => d with { ReadUser = v }) with { IsAudited = true },
+                d => d.ReadUser, (d, v) => d with { ReadUser = v }) with
+            {
+                IsAudited = true,
+                Recheck = MustMatch(planned => planned.Reader.User, isUsed: planned => !planned.CanWrite),
+            },
             CreateCredential(
                 "read_credential", "The ID of the read user's credential: a password, or a Vault database role",
                 d => d.ReadCredential, (d, v) => d with { ReadCredential = v }) with
             {
+                Recheck = MustMatch(planned => planned.Reader.Credential, isUsed: planned => !planned.CanWrite),
                 IsAudited = true,
                 Validate = d => [d.ReadCredential is null ? "is required" : ValidateCredentialId(d.ReadCredential)],
             },
             CreateName(
                 "write_user", "The user for changes (default: cavra_write)", MaxNameLength,
-                d => d.WriteUser, (d, v) => d with { WriteUser = v }) with { IsAudited = true },
+                d => d.WriteUser, (d, v) => d with { WriteUser = v }) with
+            {
+                IsAudited = true,
+                Recheck = MustMatch(planned => planned.Writer?.User, isUsed: planned => planned.CanWrite),
+            },
             CreateCredential(
                 "write_credential", "The ID of the write user's credential. Without it, steps can only read",
-                d => d.WriteCredential, (d, v) => d with { WriteCredential = v }) with { IsAudited = true },
+                d => d.WriteCredential, (d, v) => d with { WriteCredential = v }) with
+            {
+                IsAudited = true,
+                Recheck = MustMatch(planned => planned.Writer?.Credential, isUsed: planned => planned.CanWrite),
+            },
             CreateList(
                 "groups", "The groups, roles and service accounts that can send their own SQL and see results (default: admin, operator)",
                 100, 256, d => d.Groups, (d, v) => d with { Groups = v }) with
             {
+                Recheck = Compare((planned, d) => planned.Groups.All(d.Groups.Contains) ? null : "groups no longer include all of the planned ones"),
                 IsAudited = true,
                 Option = new("--group", "Group, role or account:NAME that can send its own SQL and see results (repeatable; default: admin, operator)", "NAME"),
             },
@@ -71,11 +92,18 @@ public static class DatabaseFieldDefinitions
                 (d, v) => d with { Labels = v }),
             CreateFlag(
                 "auto_approve_reads", "Whether reads run without approval under the team preset",
-                d => d.AutoApproveReads, (d, v) => d with { AutoApproveReads = v }) with { IsAudited = true },
+                d => d.AutoApproveReads, (d, v) => d with { AutoApproveReads = v }) with
+            {
+                IsAudited = true,
+                Recheck = Compare((planned, d) =>
+                    planned is { CanWrite: false, AutoApproveReads: true } && !d.AutoApproveReads ? "reads now require approval" : null),
+            },
             CreateFlag(
                 "allow_previews", "Whether changes can be previewed and undone automatically. A preview takes locks, fires triggers and shows rows before the change is approved",
                 d => d.AllowPreviews, (d, v) => d with { AllowPreviews = v }) with
             {
+                Recheck = Compare((planned, d) =>
+                    planned is { CanWrite: true, AllowPreviews: true } && !d.AllowPreviews ? "previews are no longer allowed" : null),
                 IsAudited = true,
                 Validate = d => d is { AllowPreviews: true, IsPostgres: false }
                     ? ["works only on PostgreSQL. On MySQL and MariaDB, write a rollback, and limit the change with max_rows"]
@@ -83,7 +111,11 @@ public static class DatabaseFieldDefinitions
             },
             CreateInteger(
                 "max_result_rows", "The number of rows after which a result is cut off (default: 10000)", 1, 1_000_000,
-                d => d.MaxResultRows, (d, v) => d with { MaxResultRows = v }) with { IsAudited = true },
+                d => d.MaxResultRows, (d, v) => d with { MaxResultRows = v }) with
+            {
+                IsAudited = true,
+                Recheck = Ignore("The step keeps the limit that it was planned with."),
+            },
         ],
     };
 

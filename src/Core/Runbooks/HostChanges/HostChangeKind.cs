@@ -54,5 +54,28 @@ internal sealed class HostChangeKind : ChangeKind
     public override PlannedStep RestrictToPreview(PlannedStep step) =>
         step with { IsDryRun = true, Become = null, Credentials = [.. step.Credentials.Where(credential => credential.Env is null)] };
 
+    public override bool IsRestoredPerHost => true;
+
+    public override string? GetUndoScope(PlannedStep step) => step.HostChange?.Account;
+
+    /// <summary>
+    /// A service takes all of its host's earlier steps with it. Other steps keep their place, so that a load balancer still drains a server
+    /// before it is restored.
+    /// </summary>
+    public override bool MustKeepUndoOrder(PlannedStep step) => step.HostChange is { HasServices: false };
+
+    public override bool IsInterruptedByUndo(PlannedStep step) =>
+        step.HostChange is { } change && change.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "restart" or "start" });
+
+    public override IEnumerable<string> ListRestoredObjects(PlannedStep step) =>
+        step.HostChange!.Items.Where(item => item.IsChangedPath).Select(item => item.Target);
+
+    public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part) => undo with
+    {
+        Connector = StepFieldSchemas.GetDefaultConnector(part.Hosts),
+        Hosts = part.Hosts,
+        Become = part.Steps[0].HostChange?.Account,
+    };
+
     private static bool IsPlaybook(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { SupportsScripts: false };
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using static Cavra.Actors.Runbooks.Targets.RecheckRules<Cavra.Actors.Hosts.InventoryHost, Cavra.Actors.Runbooks.Hosts.HostUse>;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
@@ -23,6 +24,7 @@ public sealed record SshOptionField : TargetField<InventoryHost>
         Keyword = keyword;
         IsAudited = true;
         Validate = host => field.Validate(host).OfType<string>().DefaultIfEmpty(ValidateSingleWord(FormatValue(field.GetValue(host))));
+        Recheck = Compare((use, host) => DescribeDifference(Label, FormatPlanned(use.Host), FormatValue(field.GetValue(host))));
         _getPlanned = getPlanned;
         _pin = pin;
     }

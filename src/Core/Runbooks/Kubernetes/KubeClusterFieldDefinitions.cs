@@ -1,6 +1,7 @@
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using static Cavra.Actors.Runbooks.Targets.RecheckRules<Cavra.Actors.Kubernetes.KubernetesCluster, Cavra.Actors.Kubernetes.PlannedKubeCluster>;
 using static Cavra.Actors.Runbooks.Targets.TargetFieldFactory<Cavra.Actors.Kubernetes.KubernetesCluster>;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
@@ -14,6 +15,7 @@ public static class KubeClusterFieldDefinitions
         "server", "The HTTPS URL of the API server", KubeClusterValidator.MaxServerLength,
         c => c.Server, (c, v) => c with { Server = v.TrimEnd('/') }) with
     {
+        Recheck = MustMatch(planned => planned.Server),
         IsInSummary = true,
         Validate = c => [KubeClusterValidator.ValidateServer(c.Server)],
         Option = null,
@@ -23,6 +25,7 @@ public static class KubeClusterFieldDefinitions
         "certificate_authority", "The PEM certificates of the API server's CA (default: the worker's trusted CAs)",
         KubeClusterValidator.MaxCertificateAuthorityLength, c => c.CertificateAuthority, (c, v) => c with { CertificateAuthority = v }) with
     {
+        Recheck = Compare((planned, c) => planned.CertificateAuthority == c.CertificateAuthority ? null : "certificate authority changed"),
         IsInSummary = true,
         Validate = c => [KubeClusterValidator.ValidateCertificateAuthority(c.CertificateAuthority)],
         Option = null,
@@ -32,6 +35,7 @@ public static class KubeClusterFieldDefinitions
         "tls_server_name", "The name to expect in the API server's certificate", MaxNameLength,
         c => c.TlsServerName, (c, v) => c with { TlsServerName = v }) with
     {
+        Recheck = Compare((planned, c) => DescribeDifference("TLS server name", planned.TlsServerName, c.TlsServerName)),
         IsInSummary = true,
         Validate = c => c.TlsServerName is { } name && Uri.CheckHostName(name) == UriHostNameType.Unknown ? ["must be a host name"] : [],
         Option = null,
@@ -41,6 +45,7 @@ public static class KubeClusterFieldDefinitions
         "credential", "The ID of the credential that contains a token, or a PEM client certificate and its key",
         c => c.Credential, (c, v) => c with { Credential = v }, allowsEmpty: false) with
     {
+        Recheck = MustMatch(planned => planned.Credential),
         IsInSummary = true,
         Option = new("--credential", "Use a credential saved in Cavra (including a Vault credential) instead of the kubeconfig's credential", "ID"),
     };
@@ -49,6 +54,7 @@ public static class KubeClusterFieldDefinitions
         "worker_account", "Whether to connect with the service account of an in-cluster worker, instead of an API server URL and a credential",
         c => c.WorkerAccount, (c, _) => c) with
     {
+        Recheck = Ignore("It follows from the credential, which is compared."),
         IsDerived = true,
         IsInSummary = true,
         Option = new("--worker-account", "Use the service account of a worker that runs in the cluster, instead of a kubeconfig"),
@@ -58,6 +64,7 @@ public static class KubeClusterFieldDefinitions
         "namespaces", "Restricts steps to these namespaces (default: all namespaces)", KubeClusterValidator.MaxNamespaces, MaxNameLength,
         c => c.Namespaces, WithNamespaces) with
     {
+        Recheck = Compare(DescribeNewNamespaceLimit),
         IsInSummary = true,
         ChangeOrder = 1,
         Validate = KubeClusterValidator.ValidateNamespaces,
@@ -68,6 +75,7 @@ public static class KubeClusterFieldDefinitions
         "default_namespace", "The namespace for commands that do not specify one (default: the first allowed namespace, otherwise 'default')",
         MaxNameLength, c => c.DefaultNamespace, (c, v) => c with { DefaultNamespace = v }) with
     {
+        Recheck = Ignore("The step keeps the namespace that was approved."),
         IsInSummary = true,
         Validate = c => [KubeClusterValidator.ValidateDefaultNamespace(c)],
         Option = new(
@@ -102,6 +110,7 @@ public static class KubeClusterFieldDefinitions
                 "impersonate", "Whether requests impersonate the person who started the run",
                 c => c.Impersonate, (c, v) => c with { Impersonate = v }) with
             {
+                Recheck = Compare((planned, c) => DescribeDifference("impersonation", planned.Impersonate, c.Impersonate)),
                 ChangeOrder = 2,
                 IsInSummary = true,
                 Option = new(
@@ -112,6 +121,7 @@ public static class KubeClusterFieldDefinitions
                 "allow_helm_secrets", "Whether read-only steps can access the Kubernetes Secrets in which Helm stores releases",
                 c => c.AllowHelmSecrets, (c, v) => c with { AllowHelmSecrets = v }) with
             {
+                Recheck = Compare((planned, c) => planned.AllowHelmSecrets && !c.AllowHelmSecrets ? "Helm Secrets can no longer be read" : null),
                 ChangeOrder = 1,
                 IsInSummary = true,
                 Option = new(
@@ -140,5 +150,13 @@ public static class KubeClusterFieldDefinitions
         return cluster is { Server: KubernetesCluster.InClusterServer, Credential: null, CertificateAuthority: null, TlsServerName: null }
             ? []
             : [(WorkerAccount.Name, "cannot be combined with an API server URL, CA or credential, because the worker connects to its own cluster")];
+    }
+
+    private static string? DescribeNewNamespaceLimit(PlannedKubeCluster planned, KubernetesCluster cluster)
+    {
+        var coversPlan = !planned.Namespaces.IsEmpty && planned.Namespaces.All(cluster.Namespaces.Contains);
+        if (cluster.Namespaces.IsEmpty || coversPlan)
+            return null;
+        return $"steps are now limited to the namespaces {string.Join(", ", cluster.Namespaces)}";
     }
 }

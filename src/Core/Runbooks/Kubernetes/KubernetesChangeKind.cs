@@ -84,4 +84,12 @@ internal sealed class KubernetesChangeKind : ChangeKind
         Writable = [],
         Services = default,
     };
+
+    public override string? GetUndoScope(PlannedStep step) => step.Cluster?.Name;
+
+    public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part)
+    {
+        var namespaces = part.Steps.Select(step => step.Cluster?.WriteNamespaces is [var name] ? name : null).Distinct().ToList();
+        return undo with { Cluster = part.Steps[0].Cluster?.Name, Namespace = namespaces is [var only] ? only : null };
+    }
 }

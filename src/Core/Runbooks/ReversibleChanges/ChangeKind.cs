@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.ReversibleChanges;
 
@@ -48,4 +49,25 @@ internal abstract class ChangeKind
 
     /// <summary>Removes the same access for the repeated preview, which runs immediately before the step.</summary>
     public abstract PlannedStep RestrictToPreview(PlannedStep step);
+
+    /// <summary>Whether each of a step's hosts keeps and restores its own saved state.</summary>
+    public virtual bool IsRestoredPerHost => false;
+
+    /// <summary>Returns a value that is equal for the steps of this kind that one step can undo together.</summary>
+    public abstract string? GetUndoScope(PlannedStep step);
+
+    /// <summary>Returns whether the step's undo must stay in order with the undo of other targets.</summary>
+    public virtual bool MustKeepUndoOrder(PlannedStep step) => false;
+
+    /// <summary>Returns whether undoing the step restarts or stops a service.</summary>
+    public virtual bool IsInterruptedByUndo(PlannedStep step) => false;
+
+    /// <summary>Lists the objects that undoing the step restores, as far as the plan knows them.</summary>
+    public virtual IEnumerable<string> ListRestoredObjects(PlannedStep step) => [];
+
+    /// <summary>Directs a step that undoes a part of a run at that part's target.</summary>
+    public abstract RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part);
+
+    /// <summary>Returns a refusal if a step of the undo would restore what the original step saved to the wrong place.</summary>
+    public virtual Refusal? CheckUndoTarget(PlannedStep original, PlannedStep undo) => null;
 }

@@ -45,6 +45,9 @@ public record TargetField<T>(string Name, ValueShape Shape, Func<T, object?> Get
     /// <summary>The option of <c>add</c> and <c>edit</c>, by default <c>--some-name</c> for <c>some_name</c>. Null if there is none.</summary>
     public TargetOption? Option { get; init; } = new("--" + Name.Replace('_', '-'), Shape.Description);
 
+    /// <summary>What an edit means for runs that are already planned. Every field must have a rule.</summary>
+    internal RecheckRule<T>? Recheck { get; init; }
+
     /// <summary>The field's name for people, such as <c>key exchange</c>.</summary>
     public string Label => Name.Replace('_', ' ');
 

@@ -54,6 +54,7 @@ internal static class TargetFieldFactory<T>
         {
             IsRequired = true,
             IsInSummary = true,
+            Recheck = new RecheckRule<T>.Availability(DescribeMove),
             Option = new("--environment", optionDescription) { Alias = "-e" },
         };
 
@@ -72,6 +73,7 @@ internal static class TargetFieldFactory<T>
         {
             IsInSummary = true,
             Validate = target => TargetLabels.ValidateAll(target.Labels, validateLabel),
+            Recheck = new RecheckRule<T>.Exempt("The policy's requirements are evaluated again with the current labels."),
             Option = new("--label", optionDescription, "KEY=VALUE") { Alias = "-l" },
         };
     }
@@ -80,7 +82,17 @@ internal static class TargetFieldFactory<T>
     public static TargetField<T> CreateReadOnly<TValue>(string name, Func<T, object?> get, Func<T, TValue, T> set) =>
         Create(name, new AnyValueShape(""), get, set) with { IsReadOnly = true, IsInSummary = true, Option = null };
 
+    /// <summary>Creates a read-only field whose value follows from other fields.</summary>
+    public static TargetField<T> CreateDerived(string name, Func<T, object?> get) => CreateReadOnly<object>(name, get, (target, _) => target) with
+    {
+        IsDerived = true,
+        Recheck = new RecheckRule<T>.Exempt("The fields that it follows from are compared."),
+    };
+
     public static string? ValidateCredentialId(string? id) => id is null || Credential.IsValidId(id) ? null : "must be a credential ID";
+
+    private static string? DescribeMove(T target, TargetEnvironment planned) =>
+        target.Environment == planned ? null : $"moved from {planned.ToWireName()} to {target.Environment.ToWireName()}";
 
     private static TargetField<T> Create<TValue>(string name, ValueShape shape, Func<T, object?> get, Func<T, TValue, T> set) =>
         new(name, shape, get, (target, value) => set(target, (TValue)value));

@@ -1,4 +1,5 @@
 using Cavra.Actors.Registries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks.Targets;
@@ -54,4 +55,26 @@ public sealed class TargetKind<T>
     /// <summary>Returns the replacement of a target with the values that only the server sets.</summary>
     public T KeepReadOnlyValues(T before, T replacement) => Fields.Where(f => f is { IsReadOnly: true, IsDerived: false }).Aggregate(
         replacement, (target, field) => field.GetValue(before) is { } value ? field.WithValue(target, value) : target);
+
+    /// <summary>Returns why a run can no longer use the target, as words that follow its name, or null.</summary>
+    /// <param name="current">The target in the inventory, or null if it was removed.</param>
+    internal string? DescribeUnavailability(T? current, TargetEnvironment environment)
+    {
+        if (current is null)
+            return "was removed";
+        var rules = Fields.Select(field => field.Recheck).OfType<RecheckRule<T>.Availability>();
+        return rules.Select(rule => rule.Describe(current, environment)).FirstOrDefault(reason => reason is not null);
+    }
+
+    /// <summary>Returns the first difference from a plan's copy of the target that stops a step, or null.</summary>
+    internal string? DescribeEdit(object planned, T current)
+    {
+        foreach (var field in Fields)
+        {
+            if (field.Recheck is RecheckRule<T>.Pinned rule && rule.Describe(field, planned, current) is { } difference)
+                return difference;
+        }
+
+        return null;
+    }
 }

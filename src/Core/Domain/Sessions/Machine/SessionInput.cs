@@ -2,7 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.StepChecks;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;

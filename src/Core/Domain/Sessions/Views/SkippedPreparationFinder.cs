@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
@@ -11,16 +12,14 @@ internal static class SkippedPreparationFinder
     /// <summary>Returns the last such steps.</summary>
     public static ImmutableArray<string> Find(Session session, UndoPart part)
     {
-        if (part.Steps.Where(IsInterruptedByUndo).MaxBy(step => step.Number) is not { } service)
+        var kind = ChangeKindRegistry.GetForStep(part.Steps[0]);
+        if (part.Steps.Where(kind.IsInterruptedByUndo).MaxBy(step => step.Number) is not { } service)
             return [];
         var skipped = session.Plan.Steps.Take(service.Number - 1)
             .Where(step => step.Wave is null || step.Wave.Hosts.Any(part.Hosts.Contains))
-            .Where(step => IsNotRepeated(step, session.Steps[step.Number - 1]) || IsTemporary(step, service, part));
+            .Where(step => IsNotRepeated(step, session.Steps[step.Number - 1]) || IsTemporary(step, service, part, kind));
         return [.. skipped.TakeLast(MaxSteps).Select(step => $"step {step.Number} ({step.Name})")];
     }
-
-    private static bool IsInterruptedByUndo(PlannedStep step) =>
-        step.HostChange is { } change && change.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "restart" or "start" });
 
     private static bool IsNotRepeated(PlannedStep step, StepProgress progress)
     {
@@ -31,9 +30,11 @@ internal static class SkippedPreparationFinder
     }
 
     /// <summary>A host's files are restored together, so a maintenance flag that the run set and cleared is not set again.</summary>
-    private static bool IsTemporary(PlannedStep step, PlannedStep service, UndoPart part) => part.Undo.Steps.Contains(step.Number)
-        && part.Steps.Where(later => later.Number > service.Number).SelectMany(ListPaths).Intersect(ListPaths(step), StringComparer.Ordinal).Any();
-
-    private static IEnumerable<string> ListPaths(PlannedStep step) =>
-        step.HostChange!.Items.Where(item => item.IsChangedPath).Select(item => item.Target);
+    private static bool IsTemporary(PlannedStep step, PlannedStep service, UndoPart part, ChangeKind kind)
+    {
+        if (!part.Undo.Steps.Contains(step.Number))
+            return false;
+        var changedLater = part.Steps.Where(later => later.Number > service.Number).SelectMany(kind.ListRestoredObjects);
+        return changedLater.Intersect(kind.ListRestoredObjects(step), StringComparer.Ordinal).Any();
+    }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
@@ -26,20 +27,18 @@ internal static class UndoableChangeFinder
         return new(session.Plan.Title, [.. parts], [.. remaining.Where(step => !step.IsRepeatableCheck).Select(step => step.Number)]);
     }
 
-    /// <summary>
-    /// Groups each target's steps. A service takes all of its host's earlier steps with it. Other steps on hosts keep their place, so that a
-    /// load balancer still drains a server before it is restored.
-    /// </summary>
+    /// <summary>Groups each target's steps, except those that must keep their place among the steps of other targets.</summary>
     private static List<(string? Host, List<int> Steps)> GroupSteps(Session session, List<PlannedStep> steps)
     {
         var groups = new List<(string? Host, List<int> Steps)>();
-        var open = new Dictionary<(string? Host, string? Account, string? Cluster, string? Database), List<int>>();
+        var open = new Dictionary<(string? Host, ChangeKind Kind, string? Scope), List<int>>();
         foreach (var (index, step) in steps.Index())
         {
-            foreach (var host in ListHosts(session, step))
+            var kind = ChangeKindRegistry.GetForStep(step);
+            foreach (var host in ListHosts(session, step, kind))
             {
-                var target = (host, step.HostChange?.Account, step.Cluster?.Name, step.Database?.Name);
-                if (!open.TryGetValue(target, out var group) || (group[^1] != steps[index - 1].Number && group.TrueForAll(ChangesOnlyFiles)))
+                var target = (host, kind, kind.GetUndoScope(step));
+                if (!open.TryGetValue(target, out var group) || (group[^1] != steps[index - 1].Number && group.TrueForAll(MustKeepOrder)))
                     groups.Add((host, group = open[target] = []));
                 group.Add(step.Number);
             }
@@ -47,15 +46,19 @@ internal static class UndoableChangeFinder
 
         return groups;
 
-        bool ChangesOnlyFiles(int number) => session.Plan.Steps[number - 1].HostChange is { HasServices: false };
+        bool MustKeepOrder(int number)
+        {
+            var step = session.Plan.Steps[number - 1];
+            return ChangeKindRegistry.GetForStep(step).MustKeepUndoOrder(step);
+        }
     }
 
     // Servers of earlier releases delete the saved objects when a run ends, and their plans have no lifetime.
     private static bool IsUndoable(Session session, PlannedStep step) =>
         step is { Rollback: { Automatic: true, LifetimeSeconds: > 0 }, EnforceReadOnly: false } && session.Steps[step.Number - 1].MayHaveActed;
 
-    private static IEnumerable<string?> ListHosts(Session session, PlannedStep step) =>
-        step.HostChange is null ? [null] : [.. StepHostFold.ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse()];
+    private static IEnumerable<string?> ListHosts(Session session, PlannedStep step, ChangeKind kind) =>
+        !kind.IsRestoredPerHost ? [null] : [.. StepHostFold.ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse()];
 
     private static PlannedUndo CreateUndo(Session session, string? host, ImmutableArray<int> steps) => new(
         session.Id,
