@@ -18,7 +18,7 @@ public sealed class DatabaseEditor(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IRegistryDirectory<InventoryHost> hosts,
     TimeProvider time,
-    IClusterFormat? format = null)
+    IClusterFormat format)
     : TargetEditor<InventoryDatabase>(DatabaseFieldDefinitions.Kind, "database", Messages, store, directory, credentials, time, format)
 {
     /// <summary>A server of an earlier release would run SQL as a shell command, and would pass a database's credentials to steps.</summary>

@@ -21,7 +21,7 @@ namespace Cavra.Actors.Application.Databases;
 /// <param name="databases">Null on a server that only runs a worker, and therefore only stores pages.</param>
 public sealed class SqlResultService(
     ISqlResultStore store, IApprovalReader approvals, SealedValueService values, IAuditLog audit, TimeProvider time,
-    IRegistryDirectory<InventoryDatabase>? databases = null)
+    IRegistryDirectory<InventoryDatabase> databases)
 {
     private readonly SavedObjectCipher _cipher = new(values, "sql-results");
 
@@ -32,7 +32,7 @@ public sealed class SqlResultService(
         if (step.Database is not { } database)
             return EditResult<SqlResultPage>.FromRefusal(ApiError.NoResult, $"Step {step.StepNumber} does not use a database.");
         var actor = reader.Actor;
-        await databases!.RefreshAsync(cancellationToken);
+        await databases.RefreshAsync(cancellationToken);
         var isAllowed = DatabaseAccessRules.CanSeeResults(actor, database, databases.GetItems(actor.Tenant).GetValueOrDefault(database.Name))
             || (await approvals.ListBySessionAsync(actor.Tenant, run, cancellationToken)).Any(item => DatabaseAccessRules.IsApprover(actor, item));
         var entry = reader.CreateAuditEntry(time.GetUtcNow(), "sql_result.read", $"session:{run}", $"{database.Name}: step {step.StepNumber}, page {page}");

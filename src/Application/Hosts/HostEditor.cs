@@ -18,7 +18,7 @@ public sealed class HostEditor(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IRegistryDirectory<InventoryDatabase> databases,
     TimeProvider time,
-    IClusterFormat? format = null)
+    IClusterFormat format)
     : TargetEditor<InventoryHost>(HostFieldDefinitions.Kind, "host", Messages, store, directory, credentials, time, format)
 {
     private const int MaxReportedProblems = 20;

@@ -16,7 +16,7 @@ public sealed class KubeClusterEditor(
     IRegistryDirectory<KubernetesCluster> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
-    IClusterFormat? format = null)
+    IClusterFormat format)
     : TargetEditor<KubernetesCluster>(KubeClusterFieldDefinitions.Kind, "kube_cluster", Messages, store, directory, credentials, time, format)
 {
     private static readonly RegistryMessages Messages = new(

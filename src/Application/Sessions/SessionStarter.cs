@@ -17,7 +17,7 @@ namespace Cavra.Actors.Application.Sessions;
 /// service accounts, schedules and webhooks all start sessions here, so the same policy applies to all of them.
 /// </summary>
 public sealed class SessionStarter(
-    IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts, IClusterFormat? format = null)
+    IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts, IClusterFormat format)
 {
     /// <summary>Starts a session or returns a refusal. No session is created if the request is refused.</summary>
     public async Task<SessionStartResult> StartSessionAsync(SessionStartRequest startRequest, CancellationToken cancellationToken = default)

@@ -19,13 +19,13 @@ public abstract class TargetEditor<T>(
     IRegistryDirectory<T> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
-    IClusterFormat? format) : RegistryEditor<T>(store, directory, time, messages)
+    IClusterFormat format) : RegistryEditor<T>(store, directory, time, messages)
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
     public TargetKind<T> Kind => kind;
 
     /// <summary>The highest format level that every server and worker supports.</summary>
-    protected int SharedFormatLevel => format?.Level ?? FormatLevel.Newest;
+    protected int SharedFormatLevel => format.Level;
 
     /// <summary>Adds a target or replaces its settings. The values that only the server sets are kept.</summary>
     /// <param name="target">The target, already validated by <see cref="TargetKind{T}.Validate"/>.</param>

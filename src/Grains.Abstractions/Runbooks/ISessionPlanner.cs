@@ -20,7 +20,7 @@ public static class SessionPlannerExtensions
     /// Plans a run on any silo. The catalog plans drafts, which can use all of its runbooks. It also plans every request during a rolling
     /// upgrade, because silos of the previous release have no planner.
     /// </summary>
-    public static async Task<PlanReply> PlanSessionAsync(this IGrainFactory grains, PlanRequest request, IClusterFormat? format)
+    public static async Task<PlanReply> PlanSessionAsync(this IGrainFactory grains, PlanRequest request, IClusterFormat format)
     {
         // A silo of the previous release would let a change start with a generated ticket.
         if (request.IsTicketGenerated && format is { Level: < FormatLevel.Eighth })
@@ -44,7 +44,7 @@ public static class SessionPlannerExtensions
         return await SendAsync(grains, request with { DerivesProfile = false, EnvironmentProfile = profile }, format);
     }
 
-    private static Task<PlanReply> SendAsync(IGrainFactory grains, PlanRequest request, IClusterFormat? format) =>
+    private static Task<PlanReply> SendAsync(IGrainFactory grains, PlanRequest request, IClusterFormat format) =>
         request.Draft is null && format is { Level: >= FormatLevel.Seventh }
             ? grains.GetGrain<ISessionPlanner>(request.Actor.Tenant.Value).PlanSessionAsync(request)
             : grains.GetGrain<IRunbookCatalog>(request.Actor.Tenant.Value).PlanSessionAsync(request);

@@ -15,7 +15,7 @@ namespace Cavra.Actors.Grains.BreakGlass;
 /// </summary>
 [GrainType("breakglass")]
 internal sealed partial class BreakGlassGrain(
-    IBreakGlassStore store, IAuditLog audit, TimeProvider time, ILogger<BreakGlassGrain> log, IClusterFormat? format = null)
+    IBreakGlassStore store, IAuditLog audit, TimeProvider time, ILogger<BreakGlassGrain> log, IClusterFormat format)
     : Grain,
         IBreakGlass,
         IRemindable
@@ -126,7 +126,7 @@ internal sealed partial class BreakGlassGrain(
             traceId,
             BreakGlassProjection.FormatAuditDetail(updated, change)
         );
-        var outbox = BreakGlassProjection.BuildOutboxRows(updated, change, canResolve: format is null or { Level: >= FormatLevel.Eighth });
+        var outbox = BreakGlassProjection.BuildOutboxRows(updated, change, canResolve: format.Level >= FormatLevel.Eighth);
         var outcome = await store.SaveItemAsync(new(updated, version), [auditEntry], outbox);
         if (outcome != AppendOutcome.Committed)
         {

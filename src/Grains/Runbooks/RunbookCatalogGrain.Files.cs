@@ -18,9 +18,7 @@ internal sealed partial class RunbookCatalogGrain
         var stored = _latest.GetValueOrDefault(runbook.RunbookId) is { } newest
             ? StepFolder.GetStoredFoldersByPath(newest.Runbook).ToDictionary()
             : [];
-        var sizes = files is null
-            ? ImmutableDictionary<string, long>.Empty
-            : await files.RetainAndGetSizesAsync(Tenant, [.. uploaded.Values], CancellationToken.None);
+        var sizes = await files.RetainAndGetSizesAsync(Tenant, [.. uploaded.Values], CancellationToken.None);
         foreach (var (path, digest) in uploaded)
         {
             if (sizes.TryGetValue(digest, out var size)) stored[path] = new(path, size, digest);

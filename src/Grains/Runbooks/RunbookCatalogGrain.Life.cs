@@ -1,4 +1,3 @@
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
@@ -14,7 +13,7 @@ internal sealed partial class RunbookCatalogGrain
 
     public Task<ImmutableArray<RunbookSummary>> SearchRunbooksAsync(RunbookQuery query)
     {
-        var search = new RunbookSearchQuery(query.Text, hosts?.GetItems(Tenant) ?? ImmutableDictionary<string, InventoryHost>.Empty);
+        var search = new RunbookSearchQuery(query.Text, hosts.GetItems(Tenant));
         var matches = _latest
             .SkipWhile(e => query.After is { } after && string.CompareOrdinal(e.Key, after) <= 0)
             .Where(e => query.Ids.IsDefaultOrEmpty ? _retired.ContainsKey(e.Key) == query.Retired : query.Ids.Contains(e.Key))

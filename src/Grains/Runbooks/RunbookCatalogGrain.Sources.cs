@@ -63,7 +63,7 @@ internal sealed partial class RunbookCatalogGrain
 
     /// <summary>Returns a refusal if the runbook is synced from a repository and so cannot be edited directly; otherwise null.</summary>
     private Refusal? RefuseIfSynced(RunbookDocument? current) =>
-        current?.Origin is { } origin && sources?.GetItems(Tenant).ContainsKey(origin.Source) == true
+        current?.Origin is { } origin && sources.GetItems(Tenant).ContainsKey(origin.Source)
             ? Refusal.Create(
                 ApiError.RunbookFollowsSource,
                 $"{current.RunbookId} is synced from {origin.Path} in repository {origin.Source}. Edit it there and commit the change.")
@@ -83,7 +83,7 @@ internal sealed partial class RunbookCatalogGrain
             return [.. loaded.Problems.Select(p => FileProblem.FromRunbookProblem(file.Path, p))];
         // A server of an earlier release would not recognize a file without an ID, and would archive its runbook at the next sync.
         var required = commitFile.IsNamedByFile ? new(FormatLevel.Eighth, "A file without runbook_id") : loaded.RequiredFormat;
-        if (format is not null && required.Level > format.Level)
+        if (required.Level > format.Level)
             return [CreateFileProblem(CatalogEntry.CreateFormatTooNewRefusal(required, format.Level).Detail)];
         (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, file.Folders);
         if (folderRefusal is not null) return [CreateFileProblem(folderRefusal.Detail)];

@@ -22,10 +22,10 @@ internal sealed partial class RunbookCatalogGrain(
     IPlanThreads threads,
     TimeProvider time,
     ILogger<RunbookCatalogGrain> log,
-    IRegistryDirectory<InventoryHost>? hosts = null,
-    IInputFileStore? files = null,
-    IClusterFormat? format = null,
-    ISourceDirectory? sources = null
+    IRegistryDirectory<InventoryHost> hosts,
+    IInputFileStore files,
+    IClusterFormat format,
+    ISourceDirectory sources
 ) : Grain, IRunbookCatalog, IPlanSource
 {
     private ImmutableSortedDictionary<string, CatalogEntry> _latest = ImmutableSortedDictionary.Create<string, CatalogEntry>(StringComparer.Ordinal);
@@ -101,7 +101,7 @@ internal sealed partial class RunbookCatalogGrain(
         var takesOver = command.ShouldReplace && command.NamingFile != current?.NamingFile;
         if (current?.Digest == digest && !takesOver) return CreateStoredReply(current, isNew: false, isUnchanged: true);
         if ((RefuseIfSynced(current) ?? NamingFileRules.CheckUpload(command, current)) is { } conflict) return CreateRefusedReply([], conflict);
-        if (format is not null && loaded.RequiredFormat.Level > format.Level)
+        if (loaded.RequiredFormat.Level > format.Level)
             return CreateRefusedReply([], CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level));
         return await StoreNewVersionAsync(command, runbook, digest, current);
     }

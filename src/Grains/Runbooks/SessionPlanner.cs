@@ -41,17 +41,17 @@ internal sealed class SessionPlanner(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IPlanThreads threads,
     TimeProvider time,
-    IExternalPolicyEngine? secondEvaluator = null,
-    IRegistryDirectory<InventoryHost>? hosts = null,
-    IInputFileStore? files = null,
-    IClusterFormat? format = null,
-    WallClock? clock = null,
-    IOnCallDirectory? onCall = null,
-    IChangeRecordReader? changes = null,
-    ISourceDirectory? sources = null,
-    IRegistryDirectory<KubernetesCluster>? kubeClusters = null,
-    IRegistryDirectory<InventoryDatabase>? databases = null,
-    SessionOptions? options = null)
+    IRegistryDirectory<InventoryHost> hosts,
+    IInputFileStore files,
+    IClusterFormat format,
+    WallClock clock,
+    IOnCallDirectory onCall,
+    IChangeRecordReader changes,
+    ISourceDirectory sources,
+    IRegistryDirectory<KubernetesCluster> kubeClusters,
+    IRegistryDirectory<InventoryDatabase> databases,
+    SessionOptions options,
+    IExternalPolicyEngine? secondEvaluator = null)
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
         ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.DatabaseInvalid];
@@ -66,7 +66,7 @@ internal sealed class SessionPlanner(
     private (long? Hosts, long? KubeClusters, long? Databases) _inventoryVersion;
     private (string? Stamp, Task Loading) _registries = (null, Task.CompletedTask);
 
-    private bool CanSaveOnHosts => format is null or { Level: >= FormatLevel.Eighth };
+    private bool CanSaveOnHosts => format.Level >= FormatLevel.Eighth;
 
     /// <summary>Plans the run that reverses the request's <see cref="PlanRequest.Undo"/>.</summary>
     public async Task<PlanReply> PlanUndoAsync(PlanRequest request, string registryStamp)
@@ -82,8 +82,8 @@ internal sealed class SessionPlanner(
     public async Task<PlanReply> PlanCommandAsync(PlanRequest request, string registryStamp)
     {
         if (!CanSaveOnHosts && request.Command!.GetAllCommands().Any(c => c is { Rollback: AutomaticRollback.Keyword, Cluster: null }))
-            return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format!.Level)] };
-        var runbook = AdHocRunbookBuilder.BuildRunbook(request.Command!, out var invalid, format?.Level ?? FormatLevel.Newest);
+            return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format.Level)] };
+        var runbook = AdHocRunbookBuilder.BuildRunbook(request.Command!, out var invalid, format.Level);
         return CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow()) is { } entry
             ? await PlanRunbookAsync(request, entry, registryStamp)
             : new() { Problems = [invalid!] };
@@ -159,10 +159,10 @@ internal sealed class SessionPlanner(
     private Task RefreshRegistriesAsync() => Task.WhenAll(
         acceptedPolicies.RefreshAsync(CancellationToken.None),
         credentials.RefreshAsync(CancellationToken.None),
-        hosts?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
-        kubeClusters?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
-        databases?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask,
-        sources?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
+        hosts.RefreshAsync(CancellationToken.None),
+        kubeClusters.RefreshAsync(CancellationToken.None),
+        databases.RefreshAsync(CancellationToken.None),
+        sources.RefreshAsync(CancellationToken.None));
 
     /// <summary>
     /// Refreshes the registries and returns whether the hosts or credentials changed. A server of the previous release does not change the
@@ -170,7 +170,7 @@ internal sealed class SessionPlanner(
     /// </summary>
     private async Task<bool> TryFindRegistryChangesAsync()
     {
-        var before = (credentials.Version, hosts?.Version, kubeClusters?.Version, databases?.Version);
+        var before = (credentials.Version, hosts.Version, kubeClusters.Version, databases.Version);
         try
         {
             await RefreshRegistriesAsync();
@@ -180,7 +180,7 @@ internal sealed class SessionPlanner(
             return false;
         }
 
-        return before != (credentials.Version, hosts?.Version, kubeClusters?.Version, databases?.Version);
+        return before != (credentials.Version, hosts.Version, kubeClusters.Version, databases.Version);
     }
 
     private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry, PolicyData policyData)
@@ -199,7 +199,7 @@ internal sealed class SessionPlanner(
             subjects.Version,
             GetPlanOrigin(entry.Document) is { Signed: true },
             IsScheduled: request.Origin?.Source == SessionSource.Schedule,
-            CanDeferReadChecks: format is null or { Level: >= FormatLevel.Seventh }
+            CanDeferReadChecks: format.Level >= FormatLevel.Seventh
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
         var canCachePlan = secondEvaluator is null
@@ -234,11 +234,11 @@ internal sealed class SessionPlanner(
         }
 
         if (!compileRequest.Policy.HasRequirements && request.Emergency is null) return compiled;
-        var record = changes is not null && compileRequest.Policy.ReadsChangeRecords ? await changes.FindByTicketAsync(request.TicketId) : null;
+        var record = compileRequest.Policy.ReadsChangeRecords ? await changes.FindByTicketAsync(request.TicketId) : null;
         var breakGlassId = compileRequest.Policy.HasBreakGlassExceptions
             ? await grains.GetGrain<IBreakGlass>(tenant.Value).FindActiveGrantIdAsync(request.TicketId)
             : null;
-        var (now, schedules) = ((clock?.Time ?? time).GetUtcNow(), onCall?.GetSchedules(tenant) ?? []);
+        var (now, schedules) = (clock.Time.GetUtcNow(), onCall.GetSchedules(tenant));
         return await threads.RunAsync(tenant, () =>
         {
             var change = ChangeRequest.ForNewSession(request.Actor, request.TicketId, now, compileRequest, compiled.Plan!) with
@@ -267,7 +267,7 @@ internal sealed class SessionPlanner(
             IsScheduled = key.IsScheduled,
             CanDeferReadChecks = key.CanDeferReadChecks,
             InfersRollbacks = CanSaveOnHosts && (request.Command is not null || entry.IsMarkdown),
-            SavedCopyLifetime = CanSaveOnHosts ? options?.SavedCopyLifetime ?? PlannedUndo.DefaultLifetime : TimeSpan.Zero,
+            SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,
             InputsJson = request.InputsJson,
             SharedTerminal = request.Command?.Block?.Terminal,
             Policy = policyData,
@@ -283,7 +283,7 @@ internal sealed class SessionPlanner(
     private async Task<IReadOnlyDictionary<string, long>> GetInputFileSizesAsync(Runbook runbook, PlanRequest request)
     {
         var digests = FileInputResolver.GetFileDigests(runbook.Inputs, request.InputsJson);
-        return files is null || digests.IsEmpty
+        return digests.IsEmpty
             ? ImmutableDictionary<string, long>.Empty
             : await files.RetainAndGetSizesAsync(tenant, digests, CancellationToken.None);
     }
@@ -293,7 +293,7 @@ internal sealed class SessionPlanner(
     {
         if (document.Origin is not { Signed: true } origin)
             return document.Origin;
-        var current = sources?.GetItems(tenant).GetValueOrDefault(origin.Source)?.ComputeSignersDigest();
+        var current = sources.GetItems(tenant).GetValueOrDefault(origin.Source)?.ComputeSignersDigest();
         return origin with { Signed = current is not null && current == origin.SignersDigest, SignersDigest = null };
     }
 
@@ -313,10 +313,10 @@ internal sealed class SessionPlanner(
 
     private void ReloadInventoryIfChanged()
     {
-        if (_inventoryVersion == (hosts?.Version, kubeClusters?.Version, databases?.Version)) return;
-        _inventoryVersion = (hosts?.Version, kubeClusters?.Version, databases?.Version);
-        (_hosts, _kubeClusters) = (hosts?.GetItems(tenant) ?? _hosts, kubeClusters?.GetItems(tenant) ?? _kubeClusters);
-        _databases = databases?.GetItems(tenant) ?? _databases;
+        if (_inventoryVersion == (hosts.Version, kubeClusters.Version, databases.Version)) return;
+        _inventoryVersion = (hosts.Version, kubeClusters.Version, databases.Version);
+        (_hosts, _kubeClusters) = (hosts.GetItems(tenant), kubeClusters.GetItems(tenant));
+        _databases = databases.GetItems(tenant);
         _plans = new();
     }
 }

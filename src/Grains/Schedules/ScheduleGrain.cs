@@ -24,8 +24,8 @@ internal sealed partial class ScheduleGrain(
     WallClock clock,
     ILogger<ScheduleGrain> log,
     IScheduleOwnerValidator owners,
-    ScheduleMetrics? metrics = null,
-    IClusterFormat? format = null)
+    IClusterFormat format,
+    ScheduleMetrics? metrics = null)
     : Grain, ISchedule, IRemindable
 {
     private const string Route = "schedule";
@@ -34,7 +34,7 @@ internal sealed partial class ScheduleGrain(
     private (TenantId Tenant, string Name) Key => ScheduleGrainKey.Parse(this.GetPrimaryKeyString());
 
     // A server of an earlier release would open an incident for the notification that resolves one.
-    private bool CanResolveIncidents => format is null or { Level: >= FormatLevel.Eighth };
+    private bool CanResolveIncidents => format.Level >= FormatLevel.Eighth;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken) => _stored = await store.LoadScheduleAsync(Key.Tenant, Key.Name);
 

@@ -46,9 +46,9 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     private readonly SessionVoteHandler _voting;
     private readonly SessionEventBroadcaster _followers;
     private readonly SessionOverviewCache? _overview;
-    private readonly IClusterFormat? _format;
+    private readonly IClusterFormat _format;
     private readonly IEventPublisher? _publisher;
-    private readonly StepCheckRegistries? _registries;
+    private readonly IStepCheckSource _stepChecks;
     private InboxFollowerRegistry? _inboxes;
     private TaskCompletionSource? _endSignal;
 
@@ -59,22 +59,21 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         TimeProvider time,
         SessionOptions options,
         ILogger<ExecutionSession> log,
-        PolicyDataProvider? policy = null,
+        IStepCheckSource stepChecks,
+        IClusterFormat format,
+        ShellStateProtector protector,
         SessionTelemetry? telemetry = null,
         IExternalPolicyEngine? secondEvaluator = null,
-        IClusterFormat? format = null,
         WallClock? wallClock = null,
         IChangeRecordReader? changeRecords = null,
-        StepCheckRegistries? registries = null,
         IEventPublisher? publisher = null,
-        ShellStateProtector? protector = null,
         ISessionOverviewStore? overviews = null,
         Serializer? serializer = null
     )
     {
-        (_format, _publisher, _registries) = (format, publisher, registries);
+        (_format, _publisher, _stepChecks) = (format, publisher, stepChecks);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
-        _stored = new(_context, journal, this, policy, telemetry, hasSecondEvaluator: secondEvaluator is not null, format, protector, registries);
+        _stored = new(_context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator is not null, format, protector, stepChecks);
         _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);
@@ -92,14 +91,14 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     public async Task<SessionReply> ExecuteCommandAsync(SessionCommand command)
     {
         _commands.WantsBriefReply = command.WantsBriefReply;
-        if (_registries is not null && !await _registries.TryCatchUpAsync(command)) return _commands.CreateUnavailableReply();
+        if (!await _stepChecks.TryCatchUpAsync(command)) return _commands.CreateUnavailableReply();
         if (command is CreateSession) _stored.SkipInitialLoad();
         if (!await _stored.TryEnsureLoadedAsync()) return _commands.CreateUnavailableReply();
         if (_stored.Current is { } session && session.Tenant != command.Actor.Tenant)
             return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         if (command is CreateSession create)
         {
-            var reply = await _commands.CreateNewSessionAsync(_format?.Level < FormatLevel.Third ? create with { Facts = null } : create);
+            var reply = await _commands.CreateNewSessionAsync(_format.Level < FormatLevel.Third ? create with { Facts = null } : create);
             if (_stored is { Current: null, IsStale: false }) ReleaseWaitersAndDeactivate();
             return reply;
         }
@@ -197,7 +196,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         var isQueued = await _queue.IsStepQueuedAsync(session) == true;
         var why = SessionWaitExplainer.BuildWhyView(
             session, _context.UtcNow, explanation, locks, holders, isQueued, await DescribeWorkerSilenceAsync(session));
-        if (_format?.Level < FormatLevel.Ninth || !LockTakeoverRules.CanRequest(session)) return why;
+        if (_format.Level < FormatLevel.Ninth || !LockTakeoverRules.CanRequest(session)) return why;
         if (session.TargetsWaitSince is null) (locks, holders) = await _targets.DescribeBlockingLocksAsync(session);
         var offers = LockTakeoverRules.FindOffers(session, locks, holders).ToImmutableArray();
         return offers.IsEmpty ? why : why with { TakeoverOffers = offers };

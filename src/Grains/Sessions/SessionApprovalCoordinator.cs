@@ -45,8 +45,8 @@ internal sealed class SessionApprovalCoordinator(SessionContext context, StoredS
         var isReached = await context.TryApplyEffectAsync(async () =>
         {
             if (_opened == open.Id) task = await GetApprovalTask(open.Id).GetApprovalAsync();
-            if (task is null && stored.Protector is { } protector)
-                request = request with { Steps = await protector.EncryptStepsAsync(session.Tenant, request.Steps) };
+            if (task is null)
+                request = request with { Steps = await stored.Protector.EncryptStepsAsync(session.Tenant, request.Steps) };
             task ??= await GetApprovalTask(open.Id)
                 .OpenApprovalAsync(request with { ValuesSuppliedBy = AnswerDependencyAnalyzer.FindRespondents(session, request.StepNumbers) });
         });

@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
@@ -13,22 +14,21 @@ namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>The cached registries that the check before each step reads.</summary>
 /// <param name="isShared">Whether other servers also change the registries. The caches here can then be a few seconds behind.</param>
-public sealed class StepCheckRegistries(
+internal sealed class StepCheckRegistries(
     PolicyDataProvider policy,
     IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
     IRegistryDirectory<InventoryHost> hosts,
     IRegistryDirectory<KubernetesCluster> clusters,
     IRegistryDirectory<InventoryDatabase> databases,
-    bool isShared)
+    bool isShared) : IStepCheckSource
 {
-    internal CurrentInventory GetInventory(TenantId tenant) =>
-        new(hosts.GetItems(tenant), clusters.GetItems(tenant)) { Databases = databases.GetItems(tenant) };
+    public DecisionContext AddToContext(DecisionContext context, TenantId tenant) => context with
+    {
+        Policy = policy.GetForTenant(tenant),
+        Inventory = new(hosts.GetItems(tenant), clusters.GetItems(tenant)) { Databases = databases.GetItems(tenant) },
+    };
 
-    /// <summary>
-    /// Refreshes the caches before a command that lets a run continue, so that a freeze applies to the very next vote and a new plan is not
-    /// compared with an older inventory. Returns false if the database cannot be read.
-    /// </summary>
-    internal async ValueTask<bool> TryCatchUpAsync(SessionCommand command)
+    public async ValueTask<bool> TryCatchUpAsync(SessionCommand command)
     {
         var isNeeded = isShared && command switch
         {

@@ -88,7 +88,7 @@ internal sealed partial class StoredSession
     {
         try
         {
-            return protector is null || Current is null ? frames : await protector.PrepareFramesAsync(Current, frames);
+            return Current is null ? frames : await protector.PrepareFramesAsync(Current, frames);
         }
         catch (StoreUnavailableException e)
         {
@@ -103,7 +103,7 @@ internal sealed partial class StoredSession
     {
         try
         {
-            return protector is null ? (events, after.Plan) : await protector.EncryptCommitAsync(after, events, isNew: Current is null);
+            return await protector.EncryptCommitAsync(after, events, isNew: Current is null);
         }
         catch (StoreUnavailableException e)
         {
@@ -142,7 +142,7 @@ internal sealed partial class StoredSession
                 .. extras.Audit,
             ],
             Outbox = SessionNotificationBuilder.BuildOutboxRows(
-                before, after, events, context.Options.QuestionReminderDelays, canTrackWaits: format is null or { Level: >= FormatLevel.Eighth }),
+                before, after, events, context.Options.QuestionReminderDelays, canTrackWaits: format.Level >= FormatLevel.Eighth),
         };
     }
 }

@@ -5,23 +5,20 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grains.Sessions.Telemetry;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>The in-memory copy of a stored session. It is reloaded when stale and changes only through commits.</summary>
-/// <param name="policy">The source of the active policy for decisions.</param>
 internal sealed partial class StoredSession(
     SessionContext context,
     ISessionJournal journal,
     ISessionStoreListener listener,
-    PolicyDataProvider? policy,
     SessionTelemetry? telemetry,
     bool hasSecondEvaluator,
-    IClusterFormat? format,
-    ShellStateProtector? protector,
-    StepCheckRegistries? registries
+    IClusterFormat format,
+    ShellStateProtector protector,
+    IStepCheckSource stepChecks
 )
 {
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
@@ -31,8 +28,8 @@ internal sealed partial class StoredSession(
     /// <summary>True until this activation first accesses the store.</summary>
     private bool _isFirstAccess = true;
 
-    /// <summary>Encrypts the session's shell state. Null if the journal is not a database.</summary>
-    public ShellStateProtector? Protector => protector;
+    /// <summary>Encrypts the session's shell state.</summary>
+    public ShellStateProtector Protector => protector;
 
     /// <summary>The session, or null if it does not exist.</summary>
     public Session? Current { get; private set; }
@@ -98,15 +95,15 @@ internal sealed partial class StoredSession(
     public DecisionContext CreateDecisionContext(string subject, TenantId? tenant = null)
     {
         tenant = Current?.Tenant ?? tenant;
-        var policyData = tenant is null ? null : policy?.GetForTenant(tenant.Value);
-        return new(context.Id, TruncateToMilliseconds(ClampToLastEventTime(context.UtcNow)), subject, context.Options, policyData)
+        var now = TruncateToMilliseconds(ClampToLastEventTime(context.UtcNow));
+        var decisionContext = new DecisionContext(context.Id, now, subject, context.Options, Policy: null)
         {
-            Inventory = tenant is null ? null : registries?.GetInventory(tenant.Value),
             HasExternalPolicy = hasSecondEvaluator,
-            CanReleaseTargetLocks = format is null or { Level: >= FormatLevel.Fifth },
-            HasNinthFormat = format is null or { Level: >= FormatLevel.Ninth },
+            CanReleaseTargetLocks = format.Level >= FormatLevel.Fifth,
+            HasNinthFormat = format.Level >= FormatLevel.Ninth,
             WallClockTime = context.WallClockNow,
         };
+        return tenant is null ? decisionContext : stepChecks.AddToContext(decisionContext, tenant.Value);
     }
 
     /// <summary>

@@ -16,7 +16,7 @@ internal static class HostInventoryServiceExtensions
         services.AddRegistryDirectory(s => s.Hosts).AddSingleton<HostEditor>().AddSingleton<SharedLoginAuthorizer>()
             .AddRegistryDirectory(s => s.KubeClusters).AddSingleton<KubeClusterEditor>()
             .AddRegistryDirectory(s => s.Databases).AddSingleton<DatabaseEditor>()
-            .AddSingleton(s => ActivatorUtilities.CreateInstance<StepCheckRegistries>(s, s.GetRequiredService<SiloSettings>().Cluster.IsShared));
+            .AddStepChecks(s => s.GetRequiredService<SiloSettings>().Cluster.IsShared);
 
     /// <summary>Adds the background service that imports the configured inventory sources.</summary>
     public static IServiceCollection AddHostImports(this IServiceCollection services, SiloSettings settings)

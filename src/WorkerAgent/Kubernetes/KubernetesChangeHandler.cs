@@ -34,7 +34,7 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         using var scratch = new ScratchDirectory();
         var workFolderCopy = WorkFolderCopier.TryCopy(step, scratch, launcher.User?.Id);
         using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
-        using var proxy = new KubernetesProxy(session, KubernetesAccessMode.Preview, step.Redactor);
+        using var proxy = new KubernetesProxy(session, KubernetesAccessMode.Preview, step.Redactor, interceptor: null, approvedChanges: null);
         var dryRun = invocation with
         {
             Step = step with { WorkFolder = workFolderCopy ?? step.WorkFolder },

@@ -14,6 +14,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Simulation;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -165,6 +166,7 @@ internal sealed class VirtualCluster
         services.AddSingleton(Options);
         services.AddSingleton(new WorkerTimingOptions());
         services.AddSingleton(new FeatureFlagDefaults());
+        services.AddSafeguardStandIns();
         services.AddVirtualSilo(options =>
         {
             options

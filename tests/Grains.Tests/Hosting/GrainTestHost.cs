@@ -8,6 +8,7 @@ using Cavra.Actors.Grains.BreakGlass;
 using Cavra.Actors.Grains.Dispatch;
 using Cavra.Actors.Grains.Operations;
 using Cavra.Actors.Grains.Workers;
+using Cavra.Actors.Simulation;
 using Cavra.Actors.Storage;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Workers;
@@ -95,6 +96,7 @@ internal sealed class GrainTestHost : IAsyncDisposable
         services.AddSingleton(Sessions);
         services.AddSingleton(new WorkerTimingOptions());
         services.AddSingleton(new FeatureFlagDefaults());
+        services.AddSafeguardStandIns();
         services.AddVirtualSilo(options => options
             .AddGrain<AgentWorkerGrain>().AddGrain<WorkerDirectoryGrain>().AddGrain<DispatchGrain>().AddGrain<ApprovalTaskGrain>()
             .AddGrain<BreakGlassGrain>().AddGrain<FeatureFlagsGrain>().AddGrain<RecoveryGrain>().AddGrain<RecordingSessionGrain>());

@@ -15,6 +15,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Simulation;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.DependencyInjection;
@@ -92,7 +93,7 @@ internal sealed class ScheduleTestHost : DatabaseSiloFixture
 
     protected override void AddServices(IServiceCollection services)
     {
-        services.AddSingleton(new WallClock(Time));
+        services.AddSingleton(new WallClock(Time)).AddSafeguardStandIns();
         services.AddSingleton<IScheduleStore>(Store).AddSingleton<IScheduleOwnerValidator>(Owners);
         services.AddSingleton(Stores.Journal).AddSingleton(Stores.Targets).AddSingleton(Stores.Audit).AddSingleton(Stores.Workers);
         services

@@ -135,7 +135,9 @@ internal sealed class SimulatedCavraServer(
         services.AddSingleton(new SessionOptions());
         services.AddSingleton(new WorkerTimingOptions());
         services.AddSingleton(new FeatureFlagDefaults());
-        if (run.Configuration is { } configuration) services.AddSingleton(configuration.Policy).AddSingleton(configuration.Registries);
+        services.AddSafeguardStandIns();
+        if (run.Configuration is { } configuration)
+            services.AddSingleton(configuration.Policy).AddSingleton<IStepCheckSource>(configuration.Registries);
         services.AddVirtualSilo(options =>
         {
             options

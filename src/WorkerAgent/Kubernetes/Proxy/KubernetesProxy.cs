@@ -14,8 +14,8 @@ internal sealed class KubernetesProxy(
     KubernetesSession session,
     KubernetesAccessMode mode,
     Redactor redactor,
-    IKubernetesMutationInterceptor? interceptor = null,
-    IEnumerable<PreviewedChange>? approvedChanges = null) : IDisposable
+    IKubernetesMutationInterceptor? interceptor,
+    IEnumerable<PreviewedChange>? approvedChanges) : IDisposable
 {
     private const string WaitProblem =
         "the command waits for a change to take effect, but previews do not apply changes. Move the wait to a separate step";

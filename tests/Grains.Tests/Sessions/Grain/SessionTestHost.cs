@@ -4,6 +4,7 @@ using Cavra.Actors.Domain.Tests.Sessions;
 using Cavra.Actors.Grains.Targets;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Simulation;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.DependencyInjection;
@@ -124,6 +125,7 @@ internal sealed class SessionTestHost : IAsyncDisposable
         services.AddSingleton(SessionTestData.Options);
         services.AddSingleton<IReminderStore>(Reminders);
         if (_executor is not null) services.AddSingleton(_executor);
+        services.AddSafeguardStandIns();
         services.AddVirtualSilo(options =>
         {
             options
