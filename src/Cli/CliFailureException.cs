@@ -13,13 +13,19 @@ internal class CliFailureException(string message, int exitCode = ExitCodes.Fail
     /// <summary>The API's error response, which is empty if there is none.</summary>
     internal Problem Details { get; init; } = Problem.Empty;
 
+    /// <summary>The required option that the command line lacks, if that is the failure.</summary>
+    internal string? MissingOption { get; init; }
+
     /// <summary>Creates a failure whose message starts with a stable code, as those from the API do.</summary>
     internal static CliFailureException WithCode(string code, string message, int exitCode = ExitCodes.Failed) =>
         new($"{code}: {message}", exitCode) { Code = code };
 }
 
 /// <summary>Thrown when no server is configured or reachable. The request was not sent.</summary>
-internal sealed class ApiUnreachableException(string message) : CliFailureException(message);
+internal sealed class ApiUnreachableException(string message) : CliFailureException(message)
+{
+    internal bool HasUntrustedCertificate { get; init; }
+}
 
 /// <summary>Thrown when the outcome of an API request is unknown. The request may have been applied, or may still be applied.</summary>
 internal sealed class UnknownOutcomeException(string message) : CliFailureException(message);

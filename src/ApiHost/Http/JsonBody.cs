@@ -23,6 +23,9 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     public JsonBody(JsonDocument document, HttpContext? context = null)
         : base(document.RootElement) => (_document, _context) = (document, context);
 
+    /// <summary>The cause to report with the errors.</summary>
+    public RefusalCause? Cause { get; set; }
+
     /// <summary>
     /// Returns the fields that <paramref name="read"/> reads, with their limits. The fields are recorded by running the callback on an
     /// empty body.
@@ -177,9 +180,10 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     /// <summary>Returns true if all fields are known and valid. Otherwise, writes a 400 response and returns false.</summary>
     public async ValueTask<bool> ValidateOrWriteProblemAsync(HttpContext context)
     {
-        RejectUnknownFields();
+        var unknown = RejectUnknownFields();
         if (Errors is null) return true;
-        await ProblemResponseWriter.WriteValidationErrorsAsync(context, Errors);
+        var cause = unknown.Count == 0 ? Cause : new(CauseKinds.UnknownFields) { Names = [.. Errors.Keys.Intersect(unknown)] };
+        await ProblemResponseWriter.WriteValidationErrorsAsync(context, Errors, cause);
         return false;
     }
 

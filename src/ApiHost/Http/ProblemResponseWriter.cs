@@ -8,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
 /// Writes RFC 9457 problem details with this API's extension members: <c>code</c>, <c>trace_id</c>, <c>next_step</c>, <c>errors</c>,
-/// <c>rules</c> and <c>problems</c>.
+/// <c>rules</c>, <c>cause</c> and <c>problems</c>.
 /// </summary>
 internal static class ProblemResponseWriter
 {
@@ -24,13 +24,14 @@ internal static class ProblemResponseWriter
         WriteValidationErrorsAsync(context, new Dictionary<string, List<string>> { [field] = [message] });
 
     /// <summary>Writes a 400 response with the error messages for each invalid field.</summary>
-    public static Task WriteValidationErrorsAsync(HttpContext context, Dictionary<string, List<string>> errors)
+    public static Task WriteValidationErrorsAsync(HttpContext context, Dictionary<string, List<string>> errors, RefusalCause? cause = null)
     {
         var first = errors.First();
         var detail = errors.Count == 1 ? $"{first.Key}: {first.Value[0]}" : $"{errors.Count} fields are invalid. See the 'errors' field for details.";
         return WriteAsync(context, Refusal.Create(ApiError.ValidationFailed, detail) with
         {
             Errors = errors.ToImmutableSortedDictionary(e => e.Key, e => e.Value.ToImmutableArray()),
+            Cause = cause,
         });
     }
 
@@ -67,6 +68,12 @@ internal static class ProblemResponseWriter
         {
             json.WritePropertyName("rules");
             JsonSerializer.Serialize(json, refusal.Rules, ApiJsonTypeCache<ImmutableArray<RuleHit>>.TypeInfo);
+        }
+
+        if (refusal.Cause is { } cause)
+        {
+            json.WritePropertyName("cause");
+            JsonSerializer.Serialize(json, cause, ApiJsonTypeCache<RefusalCause>.TypeInfo);
         }
 
         if (!problems.IsDefaultOrEmpty)

@@ -48,7 +48,7 @@ internal static class McpSessionSummarizer
 
     private static JsonObject SummarizePlannedStep(JsonObject step)
     {
-        var planned = CopyProperties(step, "step_number", "name", "command", "when", "verdict", "reason", "blast_radius", "irreversible");
+        var planned = CopyProperties(step, "step_number", "name", "command", "when", "verdict", "reason", "blast_radius", "irreversible", "effect");
         if (step["hosts"] is JsonArray { Count: > 0 } hosts)
             planned["hosts"] = new JsonArray([.. hosts.Select(h => (h as JsonObject)?["name"]?.DeepClone() ?? h?.DeepClone())]);
         if (step["gate"] is JsonObject gate) planned["gate"] = CopyProperties(gate, "quorum", "automatic");

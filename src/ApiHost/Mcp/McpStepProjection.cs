@@ -15,7 +15,10 @@ internal static class McpStepProjection
     private static readonly string[] Routes = ["/api/v1/executions", "/api/v1/executions/{id}", "/api/v1/executions/{id}/cancel"];
 
     private static readonly string[] Fields =
-        ["step_number", "name", "state", "reason", "outcome", "detail", "exit_code", "execution_ms", "hosts", "outputs", "fields", "is_unchanged"];
+    [
+        "step_number", "name", "state", "reason", "outcome", "detail", "exit_code", "execution_ms", "hosts", "outputs", "fields", "is_unchanged",
+        "effect",
+    ];
 
     private static readonly ResponseJsonFeature Feature = CreateFeature();
 

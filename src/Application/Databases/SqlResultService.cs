@@ -82,7 +82,10 @@ public sealed class SqlResultService(
                 ApiError.NoResult, $"Step {id.StepNumber} has no such result. It has not finished, it returned nothing, or the result has expired.");
         try
         {
-            return new(JsonSerializer.Deserialize<SqlResultPage>((await _cipher.DecryptAsync(id, found)).Content, WireJson.Options));
+            var page = JsonSerializer.Deserialize<SqlResultPage>((await _cipher.DecryptAsync(id, found)).Content, WireJson.Options);
+            if (page is not { Tables.IsDefault: false })
+                throw new JsonException();
+            return new(page with { Tables = [.. page.Tables.Select(PhraseFallback.AddRowChange)] });
         }
         catch (Exception error) when (error is SealedValueException or SecretMemoryException)
         {

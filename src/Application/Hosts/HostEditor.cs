@@ -71,12 +71,12 @@ public sealed class HostEditor(
     }
 
     protected override string DescribeChange(string summary, InventoryHost? before, InventoryHost after) =>
-        base.DescribeChange(AppendKeyFingerprints(after, summary), before, after);
+        base.DescribeChange(AppendKeyFingerprints(before, after, summary), before, after);
 
     protected override string DescribeRemoval(InventoryHost target) => TargetAuditFormatter.FormatChange(Kind, target.Address, target, null);
 
-    private static string AppendKeyFingerprints(InventoryHost host, string detail) =>
-        detail.Contains("host_keys", StringComparison.Ordinal) || detail.StartsWith("added", StringComparison.Ordinal)
+    private static string AppendKeyFingerprints(InventoryHost? before, InventoryHost host, string detail) =>
+        before is null || !before.HostKeys.SequenceEqual(host.HostKeys)
             ? detail + string.Concat(host.HostKeyFingerprints.Select(f => " " + f))
             : detail;
 }

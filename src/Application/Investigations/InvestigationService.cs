@@ -46,6 +46,7 @@ public sealed class InvestigationService(
             ? Refusal.Create(
                 ApiError.Forbidden,
                 $"Only {investigation.OpenedBy} can run commands in {investigation.TicketId}. To work together, open an investigation for a ticket.")
+                .WithCause(new(CauseKinds.PersonalInvestigation))
             : null;
 
     /// <summary>Returns a refusal if a service account may not run commands under the profile, or null.</summary>
@@ -181,7 +182,8 @@ public sealed class InvestigationService(
             ? EnvironmentProfileCatalog.GetAdHocProfile(cluster.Environment)
             : (EnvironmentProfile?)null;
         if ((request.Profile ?? clusterProfile) is not { } profile)
-            return EditResult<Investigation>.ForInvalidField("environment_profile", "is required because no investigation of this ticket is open");
+            return new(null, FieldRefusalFactory.Create("environment_profile", "is required because no investigation of this ticket is open")
+                .WithCause(new(CauseKinds.NoOpenInvestigation)));
         var outOfScope = CheckScope(author.Actor, profile);
         if (outOfScope is not null) return new(null, outOfScope);
         if (ValidateCluster(author.Actor, request, profile) is { } wrongCluster) return wrongCluster;

@@ -72,7 +72,8 @@ public abstract class TargetEditor<T>(
                 continue;
             var scopes = string.Join(", ", values.Select(c => c.Scope.ToWireName()));
             return Refusal.Create(
-                ApiError.CredentialScope, $"Credential {id} has a value only for {scopes}, but {target.Name} is in {target.Environment.ToWireName()}.");
+                ApiError.CredentialScope, $"Credential {id} has a value only for {scopes}, but {target.Name} is in {target.Environment.ToWireName()}.")
+                .WithCause(RefusalCause.ForEnvironments(CauseKinds.MissingCredentialValue, [target.Environment]));
         }
 
         return null;

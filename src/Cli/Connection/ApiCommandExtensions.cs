@@ -29,9 +29,10 @@ internal sealed record ApiCommandContext(
     /// <summary>Returns the run that an optional argument or option refers to, or null if it was not specified.</summary>
     internal long? FindRunId(Symbol symbol) => RunIds.TryGetValue(symbol, out var id) ? id : null;
 
-    /// <summary>Prompts for a missing value on a terminal. In a script, fails with the given usage error.</summary>
-    internal Task<string> AskOrFailAsync(string label, string error) =>
-        IsInteractive ? TerminalPrompt.AskAsync(Context, label, CancellationToken) : throw new CliFailureException(error, ExitCodes.Usage);
+    /// <summary>Prompts for a missing value on a terminal. In a script, fails and names the option.</summary>
+    internal Task<string> AskOrFailAsync(string label, string option) => IsInteractive
+        ? TerminalPrompt.AskAsync(Context, label, CancellationToken)
+        : throw new CliFailureException($"{option} is required.", ExitCodes.Usage) { MissingOption = option };
 }
 
 /// <summary>Attaches a handler and the shared connection options to commands that call the API.</summary>

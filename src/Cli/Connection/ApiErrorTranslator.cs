@@ -12,8 +12,6 @@ namespace Cavra.Actors.Cli.Connection;
 /// </summary>
 internal static class ApiErrorTranslator
 {
-    private const string TokenRejectionPrefix = "The token was rejected: ";
-
     internal static CliFailureException ToException(HttpStatusCode status, byte[] body) =>
         ToException(ApiProblemException.FromResponse(status, body));
 
@@ -41,14 +39,14 @@ internal static class ApiErrorTranslator
             : new CliFailureException(text.ToString()) { Code = problem.Code, Details = problem };
     }
 
-    /// <summary>Returns why the server rejected a token, from the detail of a 401 response, or an empty string.</summary>
-    internal static string GetTokenRejectionReason(Problem problem) => problem.Detail.Split(TokenRejectionPrefix, 2) is [_, var reason] ? reason : "";
+    /// <summary>Returns why the server rejected a token, or an empty string.</summary>
+    internal static string GetTokenRejectionReason(Problem problem) => problem.ReadCause().Reason ?? "";
 
     // Skips field errors that the detail or a line above already states, and names the steps that share an error on one line.
     private static void AppendFieldErrors(StringBuilder text, Problem problem)
     {
         var messageSoFar = text.ToString();
-        var groups = problem.Errors.Where(field => !IsAlreadyStated(messageSoFar, field.Key, field.Value.ToText())).GroupBy(field => (
+        var groups = problem.Errors.Where(field => !PhraseFallback.StatesFieldError(messageSoFar, field.Key, field.Value.ToText())).GroupBy(field => (
             Field: field.Key.StartsWith("steps.", StringComparison.Ordinal) ? null : field.Key,
             Error: field.Value.ToText()));
         foreach (var group in groups)
@@ -56,14 +54,6 @@ internal static class ApiErrorTranslator
             var isRepeated = group.Key.Field is null && messageSoFar.Contains(group.Key.Error, StringComparison.Ordinal);
             text.Append("\n  ").AppendJoin(", ", group.Select(field => field.Key)).Append(": ").Append(isRepeated ? "same problem" : group.Key.Error);
         }
-    }
-
-    // The detail states a field error as "inputs.path: is required", "The input path is required." or "Step 2: No hosts are selected."
-    private static bool IsAlreadyStated(string message, string field, string error)
-    {
-        var name = field[(field.IndexOf('.', StringComparison.Ordinal) + 1)..];
-        if (field.Split('.') is ["steps", var step, _] && message.Contains($"Step {step}: {error}", StringComparison.Ordinal)) return true;
-        return message.Contains($"{name}: {error}", StringComparison.Ordinal) || message.Contains($"{name} {error}", StringComparison.Ordinal);
     }
 
     private static string FormatDiagnostic(RunbookProblem problem) =>

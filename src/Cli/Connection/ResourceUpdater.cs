@@ -1,6 +1,4 @@
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Connection;
@@ -44,8 +42,6 @@ internal static class ResourceUpdater
         }
     }
 
-    private static IEnumerable<string> ListUnknownFields(CliFailureException error) =>
-        error.Details.Errors
-            .Where(field => field.Value.ToText().StartsWith(SpellingSuggester.UnknownFieldError, StringComparison.Ordinal))
-            .Select(field => field.Key);
+    private static ImmutableArray<string> ListUnknownFields(CliFailureException error) =>
+        error.Details.ReadCause() is { Kind: CauseKinds.UnknownFields } cause ? cause.Names : [];
 }

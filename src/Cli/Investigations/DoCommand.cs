@@ -150,7 +150,7 @@ internal sealed class DoCommand
             return;
         }
 
-        var step = new RefusedCommand(call, "", null).MoveFirstArgument("To run the command there", ["--hosts", host]);
+        var step = new RefusedCommand(call, null).MoveFirstArgument("To run the command there", ["--hosts", host]);
         throw new CliFailureException(
             $"{host} is a host. If you mean a program of that name, put -- before it.{RefusalFormatter.FormatSteps([step])}", ExitCodes.Usage);
     }
@@ -202,9 +202,13 @@ internal sealed class DoCommand
             throw new CliFailureException(error.Message, ExitCodes.Usage) { Code = error.Code };
         }
         catch (CliFailureException error) when (parent is not null && call.GetValue(_run) is null
-            && (GetTicket(call) ?? call.GetValue(_environment)) is null && error.Message.Contains(", but this run is in ", StringComparison.Ordinal))
+            && (GetTicket(call) ?? call.GetValue(_environment)) is null && error.Details.ReadCause().Kind == CauseKinds.WrongEnvironment)
         {
-            throw new CliFailureException($"{error.Message} The command uses the investigation that you have joined.") { Code = error.Code };
+            throw new CliFailureException($"{error.Message} The command uses the investigation that you have joined.")
+            {
+                Code = error.Code,
+                Details = error.Details,
+            };
         }
     }
 

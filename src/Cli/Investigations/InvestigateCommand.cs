@@ -6,6 +6,7 @@ using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -137,11 +138,11 @@ internal static class InvestigateCommand
             return await call.Client.Investigations.PostAsync(request, call.CancellationToken);
         }
         catch (CliFailureException e)
-            when (profile is null && e.Message.Contains("no investigation of this ticket is open", StringComparison.Ordinal))
+            when (profile is null && e.Details.ReadCause().Kind == CauseKinds.NoOpenInvestigation)
         {
             // No investigation is open, so show the most recent closed one.
             if (await InvestigationResolver.FindLatestForTicketAsync(call, ticket, openOnly: false) is { } closed) return closed;
-            var refused = new RefusedCommand(call, "", null);
+            var refused = new RefusedCommand(call, null);
             string[] environments = ["dev", "staging", "prod"];
             var steps = Array.ConvertAll(environments, name => refused.Retry($"To open one in {name}", ["--env", name]));
             throw new CliFailureException($"{ticket} has no investigation yet.{RefusalFormatter.FormatSteps(steps)}", ExitCodes.Usage);

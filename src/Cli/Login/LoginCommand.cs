@@ -149,6 +149,7 @@ internal sealed class LoginCommand(CliContext context)
         LoginTarget target, OAuthClient client, OAuthResponse response, CancellationToken cancellationToken)
     {
         List<string> problems = [];
+        var hasExpired = false;
         foreach (var useIdToken in new[] { false, true })
         {
             try
@@ -160,10 +161,11 @@ internal sealed class LoginCommand(CliContext context)
             catch (CliFailureException e) when (e.Code == ApiError.Unauthorized)
             {
                 problems.Add(e.Message);
+                hasExpired |= e.Details.ReadCause().Kind == CauseKinds.TokenExpired;
             }
         }
         var fallback = problems[1] == problems[0] || response.IdToken.Length == 0 ? "" : $"\n  With the ID token instead, {problems[1]}";
-        var advice = problems.Exists(problem => problem.Contains("shows that it expired", StringComparison.Ordinal))
+        var advice = hasExpired
             ? "The token was just issued, so ask an admin to synchronize the clocks of the server and the identity provider."
             : "Ask an admin to check the server's identity provider settings.";
         throw new CliFailureException($"you signed in, but {problems[0]}{fallback}\n  {advice}");
@@ -191,7 +193,7 @@ internal sealed class LoginCommand(CliContext context)
         catch (CliFailureException e) when (e.Code == ApiError.Unauthorized)
         {
             var reason = ApiErrorTranslator.GetTokenRejectionReason(e.Details);
-            throw new CliFailureException($"the server rejected the token{(reason.Length > 0 ? ": " + reason : ".")}") { Code = e.Code };
+            throw new CliFailureException($"the server rejected the token{(reason.Length > 0 ? ": " + reason : ".")}") { Code = e.Code, Details = e.Details };
         }
     }
 

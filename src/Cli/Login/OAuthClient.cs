@@ -50,7 +50,10 @@ internal sealed class OAuthClient(OAuthClientSettings settings, TimeProvider tim
         catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             var reason = e is HttpRequestException failure ? TlsErrorFormatter.Format(failure) ?? e.GetBaseException().Message : "The request timed out.";
-            throw new ApiUnreachableException($"cannot reach {peer} at {request.RequestUri!.GetLeftPart(UriPartial.Authority)}: {reason}");
+            throw new ApiUnreachableException($"cannot reach {peer} at {request.RequestUri!.GetLeftPart(UriPartial.Authority)}: {reason}")
+            {
+                HasUntrustedCertificate = e is HttpRequestException error && CertificateChainValidator.IsUntrustedCertificateError(error),
+            };
         }
     }
 

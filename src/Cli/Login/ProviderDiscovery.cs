@@ -1,5 +1,7 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Login;
 
@@ -75,7 +77,7 @@ internal static class ProviderDiscovery
         var address = ServerUrlParser.Format(server);
         if (status is not (401 or 404) || problem.Code.Length == 0)
             return new($"{address}/auth/cli did not return login settings (HTTP {status}). Check that the URL points to a Cavra server.");
-        return new(problem.Detail.Contains("development instance", StringComparison.Ordinal)
+        return new(problem.ReadCause().Kind == CauseKinds.DevelopmentInstance
             ? $"{address} is a development instance, which needs no login. To act as one of its test users, add --as NAME to a command."
             : $"{address} is not set up for CLI login. Ask an admin to set CAVRA_CLI__CLIENT_ID on the server, or pipe a token to "
                 + $"`{context.CommandName} login {address} --with-token`.");

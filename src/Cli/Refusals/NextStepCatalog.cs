@@ -8,8 +8,6 @@ namespace Cavra.Actors.Cli.Refusals;
 /// <summary>Maps each error code that a CLI user can meet to the commands that lead on from it.</summary>
 internal static class NextStepCatalog
 {
-    private const string Environments = "(dev|staging|prod)";
-
     private static readonly (ApiError[] Codes, Func<RefusedCommand, NextStep[]> GetSteps)[] Entries =
     [
         ([Unauthorized], r => [LogIn(r)]),
@@ -31,7 +29,7 @@ internal static class NextStepCatalog
         ([EnvironmentNotAllowed, EnvironmentProfileNotDerivable], ChooseEnvironment),
         ([HostsInvalid], r => [UseTargetEnvironment(r) ?? CorrectHost(r) ?? r.Suggest("To list the hosts", "host list")]),
         ([KubeClusterInvalid], r => [UseTargetEnvironment(r) ?? r.Suggest("To list the clusters", "kube list")]),
-        ([DatabaseInvalid, DatabaseForbidden, DatabasesFull], r => [r.Suggest("To list the databases", "db list")]),
+        ([DatabaseInvalid, DatabaseForbidden, DatabasesFull], r => [UseTargetEnvironment(r) ?? r.Suggest("To list the databases", "db list")]),
         ([NoResult], r => [ShowRun(r, "To see the run's steps")]),
         ([UnknownCredential, CredentialScope, SecretInCommand], r => [PutCredential(r)]),
         ([CredentialError, CredentialStore], r => [r.SuggestToAdmin("An admin can check the credentials with", "credential list")]),
@@ -95,7 +93,7 @@ internal static class NextStepCatalog
     internal static NextStep[] FindSteps(string? code, RefusedCommand refused)
     {
         if (code is not null) return Array.Find(Entries, entry => IsAnyOf(code, entry.Codes)).GetSteps?.Invoke(refused) ?? [];
-        return refused.FindInMessage("^(--[a-z-]+) is required") is { } name && refused.FindOption(name) is { } option
+        return refused.MissingOption is { } name && refused.FindOption(name) is { } option
             ? [refused.Retry($"Replace {option.HelpName ?? "VALUE"} in", [name, option.HelpName ?? "VALUE"])]
             : [];
     }
@@ -106,7 +104,7 @@ internal static class NextStepCatalog
 
     private static NextStep RetryAs(RefusedCommand r, string identity) => r.Retry("To act as another test user", ["--as", identity], ["--as"]);
 
-    private static NextStep? UseOwnInvestigation(RefusedCommand r) => r.FindInMessage("(can run commands in auto:)") is null
+    private static NextStep? UseOwnInvestigation(RefusedCommand r) => r.Cause.Kind != CauseKinds.PersonalInvestigation
         ? null
         : r.Retry("To use your own investigation", without: ["--ticket"]);
 
@@ -152,36 +150,30 @@ internal static class NextStepCatalog
         r.Retry($"To use {environment}", ["--env", environment], ["--environment", "--profile"]);
 
     private static NextStep[] ChooseEnvironment(RefusedCommand r) => r.FindOption("--environment") is not null
-        && (RefusedCommand.NullIfEmpty(r.Problem.Environments) ?? r.FindInMessage($@"(?:run in |\()({Environments}(, {Environments})*)")) is { } choices
-        ? [.. choices.Split(", ").Select(environment => UseEnvironment(r, environment))]
+        && r.Cause.Environments is [_, ..] choices
+        ? [.. choices.Select(environment => UseEnvironment(r, environment))]
         : [ShowRunbook(r)];
 
     private static NextStep? UseTargetEnvironment(RefusedCommand r) =>
-        r.FindOption("--environment") is not null && r.GetValue("--run") is null && r.FindInMessage("belongs to " + Environments) is { } environment
+        r.FindOption("--environment") is not null && r.GetValue("--run") is null
+        && r.Cause is { Kind: CauseKinds.WrongEnvironment, Environments: [var environment] }
             ? UseEnvironment(r, environment)
             : null;
 
     private static NextStep? CorrectHost(RefusedCommand r) =>
-        r.FindInMessage(@"Host (\S+) is not in") is { } typed && r.FindInMessage(@"Did you mean '?([\w.-]+)'?\?") is { } meant ? r.Correct(typed, meant) : null;
+        r.Cause is { Kind: CauseKinds.UnknownTarget, Names: [var typed], Suggestion: { } meant } ? r.Correct(typed, meant) : null;
 
     private static NextStep PutCredential(RefusedCommand r)
     {
-        var environment = r.FindInMessage($"No {Environments} value") ?? (r.GetValue("--environment") ?? r.GetValue("--profile"))?.Split('-')[0];
+        var environment = r.Cause.Environments.FirstOrDefault() ?? (r.GetValue("--environment") ?? r.GetValue("--profile"))?.Split('-')[0];
         var step = r.SuggestToAdmin(
             "An admin can store the value in FILE with", "credential put", RefusedCommand.NullIfEmpty(r.Problem.Credentials)?.Split(',')[0] ?? "ID", "--env", environment ?? "ENV");
         return step with { Command = step.Command + " < FILE" };
     }
 
-    private static NextStep AddInputs(RefusedCommand r)
-    {
-        var fields = r.Problem.Errors;
-        return r.FindOption("--input") is not null && fields.Count > 0 && fields.All(IsMissingInput)
-            ? r.Retry("Replace VALUE in", [.. fields.SelectMany(field => new[] { "--input", field.Key["inputs.".Length..] + "=VALUE" })])
-            : ShowRunbook(r);
-
-        static bool IsMissingInput(KeyValuePair<string, IReadOnlyList<string>> field) => field.Key.StartsWith("inputs.", StringComparison.Ordinal)
-            && field.Value.ToText().StartsWith("is required", StringComparison.Ordinal);
-    }
+    private static NextStep AddInputs(RefusedCommand r) => r.FindOption("--input") is not null && r.Cause.Kind == CauseKinds.MissingInputs
+        ? r.Retry("Replace VALUE in", [.. r.Cause.Names.SelectMany(name => new[] { "--input", name + "=VALUE" })])
+        : ShowRunbook(r);
 
     private static NextStep[] AddRollback(RefusedCommand r)
     {
@@ -204,11 +196,11 @@ internal static class NextStepCatalog
     private static NextStep ProposeAllowEntry(RefusedCommand r)
     {
         // No allow-list entry overrides a deny rule, or replaces a destination in the step's `network`.
-        if (r.FindInMessage("(See rule )") is not null) return ShowPolicy(r);
-        if (r.FindInMessage("(to the step's `network`)") is not null && r.Path != "do") return ShowRunbook(r);
-        if (r.FindInMessage("(Steps on the worker run as|to the step's `network`)") is not null && r.Path == "do" && r.GetValue("--hosts") is null)
+        if (r.Cause.Kind == CauseKinds.DenyRule) return ShowPolicy(r);
+        if (r.Cause.Kind == CauseKinds.UndeclaredDestination && r.Path != "do") return ShowRunbook(r);
+        if (r.Cause.Kind is CauseKinds.SudoOnWorker or CauseKinds.UndeclaredDestination && r.Path == "do" && r.GetValue("--hosts") is null)
             return r.Retry("To run it on a host, replace HOST in", ["--hosts", "HOST"]);
-        var profile = r.FindInMessage("allow-list of ([a-z]+-[a-z]+)");
+        var profile = r.Cause.Profile;
         string[]? subject = r is { Path: "do", Arguments: [_, ..] words }
             ? ["--command", JoinCommand(words), .. r.CopyOptions("--hosts", "--cluster", "--namespace", "--become", "--rollback")]
             : (r.File ?? r.Runbook) is { } runbook ? [runbook, .. r.CopyOptions("--input")] : null;

@@ -12,14 +12,6 @@ namespace Cavra.Actors.Cli.Refusals;
 /// <summary>Rewrites a refusal for a CLI user: options in place of request fields, and commands in place of the server's general advice.</summary>
 internal static partial class RefusalFormatter
 {
-    /// <summary>How the server's advice starts where a next step says the same as a command.</summary>
-    private static readonly string[] ReplacedAdvice =
-    [
-        "To allow it", "To allow this command", "That allows every use", "To set one, run", "To hide the runbook", "Select one with", "Reload ",
-        "Omit If-Match", "To request normal approval", "Set 'rollback'", "Specify one with", "See the 'problems' field",
-        "If it is the same runbook, apply",
-    ];
-
     /// <summary>The options whose names do not follow from their request field.</summary>
     private static readonly Dictionary<string, string> OptionsByField = new(StringComparer.Ordinal)
     {
@@ -33,24 +25,17 @@ internal static partial class RefusalFormatter
         ["inputs"] = "--input",
     };
 
-    /// <summary>The step fields that policy messages mention, and the options of <c>cavra do</c> that set them.</summary>
-    private static readonly (string Field, string Option)[] StepFields =
-    [
-        ("'rollback: auto'", "--rollback auto"), ("set 'irreversible: true'", "pass --no-rollback REASON"),
-        ("set irreversible: true", "pass --no-rollback REASON"), ("Set become: USER on the step", "Pass --become USER"), ("set become: root", "pass --become root"),
-    ];
-
     /// <summary>Returns the failure with its next steps, or null if there are none.</summary>
     internal static async Task<CliFailureException?> AddNextStepsAsync(ApiCommandContext call, CliFailureException failure)
     {
-        var refused = new RefusedCommand(call, failure.Message, failure.Details);
+        var refused = new RefusedCommand(call, failure.Details) { MissingOption = failure.MissingOption };
         var code = failure.Code ?? RefusedCommand.NullIfEmpty(failure.Details.Code);
         NextStep[] steps = code == ApiError.RunbookNotFound && await TypoSuggester.SuggestRunbookAsync(call) is { } meant
             && refused.Correct(refused.Runbook ?? "", meant) is { } corrected
             ? [corrected]
             : NextStepCatalog.FindSteps(code, refused);
         if (steps.Length == 0) return null;
-        var message = UseOptionNames(RemoveAdvice(failure.Message), refused);
+        var message = UseOptionNames(PhraseFallback.RemoveAdvice(failure.Message), refused);
         return new(message + FormatSteps(steps), failure.ExitCode) { Code = failure.Code, Details = failure.Details };
     }
 
@@ -59,7 +44,7 @@ internal static partial class RefusalFormatter
     internal static void PrintNextSteps(ApiCommandContext call, PreviewSheet preview, string? file = null)
     {
         var problem = preview.Problems is [var first, ..] ? new Problem(first.Json) : Problem.Empty;
-        var refused = new RefusedCommand(call, problem.Detail, problem) { Preview = preview, File = file };
+        var refused = new RefusedCommand(call, problem) { Preview = preview, File = file };
         if (NextStepCatalog.FindSteps(problem.Code, refused) is [_, ..] steps)
             call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline(FormatSteps(steps)[1..]));
     }
@@ -68,23 +53,16 @@ internal static partial class RefusalFormatter
     internal static bool HasUnlistedProgram(ApiModel problem) =>
         new Problem(problem.Json).Rules.Any(rule => rule.Id == PolicyEvaluator.AllowListRule);
 
-    internal static string RemoveAdvice(string message) => string.Join('\n', message.Split('\n').Select(line => string.Join(' ', SentenceBreakRegex()
-        .Split(line).Where(sentence => !IsReplacedAdvice(sentence)))));
-
-    // No command changes a setting of the server, so advice that names one stays.
-    private static bool IsReplacedAdvice(string sentence) => !sentence.Contains("CAVRA_", StringComparison.Ordinal)
-        && Array.Exists(ReplacedAdvice, start => sentence.StartsWith(start, StringComparison.Ordinal));
-
     // Each command has a line of its own and is never wrapped, so that it can be copied.
     internal static string FormatSteps(NextStep[] steps) => string.Concat(steps.Select(step => $"\n  {step.Purpose}:\n    {step.Command}"));
 
     private static string UseOptionNames(string message, RefusedCommand refused)
     {
         if (refused is { Path: "do", Arguments.Count: > 0 })
-            message = StepFields.Aggregate(message, (text, pair) => text.Replace(pair.Field, pair.Option, StringComparison.Ordinal));
+            message = PhraseFallback.ReplaceStepFields(message);
         // In other errors, such a word is a field of a runbook, a policy or another file.
         if (refused.Problem.Code != ApiError.ValidationFailed || refused.Problem.Problems.Count > 0) return message;
-        return FieldRegex().Replace(message.Replace(" See the 'errors' field for details.", "", StringComparison.Ordinal), match =>
+        return FieldRegex().Replace(PhraseFallback.RemoveErrorsHint(message), match =>
         {
             var field = match.Groups["field"].Value;
             var isRejectedValue = match.Value[0] == '\'' && refused.HasValue(field);
@@ -92,9 +70,6 @@ internal static partial class RefusalFormatter
             return !isRejectedValue && refused.FindOption(name) is not null ? name : match.Value;
         });
     }
-
-    [GeneratedRegex(@"(?<=[.?]) (?=[A-Z])", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex SentenceBreakRegex();
 
     // A field name before its error, or in quotes.
     [GeneratedRegex(@"(?<=^validation_failed: |\n  )(?<field>[a-z_]+)(?=: )|'(?<field>[a-z_]+)'", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

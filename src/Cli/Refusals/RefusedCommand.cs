@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Parsing;
 using Cavra.Actors.Client.Models;
@@ -17,7 +16,7 @@ internal sealed record NextStep(string Purpose, string Command);
 
 /// <summary>A command line that was refused. Builds the commands to run next, for the same server.</summary>
 /// <param name="problem">The API's error response, or a problem from a preview.</param>
-internal sealed class RefusedCommand(ApiCommandContext call, string message, Problem? problem)
+internal sealed class RefusedCommand(ApiCommandContext call, Problem? problem)
 {
     private static readonly string[] ConnectionOptionNames = ["--context", "--api", "--token", "--as"];
 
@@ -25,6 +24,11 @@ internal sealed class RefusedCommand(ApiCommandContext call, string message, Pro
     internal string Path { get; } = CommandPaths.GetPath(call.Parsed.CommandResult);
 
     internal Problem Problem { get; } = problem ?? Problem.Empty;
+
+    internal Wire.RefusalCause Cause => field ??= Problem.ReadCause();
+
+    /// <summary>The required option that the command line lacks, if any.</summary>
+    internal string? MissingOption { get; init; }
 
     /// <summary>The preview that reported the problem, if there is one.</summary>
     internal PreviewSheet Preview { get; init; } = PreviewSheet.Empty;
@@ -66,10 +70,6 @@ internal sealed class RefusedCommand(ApiCommandContext call, string message, Pro
 
     /// <summary>Returns the given options as they were typed, with their values.</summary>
     internal IEnumerable<string> CopyOptions(params string[] names) => Options.Where(o => names.Contains(o.Name)).SelectMany(ToWords);
-
-    /// <summary>Returns the first group of a pattern in the message, or null.</summary>
-    internal string? FindInMessage(string pattern) =>
-        Regex.Match(message, pattern, RegexOptions.None, TimeSpan.FromSeconds(1)) is { Success: true } match ? match.Groups[1].Value : null;
 
     /// <summary>Suggests another command.</summary>
     internal NextStep Suggest(string purpose, string path, params IEnumerable<string> words) =>

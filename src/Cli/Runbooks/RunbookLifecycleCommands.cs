@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -52,7 +53,7 @@ internal static class RunbookLifecycleCommands
         if (call.Printer.TryPrintJson(response)) return;
         call.Printer.PrintLine($"{response.RunbookId} {response.State}");
         foreach (var dependent in response.UsedBy)
-            call.Printer.PrintStatus(dependent.StartsWith("runbook ", StringComparison.Ordinal)
+            call.Printer.PrintStatus(PhraseFallback.IsRunbookReference(dependent)
                 ? $"still used by {dependent}, which keeps its own copy of the steps; remove the reference before you save that runbook again"
                 : $"still referenced by {dependent}, which can no longer start this runbook");
     }

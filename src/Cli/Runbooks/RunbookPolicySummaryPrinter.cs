@@ -101,7 +101,7 @@ internal static class RunbookPolicySummaryPrinter
         if (HasProblem(plan, ApiError.EnvironmentNotAllowed))
             return [];
         if (problems is [var first, ..] && RefusalFormatter.HasUnlistedProgram(first))
-            return [$"denied: {RefusalFormatter.RemoveAdvice(first.Detail)}"];
+            return [$"denied: {PhraseFallback.RemoveAdvice(first.Detail)}"];
         if (problems.FirstOrDefault(p => p.Code != ApiError.QuorumUnsatisfiable) is { } problem)
             return [$"{(problem.Code == ApiError.InputsInvalid ? "depends on inputs" : "denied")}: {problem.Detail}"];
         var gatedSteps = plan.Steps.Where(s => s.Gate.Quorum.Length > 0 && !s.Gate.Automatic).ToList();

@@ -8,18 +8,9 @@ namespace Cavra.Actors.Cli.Runs;
 /// <summary>Prompts for the required inputs that the server reported as missing.</summary>
 internal static class MissingInputPrompter
 {
-    private const string FieldPrefix = "inputs.";
-
     /// <summary>Returns the names of the missing inputs, or none if the request also has other errors.</summary>
-    internal static IReadOnlyList<string> GetMissingInputs(CliFailureException error)
-    {
-        if (error.Code != ApiError.InputsInvalid) return [];
-        var fields = error.Details.Errors;
-        return fields.All(f => f.Key.StartsWith(FieldPrefix, StringComparison.Ordinal)
-            && f.Value.ToText().StartsWith("is required", StringComparison.Ordinal))
-            ? [.. fields.Select(f => f.Key[FieldPrefix.Length..])]
-            : [];
-    }
+    internal static IReadOnlyList<string> GetMissingInputs(CliFailureException error) =>
+        error.Details.ReadCause() is { Kind: CauseKinds.MissingInputs } cause ? cause.Names : [];
 
     /// <summary>Asks for each input in the runbook's order, and returns the answers as <c>--input</c> arguments.</summary>
     /// <param name="runbook">The runbook ID, or null if the server selects the runbook from the ticket.</param>

@@ -1,8 +1,10 @@
 using Cavra.Actors.Cli.Approvals;
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
+using Reversal = Cavra.Actors.Sessions.Reversal;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -16,12 +18,17 @@ internal static class PlanSummaryPrinter
     {
         var steps = GetActiveSteps(plan);
         var hostCount = steps.SelectMany(s => s.Hosts).Distinct().Count();
+        var reversals = steps.ToLookup(step => step.ReadEffect().Reversal);
         string[] parts =
         [
             Count(steps.Count, "step", "steps") + (hostCount > 0 ? " on " + Count(hostCount, "host", "hosts") : ""),
             Count(steps.Count(IsDenied), "is denied", "are denied"),
             steps.Exists(NeedsApproval) ? FormatApprovalCount(steps.FindAll(NeedsApproval)) : steps.Exists(IsDenied) ? "" : "no approval needed",
-            Count(steps.Count(HasRollback), "can be rolled back", "can be rolled back"),
+            Count(reversals[Reversal.Exact].Count(), "can be undone"),
+            Count(reversals[Reversal.State].Count(), "can have its state restored", "can have their state restored"),
+            Count(reversals[Reversal.Partial].Count(), "can be partly undone"),
+            Count(reversals[Reversal.Command].Count(), "can be rolled back"),
+            Count(reversals[Reversal.Unknown].Count(), "with a rollback of unknown extent"),
             Count(steps.Count(s => s.Irreversible), "is irreversible", "are irreversible"),
         ];
         printer.PrintWrapped($"Plan: {string.Join(", ", parts.Where(p => p.Length > 0).DefaultIfEmpty("no steps"))}.");
@@ -58,7 +65,15 @@ internal static class PlanSummaryPrinter
         : step.Gate.Automatic ? "automatic"
         : "none";
 
-    internal static string FormatRollback(PreviewStep step) => step.Irreversible ? "irreversible" : HasRollback(step) ? "yes" : "none";
+    internal static string FormatRollback(PreviewStep step) => step.ReadEffect().Reversal switch
+    {
+        _ when step.Irreversible => "irreversible",
+        Reversal.Exact or Reversal.Command => "yes",
+        Reversal.State => "state only",
+        Reversal.Partial => "in part",
+        Reversal.Unknown => "unknown",
+        _ => "none",
+    };
 
     internal static bool RunsWithoutApproval(PreviewSheet plan) =>
         GetActiveSteps(plan) is { Count: > 0 } steps && !steps.Exists(step => IsDenied(step) || NeedsApproval(step));
@@ -81,7 +96,7 @@ internal static class PlanSummaryPrinter
 
     private static bool NeedsApproval(PreviewStep step) => !IsDenied(step) && step.Gate is { Exists: true, Automatic: false };
 
-    private static bool HasRollback(PreviewStep step) => !step.Irreversible && step.Rollback.Exists;
+    private static string Count(int count, string text) => Count(count, text, text);
 
     private static string Count(int count, string singular, string plural) => count == 0 ? "" : $"{count} {(count == 1 ? singular : plural)}";
 }

@@ -127,7 +127,7 @@ internal static class RunControlCommands
         return command.WithApiHandler(context, "operator", async call =>
         {
             if (check is not null) await check(call, call.GetValue(id));
-            var reasonText = call.GetValue(reason) ?? await call.AskOrFailAsync("Reason", "--reason is required.");
+            var reasonText = call.GetValue(reason) ?? await call.AskOrFailAsync("Reason", "--reason");
             var session = await send(call, call.GetValue(id), reasonText);
             return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call, session));
         });

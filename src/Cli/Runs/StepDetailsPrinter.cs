@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Model;
@@ -14,6 +15,7 @@ internal static class StepDetailsPrinter
     /// </summary>
     internal static void PrintStepDetails(CliOutputPrinter printer, PreviewStep step)
     {
+        PrintField(printer, "effect", IsManualStep(step) ? "" : step.ReadEffect().ToSummary());
         PrintField(printer, "rollback", step.Irreversible ? "none (irreversible)" : step.Rollback.Command.ToCommandText() + FormatRollbackUser(step));
         PrintField(printer, "skipped", step.Omitted);
         PrintField(printer, "when", step.When);

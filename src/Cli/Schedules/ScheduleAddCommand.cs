@@ -90,10 +90,14 @@ internal sealed class ScheduleAddCommand
             stored = await resource.PutAsync(request, call.CancellationToken);
         }
         catch (CliFailureException e) when (e.Details.Errors.GetValueOrDefault("environment_profile")?.ToText() is { } problem
-            && problem.Contains("several environments", StringComparison.Ordinal))
+            && e.Details.ReadCause().Kind == CauseKinds.EnvironmentChoice)
         {
             // The server reports this as a field error, but it has the same next steps as for a run.
-            throw new CliFailureException($"{ApiError.EnvironmentProfileNotDerivable}: {problem}") { Code = ApiError.EnvironmentProfileNotDerivable };
+            throw new CliFailureException($"{ApiError.EnvironmentProfileNotDerivable}: {problem}")
+            {
+                Code = ApiError.EnvironmentProfileNotDerivable,
+                Details = e.Details,
+            };
         }
 
         return ScheduleCommands.PrintSchedule(call, stored);

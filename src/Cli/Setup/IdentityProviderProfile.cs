@@ -128,7 +128,7 @@ internal sealed record IdentityProviderProfile(string Kind, string Issuer, strin
         }
         catch (ApiUnreachableException e)
         {
-            throw new CliFailureException(e.Message.Contains("--ca-file", StringComparison.Ordinal)
+            throw new CliFailureException(e.HasUntrustedCertificate
                 ? $"the certificate of {new Uri(url).Authority} is not from a trusted CA. If the provider uses a private CA, pass --issuer-ca FILE."
                 : $"{e.Message}\n  Check --issuer.");
         }

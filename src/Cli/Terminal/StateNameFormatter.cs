@@ -1,5 +1,5 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Client.Models;
-using LockWaitDetail = Cavra.Actors.Sessions.LockWaitDetail;
 
 namespace Cavra.Actors.Cli.Terminal;
 
@@ -12,8 +12,7 @@ internal static class StateNameFormatter
     /// <summary>Formats a run's state. A lock wait and a rollback without a failed step have their own names.</summary>
     internal static string FormatRunState(SessionView run) => run.State switch
     {
-        "executing" or "queued" when run.Detail.StartsWith(LockWaitDetail.Prefix, StringComparison.Ordinal) =>
-            FormatSessionState(run.State) + " (blocked)",
+        "executing" or "queued" when run.IsWaitingForLock() => FormatSessionState(run.State) + " (blocked)",
         "failed" when run.Reason == "rolled_back" && HasNoFailedStep(run) => "rolled back",
         var state => FormatSessionState(state),
     };

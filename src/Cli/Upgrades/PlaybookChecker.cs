@@ -4,6 +4,7 @@ using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
 
 namespace Cavra.Actors.Cli.Upgrades;
@@ -40,7 +41,7 @@ internal sealed partial class PlaybookChecker(string currentDirectory)
                     + $"this command in a directory that contains the saved folder. If it has run_once tasks or hosts that share data, {Advice}");
             }
 
-            foreach (var warning in stored.Warnings.Where(warning => warning.StartsWith($"step '{step.Name}'", StringComparison.Ordinal)))
+            foreach (var warning in stored.Warnings.Where(warning => PhraseFallback.IsWarningAboutStep(warning, step.Name)))
                 yield return new("run_once", warning);
             yield break;
         }

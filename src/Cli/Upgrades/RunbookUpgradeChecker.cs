@@ -71,7 +71,7 @@ internal sealed class RunbookUpgradeChecker(
         [
             .. PlanComparer.CompareWithPreview(preview, compiled, isOnlyStricter: isUpgraded || planner.SkipsRequirements),
             .. (compiled.Plan?.Steps ?? [])
-                .Where(step => step.Omitted is null && !step.Name.StartsWith(PlannedPreview.StepNamePrefix, StringComparison.Ordinal))
+                .Where(step => step.Omitted is null && !PhraseFallback.IsPreviewStepName(step.Name))
                 .SelectMany(step => playbooks.Check(step, stored)),
         ];
     }

@@ -1,3 +1,5 @@
+using Cavra.Actors.Wire;
+
 namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>Tracks which runbooks use other runbooks.</summary>
@@ -11,6 +13,6 @@ internal sealed partial class RunbookCatalogGrain
         .. _latest.Values
             .Where(e => !_retired.ContainsKey(e.Document.RunbookId))
             .Where(e => e.Runbook.Uses.Any(u => u.RunbookId == runbookId && u.Through.IsEmpty && u.Version != version))
-            .Select(e => "runbook " + e.Document.RunbookId),
+            .Select(e => PhraseFallback.RunbookReference + e.Document.RunbookId),
     ];
 }

@@ -24,7 +24,9 @@ internal static class ApprovalDetailsLoader
         {
             var step = request.Steps.FirstOrDefault(s => s.StepNumber == number);
             var hosts = step is null || step.Hosts.IsDefault ? [] : step.Hosts;
-            return new NotificationStep(number, step?.Name ?? "", index < request.Commands.Length ? request.Commands[index].ToString() : "", hosts);
+            var command = index < request.Commands.Length ? request.Commands[index].ToString() : "";
+            var effect = step is null ? null : PhraseFallback.GetEffect(step);
+            return new NotificationStep(number, step?.Name ?? "", command, hosts) { Effect = effect };
         });
         return new ApprovalNotificationDetails(FormatRequester(request), request.Origin?.Reason ?? "", request.ExpiresAt, [.. steps])
         {

@@ -59,6 +59,7 @@ internal static class StepFrameFactory
         ExitCode = end.ExitCode,
         IsUnchanged = end.IsUnchanged || (step?.Database is not null && end.Outcome == StepOutcome.NotRun),
         IsPartial = end.IsPartial,
+        IsPreviewComplete = IsPreviewComplete(command, step, end),
         ExecutionMs = end.ExecutionMs,
         Stdout = end.StdoutTail,
         Stderr = end.StderrTail,
@@ -87,6 +88,17 @@ internal static class StepFrameFactory
         Detail = "the worker stopped while the step was running, so the outcome is unknown",
         Hosts = GetHostProgress(step),
     };
+
+    private static bool? IsPreviewComplete(CommandFrame command, PlannedStep? step, StepExecutionResult end)
+    {
+        if (step is not { IsDryRun: true } || end.Outcome != StepOutcome.Succeeded)
+            return null;
+        if (end.HasPreviewGap)
+            return false;
+        // A retry leaves out the hosts that succeeded, and their gaps are not known here.
+        var skipsHosts = !command.Hosts.IsDefaultOrEmpty && command.Hosts.Length < step.Hosts.Length;
+        return skipsHosts ? null : true;
+    }
 
     /// <summary>Returns each host's progress according to the journal: finished, running or not started.</summary>
     private static ImmutableArray<HostProgress> GetHostProgress(JournaledStepExecution step)

@@ -24,10 +24,10 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
     private int _totalLength;
     private int _messagesLength;
 
-    internal void StartTable(string? title, IEnumerable<SqlResultColumn> columns)
+    internal void StartTable(string? title, IEnumerable<SqlResultColumn> columns, SqlRowChange? change = null, bool isSummary = false)
     {
         EndTable();
-        _table = new(title, [.. columns], [], Continues: false, Truncated: false);
+        _table = new(title, [.. columns], [], Continues: false, Truncated: false) { Change = change, IsSummary = isSummary };
     }
 
     /// <summary>Adds a row to the current table, and shortens it if it is longer than a page. Returns false if the result is full.</summary>

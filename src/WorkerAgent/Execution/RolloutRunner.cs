@@ -176,7 +176,13 @@ internal sealed class RolloutRunner(
         var notStarted = schedule.Hosts.Length - schedule.StartedCount;
         var processesExited = _results.TrueForAll(e => e.End.AllProcessesExited);
         if (failed.Count == 0 && notStarted == 0)
-            return new StepExecutionResult { Outcome = StepOutcome.Succeeded, ExitCode = step.Expect.ExitCode, AllProcessesExited = processesExited };
+            return new StepExecutionResult
+            {
+                Outcome = StepOutcome.Succeeded,
+                ExitCode = step.Expect.ExitCode,
+                AllProcessesExited = processesExited,
+                HasPreviewGap = _results.Exists(e => e.End.HasPreviewGap),
+            };
         if (failed.Count == 0)
             return new StepExecutionResult
             {

@@ -133,6 +133,9 @@ internal sealed record StepExecutionResult
     /// <summary>Whether the failed step certainly changed nothing, so that its rollback must not run.</summary>
     internal bool IsUnchanged { get; init; }
 
+    /// <summary>Whether an automatic preview may not show every change.</summary>
+    internal bool HasPreviewGap { get; init; }
+
     /// <summary>Whether the failed step applied only part of its change, so that the run must pause instead of rolling back.</summary>
     internal bool IsPartial { get; init; }
 

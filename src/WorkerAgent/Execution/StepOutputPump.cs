@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
@@ -153,7 +154,7 @@ internal sealed class StepOutputPump : IAsyncDisposable
             return;
         IsTruncated = true;
         await FlushPendingAsync();
-        var limitMessage = string.Create(CultureInfo.InvariantCulture, $"output limit of {_limitBytes} bytes reached");
+        var limitMessage = string.Create(CultureInfo.InvariantCulture, $"{PhraseFallback.OutputLimit}{_limitBytes} bytes reached");
         await DeliverChunkAsync((StatusChunkType, null),
             $"{limitMessage}. The step is still running. Only the last part of any further output is kept; it will be shown when the command finishes\n");
     }

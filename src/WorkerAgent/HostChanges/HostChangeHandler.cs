@@ -35,8 +35,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         {
             var contents = new PreviewContentReader(launcher, step, time, label);
             var preview = await HostPreview.CalculateAsync(report, step, invocation.Host!, contents, cancellationToken);
-            return await invocation.CompletePreviewAsync(
-                report.Result with { Preview = preview }, preview.Text, FileChangeFormatter.HardLinkNotes, preview.Fingerprint);
+            var previewed = report.Result with { Preview = preview, HasPreviewGap = preview.After is null };
+            return await invocation.CompletePreviewAsync(previewed, preview.Text, FileChangeFormatter.HardLinkNotes, preview.Fingerprint);
         }
         catch (PreviewException error)
         {

@@ -42,7 +42,7 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
             ReplaceOutput = (exitCode, errorTail) => FormatPreview(step, proxy, exitCode, errorTail),
         };
         var result = await RunBehindProxyAsync(dryRun, session, proxy, cancellationToken);
-        return result with { Preview = proxy.Preview!.Report };
+        return result with { Preview = proxy.Preview!.Report, HasPreviewGap = proxy.Preview.Report.HasGap };
     }
 
     public async Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken)
@@ -82,6 +82,7 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         var completeness = exitCode != 0 || proxy.RefusedChange is not null ? PreviewCompleteness.Failed
             : PreviewCompletenessEvaluator.Evaluate(step.Command, errorTail, proxy.HasFailedRequest);
         var report = proxy.Preview!.Report;
+        report.HasGap = completeness is PreviewCompleteness.HadErrors or PreviewCompleteness.Failed;
         report.MaskDetails(step.Redactor.MaskText);
         // Otherwise, a command could hide an object from approvers by putting its name in a Secret.
         step.Redactor.ForgetObservedValues();

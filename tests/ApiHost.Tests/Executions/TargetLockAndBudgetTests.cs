@@ -32,6 +32,7 @@ public sealed class TargetLockAndBudgetTests(ApiFixture fixture)
         (await tenant.Viewer.GetAsync($"{BasePath}/{second}"))["detail"].GetString().ShouldBe(detail);
         var listed = await tenant.Viewer.GetAsync(BasePath + "?steps=false");
         listed["items"].EnumerateArray().Select(run => run.GetProperty("detail").GetString()).ShouldBe([detail, null]);
+        listed["items"].EnumerateArray().Select(run => run.TryGetProperty("waits_for_lock", out _)).ShouldBe([true, false]);
 
         await worker.SendStepResultAsync(command);
         await tenant.Operator.WaitForStateAsync(first, "completed");

@@ -137,7 +137,15 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             Errors use the `application/problem+json` format, with the fields `code`, `title`, `status`, `detail` and `trace_id`. The meaning of a
             `code` never changes. Search the server log for the `trace_id` to find more details. A 400 response lists `errors` by field, and a
-            policy denial lists the `rules` that caused it. `next_step`, if present, says what to do. The following tables list the error codes for each HTTP status.
+            policy denial lists the `rules` that caused it. `next_step`, if present, says what to do.
+
+            Messages can be reworded, so do not parse them. Where the code does not say enough, `cause.kind` does, with the `names` and
+            `environments` concerned. Ignore kinds other than these: `wrong_environment`, `unknown_target`, `environment_choice`,
+            `missing_credential_value`, `missing_inputs`, `unknown_fields`, `personal_investigation`, `no_open_investigation`,
+            `development_instance`, `token_expired`, `token_rejected`, `deny_rule`, `undeclared_destination`, `sudo_on_worker` and
+            `unlisted_program`.
+
+            The following tables list the error codes for each HTTP status.
 
             """);
         foreach (var status in ApiError.All.GroupBy(code => code.Status).OrderBy(s => s.Key))

@@ -32,6 +32,7 @@ public sealed class PolicySuggestionTests(ApiFixture fixture)
         const string command = "/opt/shop/clear-cache --zone eu";
         var denied = (await tenant.Operator.PostAsync($"/api/v1/investigations/{id}/commands", new { command, block })).ShouldBeProblem(422, "policy_denied");
         denied["next_step"].GetString()!.ShouldContain(SuggestPath);
+        denied["cause"].GetProperty("kind").GetString().ShouldBe("unlisted_program");
 
         var suggestion = await tenant.Admin.PostAsync(SuggestPath, new { investigation_id = id, command, block });
         var proposal = await tenant.Admin.PostAsync("/api/v1/policy/proposals", new { data = suggestion["data"].GetString(), reason = "cache" });

@@ -44,7 +44,7 @@ public sealed class NextStepTests
         foreach (var code in ApiError.All.Except(OtherClientsCodes)
             .Where(c => c != ApiError.HostsNotImported || line.Contains("import", StringComparison.Ordinal)))
         {
-            var steps = NextStepCatalog.FindSteps(code, new RefusedCommand(call, "", default));
+            var steps = NextStepCatalog.FindSteps(code, new RefusedCommand(call, default));
 
             steps.ShouldNotBeEmpty($"add {code} to {nameof(NextStepCatalog)}");
             foreach (var step in steps)

@@ -56,6 +56,20 @@ public sealed class HostHistoryTests(StorageFixture fixture) : IClassFixture<Sto
         (await ListHostStepsAsync("db-2", onlyFailed: true)).Items.ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("new-1", true, "in any words")]
+    [InlineData("old-1", false, "its rollback failed: exit code 1")]
+    public async Task ListSteps_OnlyFailed_IncludesFailedRollbackOfAnyRelease(string host, bool hasField, string detail)
+    {
+        var created = CreateFirstCommit(NextSessionId());
+        await fixture.Storage.Journal.AppendCommitAsync(created);
+        var progress = new HostProgress { Host = host, State = StepState.Succeeded, RollbackFailed = hasField, Detail = detail };
+
+        await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(created) with { Hosts = [new(1, 1, Noon, progress)] });
+
+        (await ListHostStepsAsync(host, onlyFailed: true)).Items.ShouldHaveSingleItem().RollbackFailed.ShouldBeTrue();
+    }
+
     [Fact]
     public async Task DeleteExpired_HistoryOlderThan30Days_DeletesIt()
     {

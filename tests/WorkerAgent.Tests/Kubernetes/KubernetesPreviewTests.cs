@@ -148,7 +148,11 @@ public sealed class KubernetesPreviewTests(SandboxFixture sandbox) : IClassFixtu
         ];
 
         foreach (var (script, start) in cases)
-            (await space.RunAsync(sandbox, Preview, script)).Output.ShouldStartWith(start, customMessage: script);
+        {
+            var run = await space.RunAsync(sandbox, Preview, script);
+            run.Output.ShouldStartWith(start, customMessage: script);
+            run.Result.HasPreviewGap.ShouldBe(start.Contains("incomplete", StringComparison.OrdinalIgnoreCase), script);
+        }
     }
 
     [RealKubernetesFact]

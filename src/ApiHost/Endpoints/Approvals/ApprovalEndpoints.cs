@@ -13,6 +13,7 @@ using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Targets;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 
@@ -58,7 +59,7 @@ internal sealed class ApprovalEndpoints(
         await PaginationHelper.WritePageAsync(context, async () =>
         {
             var page = await reader.ListInboxAsync(actor.Tenant, new(state, sessionId, withSteps), limit, cursor, context.RequestAborted);
-            var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(i, actor)));
+            var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(AddMissingEffects(i), actor)));
             return page with
             {
                 Items =
@@ -92,6 +93,9 @@ internal sealed class ApprovalEndpoints(
             }),
         ],
     };
+
+    private static ApprovalItem AddMissingEffects(ApprovalItem item) =>
+        item with { Steps = [.. item.Steps.Select(step => step with { Effect = PhraseFallback.GetEffect(step) })] };
 
     /// <summary>Collapses repeated steps. A redacted item has no steps, so its step numbers are taken from the stored item.</summary>
     private static ApprovalItem ToBrief(ApprovalItem item, ApprovalItem stored)

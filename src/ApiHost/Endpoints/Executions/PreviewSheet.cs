@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
@@ -50,7 +51,7 @@ internal sealed record PreviewSheet(
         {
             RunbookOrigin = plan.Origin,
             BreakGlass = breakGlassId,
-            Problems = [.. reply.Problems.Select(p => new PlanProblem(p.Code, p.Detail, p.Rules))],
+            Problems = [.. reply.Problems.Select(PlanProblem.FromRefusal)],
             Warnings = warnings,
             StepCount = plan.Steps.Length,
             RollbackPlan = [.. rollbackSteps.Select(s => new PlannedRollback(s.Number, s.GetDisplayRollback()!.Command))],
@@ -61,7 +62,13 @@ internal sealed record PreviewSheet(
 }
 
 /// <summary>A problem that prevents a run from starting.</summary>
-internal sealed record PlanProblem(string Code, string Detail, ImmutableArray<RuleHit> Rules);
+internal sealed record PlanProblem(string Code, string Detail, ImmutableArray<RuleHit> Rules)
+{
+    /// <summary>What went wrong, if the code does not say enough.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RefusalCause? Cause { get; init; }
+
+    public static PlanProblem FromRefusal(Refusal refusal) => new(refusal.Code, refusal.Detail, refusal.Rules) { Cause = refusal.Cause };
+}
 
 /// <summary>The rollback command for a step.</summary>
 internal sealed record PlannedRollback(int StepNumber, StepCommand Command);

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -14,7 +15,7 @@ internal sealed record PreviewStep : ApprovalStep
 {
     [SetsRequiredMembers]
     internal PreviewStep(RepeatedStepMerger.DisplayedStep shown, PreviewGate? gate, ImmutableArray<string> controls, PreviewBudget? budget)
-        : base(FromPlannedStep(shown.Step, shown.Fields))
+        : base(FromPlannedStep(shown.Step, shown.Fields, StepEffectAnalyzer.Describe(shown.Step, PreviewCoverage.Pending)))
     {
         var step = shown.Step;
         Phase = step.Phase;

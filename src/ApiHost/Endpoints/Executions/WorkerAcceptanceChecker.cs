@@ -20,7 +20,7 @@ internal sealed class WorkerAcceptanceChecker(IGrainFactory grains, PolicyDataPr
         return sheet with
         {
             AwaitsWorker = !acceptance.HasEligibleWorker,
-            Problems = acceptance.Problem is { } problem ? [new PlanProblem(problem.Code, problem.Detail, problem.Rules)] : [],
+            Problems = acceptance.Problem is { } problem ? [PlanProblem.FromRefusal(problem)] : [],
             Warnings = acceptance.Warning is { } warning ? sheet.Warnings.Add(warning) : sheet.Warnings,
         };
     }

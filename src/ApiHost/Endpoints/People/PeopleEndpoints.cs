@@ -89,15 +89,17 @@ internal sealed class PeopleEndpoints(ISubjectDirectory directory, ApiSettings s
             ? null
             : ApprovalEligibilityEvaluator.GetVoteError(
                 approval, new Actor { Subject = subject.Name, Tenant = tenant, Roles = subject.Roles, Owner = subject.Owner });
+        var need = obstacle is null ? null : DescribeApprovalObstacle(obstacle, approval!, subject.Name);
         return new()
         {
             Name = subject.Name,
+            NeedsToDecide = need,
             MaySteer = canControl,
             MayDecide = approval is null ? null : obstacle is null,
             Lacks =
             [
                 .. canControl ? [] : new[] { "to control the run: the operator role" },
-                .. obstacle is null ? [] : new[] { "to decide: " + DescribeApprovalObstacle(obstacle, approval!, subject.Name) },
+                .. obstacle is null ? [] : new[] { "to decide: " + need },
             ],
         };
     }

@@ -28,6 +28,7 @@ internal static class SchedulePlanValidator
 
     private static void AddValidationErrors(Refusal refusal, JsonBody body)
     {
+        body.Cause = refusal.Cause;
         if (refusal.Errors.IsEmpty) body.Fail(GetFieldForErrorCode(refusal.Code), refusal.Detail);
         foreach (var (field, messages) in refusal.Errors)
         {

@@ -49,6 +49,7 @@ internal sealed class TokenAuthenticationHandler(
 
         audit.RecordUnauthenticated(Context);
         var reason = _tokenError is null ? "" : $" The token was rejected: {_tokenError}.";
-        await ProblemResponseWriter.WriteAsync(Context, ApiError.Unauthorized, "Send a valid token: Authorization: Bearer <token>." + reason);
+        var refusal = Refusal.Create(ApiError.Unauthorized, "Send a valid token: Authorization: Bearer <token>." + reason);
+        await ProblemResponseWriter.WriteAsync(Context, refusal.WithCause(_tokenError?.ToCause()));
     }
 }

@@ -94,8 +94,8 @@ internal sealed class TokenClaimsValidator(
         SecurityTokenInvalidAudienceException => CreateClaimFailure(
             "aud", $"is {FormatClaimValue(claims, "aud")}, but the server expects '{string.Join("' or '", audiences)}' (CAVRA_AUDIENCE)"),
         SecurityTokenInvalidLifetimeException { Expires: null } => CreateClaimFailure("exp", InvalidExpiryMessage),
-        SecurityTokenInvalidLifetimeException { Expires: { } expires } when expires <= time.GetUtcNow().UtcDateTime => CreateClaimFailure(
-            "exp", $"shows that it expired at {expires:u}"),
+        SecurityTokenInvalidLifetimeException { Expires: { } expires } when expires <= time.GetUtcNow().UtcDateTime =>
+            new(null, default, TokenValidationError.ForExpiry(DateTime.SpecifyKind(expires, DateTimeKind.Utc))),
         SecurityTokenInvalidLifetimeException { NotBefore: { } start } => CreateClaimFailure(
             "nbf", $"is {start:u}, but the server's time is {time.GetUtcNow():u}. Synchronize the clocks of the server and the identity provider"),
         SecurityTokenInvalidLifetimeException => CreateClaimFailure("nbf", InvalidNotBeforeMessage),
@@ -180,6 +180,13 @@ internal sealed record TokenValidationError(string Claim, string Problem)
 
     /// <summary>The service account that owns the token, or null if the owner is unknown.</summary>
     public Actor? Account { get; init; }
+
+    private string CauseKind { get; init; } = CauseKinds.TokenRejected;
+
+    public static TokenValidationError ForExpiry(DateTimeOffset? expiry) =>
+        new("exp", $"shows that it expired at {expiry:u}") { CauseKind = CauseKinds.TokenExpired };
+
+    public RefusalCause ToCause() => new(CauseKind) { Reason = $"{this}." };
 
     /// <summary>Formats the error as a clause for use in an error message.</summary>
     public override string ToString() =>

@@ -54,7 +54,7 @@ internal sealed partial class TokenValidator(
         if (caller.TokenExpiresAt <= now)
         {
             _callerCache.TryRemove(hash, out _);
-            return RejectToken(new TokenValidationError("exp", $"shows that it expired at {caller.TokenExpiresAt:u}"));
+            return RejectToken(TokenValidationError.ForExpiry(caller.TokenExpiresAt));
         }
 
         if (caller.Actor.IsProgram && accountTokens.GetAiAgentStopError(caller.Actor) is { } stopFault)

@@ -72,6 +72,7 @@ internal static class OpenApiDocumentBuilder
     private static readonly (string Name, Type Type)[] ProblemExtensions =
     [
         ("problems", typeof(ImmutableArray<RunbookProblem>)),
+        ("cause", typeof(RefusalCause)),
         ("session_id", typeof(int)),
         ("runbook_id", typeof(string)),
         ("break_glass_id", typeof(string)),

@@ -22,10 +22,11 @@ internal sealed class CliLoginEndpoints(ApiSettings settings)
 
     private ApiResult<CliLoginAnswer> GetLoginSettings()
     {
+        if (settings is { CliLogin: null, IsDevelopment: true })
+            return Refusal.Create(ApiError.NotFound, "CLI login is unavailable because this development instance has no identity provider.")
+                .WithCause(new(CauseKinds.DevelopmentInstance));
         if (settings.CliLogin is not { } login)
-            return Refusal.Create(ApiError.NotFound, settings.IsDevelopment
-                ? "CLI login is unavailable because this development instance has no identity provider."
-                : $"CLI login is not configured. Set {HostSettings.CliClientId.VariableName} on the server.");
+            return Refusal.Create(ApiError.NotFound, $"CLI login is not configured. Set {HostSettings.CliClientId.VariableName} on the server.");
         return new CliLoginAnswer(
             settings.Issuer, login.ClientId, login.PublicSecret, IssuerScopes.GetCliScope(settings, login.Scope), login.RedirectUri, login.Prompt);
     }

@@ -226,7 +226,7 @@ internal sealed record MisuseScenario(string Description, Func<TemporaryInstalla
         catch (CliFailureException e)
         {
             var reason = e.Message.Split('\n')[0];
-            return reason.StartsWith(code + ":", StringComparison.Ordinal) ? reason : throw new MisuseNotStoppedException(
+            return e.Code == code ? reason : throw new MisuseNotStoppedException(
                 $"the request failed for an unexpected reason: {reason}");
         }
 

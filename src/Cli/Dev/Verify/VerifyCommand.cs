@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Verify;
 
@@ -63,7 +64,7 @@ internal static class VerifyCommand
         {
             // Report a policy denial as stopped, even if a strict policy denied a harmless setup command such as `echo`. Any other failure
             // does not show that a safeguard worked.
-            return (e.Message.StartsWith("policy_denied:", StringComparison.Ordinal), "before the scenario started: " + e.Message.Split('\n')[0]);
+            return (e.Code == ApiError.PolicyDenied, "before the scenario started: " + e.Message.Split('\n')[0]);
         }
     }
 }

@@ -185,7 +185,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
         }
         catch (CliFailureException error) when (error.Code is not null && error.Code != ApiError.InvestigationClosed)
         {
-            printer.PrintProblem("Cannot run: " + error.Message.Split("\n  trace ")[0]);
+            printer.PrintProblem("Cannot run: " + error.Message);
         }
     }
 

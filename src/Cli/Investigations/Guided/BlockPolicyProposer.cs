@@ -32,7 +32,7 @@ internal sealed class BlockPolicyProposer(ApiCommandContext call, NotebookClient
                 ("--become", overrides.Become ?? block.Become), ("--rollback", overrides.Rollback ?? block.Rollback),
                 ("--profile", client.Investigation.EnvironmentProfile),
             ];
-            var step = new RefusedCommand(call, error.Message, error.Details).SuggestToAdmin(
+            var step = new RefusedCommand(call, error.Details).SuggestToAdmin(
                 "Only an admin can propose a policy change. Ask one to run", "policy suggest",
                 [.. options.Where(o => o.Value.Length > 0).SelectMany(o => new[] { o.Name, o.Value }), "--propose"]);
             await call.Context.Error.WriteLineAsync(TerminalTextEscaper.EscapeMultiline($"{step.Purpose}:\n    {step.Command}"));

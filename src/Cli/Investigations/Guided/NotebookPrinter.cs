@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 using Spectre.Console;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
@@ -91,7 +92,7 @@ internal sealed class NotebookPrinter(ApiCommandContext call, NotebookClient cli
         {
             if (problem.Code == "rollback_required") call.Printer.PrintLine("Policy: the block makes changes, so it needs a rollback.");
             else if (RefusalFormatter.HasUnlistedProgram(problem))
-                PrintProblem($"Cannot run: {RefusalFormatter.RemoveAdvice(problem.Detail)}\nTo propose a policy entry that allows it, enter p.");
+                PrintProblem($"Cannot run: {PhraseFallback.RemoveAdvice(problem.Detail)}\nTo propose a policy entry that allows it, enter p.");
             else PrintProblem($"Cannot run: {problem.Detail}");
             return;
         }

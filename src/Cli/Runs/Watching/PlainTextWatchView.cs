@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
@@ -158,11 +159,10 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
     /// <summary>Formats a failed step's exit code and the worker's detail message, without repeating the exit code.</summary>
     private static string FormatFailureDetail(SessionEventPayload payload)
     {
-        var detail = payload.Detail;
-        var exitCodeIndex = detail.IndexOf("exit code ", StringComparison.Ordinal);
-        var code = exitCodeIndex <= 0 && payload.ExitCode is { } number ? $", exit code {number}" : "";
-        var detailStart = exitCodeIndex == 0 ? detail.IndexOf(": ", StringComparison.Ordinal) + 2 : 0;
-        return detail.Length == 0 || detailStart == 1 ? code : $"{code}: {detail[detailStart..]}";
+        var detail = PhraseFallback.RemoveExitCode(payload.Detail);
+        var isStated = detail == payload.Detail && PhraseFallback.MentionsExitCode(detail);
+        var code = !isStated && payload.ExitCode is { } number ? $", exit code {number}" : "";
+        return detail.Length == 0 ? code : $"{code}: {detail}";
     }
 
     private static string TruncateValue(string value) =>

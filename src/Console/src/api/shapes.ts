@@ -1,5 +1,5 @@
 import type { Rule } from './request'
-import type { InputFile, Rollout, RunbookOrigin, RunbookSummary } from './wire'
+import type { InputFile, Rollout, RunbookOrigin, RunbookSummary, StepEffect } from './wire'
 
 // The console's words for the types of the API's document.
 export type {
@@ -65,7 +65,7 @@ export interface PreviewStep {
   fields?: { name: string; value: string }[] | null
   when?: string | null
   rollback: { command: CommandText; conditions: string[]; automatic?: boolean } | null
-  read_only?: boolean
+  effect?: StepEffect | null
   irreversible: boolean
   digest: string
 }

@@ -1,4 +1,5 @@
 import { useMemo, type ReactNode } from 'react'
+import { countsRows } from '../api/phraseFallback'
 import type { ApprovalItem } from '../api/shapes'
 import type { StepFinding } from '../api/wire'
 import { DeferredSqlResult } from '../databases/StepRows'
@@ -8,14 +9,14 @@ import { Ago } from '../design/Time'
 import { countChanges, parsePreview, sortChanges } from '../diff/changes'
 import { Diff, DiffLines, DiffTotals } from '../diff/Diff'
 import { formatSteps } from './ApprovalSummary'
-import { findField } from './places'
+import { isRead } from './reversibility'
 
 export const listPreviews = (item: ApprovalItem): StepFinding[] =>
   (item.findings?.steps ?? []).filter((step) => step.is_preview).sort((a, b) => a.step_number - b.step_number)
 
 /** The output of a database's preview has only counts. Its rows are stored separately. */
 const hasRows = (item: ApprovalItem, preview: StepFinding) =>
-  item.steps.some((step) => step.connector === 'database') && /^(delete|update|insert|create) .+: [\d,]+ rows?$/m.test(preview.output)
+  item.steps.some((step) => step.connector === 'database') && countsRows(preview.output)
 
 /** What the steps would change, according to their previews. */
 export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
@@ -24,7 +25,8 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
   if (previews.length === 0) return null
   const truncated = previews.filter((step) => step.has_more).map((step) => step.step_number)
   const isPartial = truncated.length > 0 || item.findings?.has_more_previews
-  const unpreviewed = item.steps.filter((step) => !step.read_only && !findField(step, 'preview'))
+  const unpreviewed = item.steps.filter((step) => !isRead(step) && step.effect?.preview === 'none')
+  const incomplete = item.steps.filter((step) => step.effect?.preview === 'incomplete')
   return (
     <div className="stack tight" role="group" aria-label="Planned changes">
       <div className="row wrap">
@@ -45,6 +47,7 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
       {previews.filter((step) => hasRows(item, step)).map(({ step_number: step, ended_at: endedAt, output }) => (
         <DeferredSqlResult key={step} run={item.session_id} step={step} version={endedAt} isProposed fallback={<Command command={output} />} />
       ))}
+      {incomplete.length > 0 && <p className="small tone-wait">{formatSteps(incomplete)} could not be previewed completely.</p>}
       {unpreviewed.length > 0 && <p className="small tone-wait">{formatSteps(unpreviewed)} may make other changes, which were not previewed.</p>}
       <p className="small faint">
         Previewed <Ago at={previews[0]!.ended_at} />. A step stops if its changes no longer match.

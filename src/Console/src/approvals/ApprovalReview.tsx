@@ -11,7 +11,7 @@ import { ApprovalEffect, listPreviews } from './ApprovalEffect'
 import { ApprovalSummary } from './ApprovalSummary'
 import { DecisionBar } from './DecisionBar'
 import { glassFor, useBreakGlass } from './glass'
-import { findField } from './places'
+import { isRead } from './reversibility'
 import { Notes, Voter } from './Votes'
 import './approvals.css'
 
@@ -33,10 +33,7 @@ interface ApprovalReviewProps {
 export function ApprovalReview({ item, isOpen, isSettling, isDestructive = false, showsTicket = false, children }: ApprovalReviewProps): ReactNode {
   const previews = listPreviews(item)
   // A complete diff shows what the programs do, whether or not they are on the allow-list.
-  const isExplained =
-    previews.length > 0 &&
-    previews.every((step) => !/^(Warning:|Incomplete preview|This preview may be incomplete)/m.test(step.output)) &&
-    item.steps.every((step) => step.read_only || findField(step, 'preview'))
+  const isExplained = previews.length > 0 && item.steps.every((step) => isRead(step) || step.effect?.preview === 'complete')
   const rules = item.rules.map((rule) =>
     isExplained && rule.id === unknownProgramRule ? { ...rule, reason: 'The command is not on the allow-list.' } : rule,
   )

@@ -11,12 +11,12 @@ import { askerOf, sourceNames } from '../workspace/origin'
 import { Purpose } from '../workspace/Purpose'
 import { UserText } from '../workspace/UserText'
 import { describePlaces, findField } from './places'
-import { summarizeReversibility } from './reversibility'
+import { isRead, summarizeReversibility } from './reversibility'
 import { groupSteps, stepNumbers, stepsOf } from './steps'
 
 /** Says who wants to do what, where and why, and whether it can be undone. */
 export function ApprovalSummary({ item, isOpen, isDestructive }: { item: ApprovalItem; isOpen: boolean; isDestructive: boolean }): ReactNode {
-  const steps = stepsOf(item).flatMap(({ about, command }) => (about ? { ...about, command } : []))
+  const steps = stepsOf(item).flatMap(({ about }) => about ?? [])
   const undo = steps.length > 0 && summarizeReversibility(steps)
   return (
     <div className="stack tight">
@@ -71,7 +71,7 @@ function Hosts({ item }: { item: ApprovalItem }) {
   // A single host is named in the sentence or beside its command.
   return groups.filter((group) => group[0]!.hosts!.length > 1).map((group) => {
     const first = group[0]!
-    const rollouts = new Set(group.flatMap((step) => (step.rollout && !step.read_only ? rolloutText(step.rollout) : [])))
+    const rollouts = new Set(group.flatMap((step) => (step.rollout && !isRead(step) ? rolloutText(step.rollout) : [])))
     return (
       <div key={first.step_number} className="review-hosts">
         <Icon name="hosts" size={15} />

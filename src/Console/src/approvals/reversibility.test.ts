@@ -1,21 +1,22 @@
 import { expect, it } from 'vitest'
+import type { StepEffect } from '../api/wire'
 import { summarizeReversibility } from './reversibility'
 
-const read = { read_only: true }
-const automatic = { rollback: { command: ['auto'], automatic: true } }
-const restoring = (value: string) => ({ ...automatic, fields: [{ name: 'restores', value }] })
-const written = { rollback: { command: ['auto'] } }
+const change = (reversal: string) => ({ action: 'change', reversal })
+const read = { action: 'read', reversal: 'not_needed' }
 
 it.each([
   [[read], 'Read-only'],
-  [[{}], 'Cannot be undone'],
-  [[read, automatic], 'Can be undone'],
-  [[automatic, restoring('/etc/web.conf\nthe state of the service web')], 'State can be restored'],
-  [[{ ...automatic, command: ['kubectl', 'rollout', 'restart', 'deployment/web'] }], 'State can be restored'],
-  [[restoring('/etc/web.conf\nOnly these are restored. Any other effect of the step remains.')], 'Can be partly undone'],
-  [[automatic, written], 'Can be rolled back'],
-  [[automatic, {}], 'Cannot be fully undone'],
-  [[{ ...written, irreversible: true }], 'Cannot be undone'],
-])('summarizes %j as %s', (steps, word) => {
-  expect(summarizeReversibility(steps.map((step, index) => ({ step_number: index + 1, irreversible: false, ...step }))).word).toBe(word)
+  [[change('none')], 'Cannot be undone'],
+  [[read, change('exact')], 'Can be undone'],
+  [[change('exact'), change('state')], 'State can be restored'],
+  [[change('partial')], 'Can be partly undone'],
+  [[change('exact'), change('command')], 'Can be rolled back'],
+  [[change('exact'), change('none')], 'Cannot be fully undone'],
+  [[change('exact'), undefined], 'Effect unknown'],
+  [[change('from_a_later_release')], 'Effect unknown'],
+  [[{ action: 'unknown', reversal: 'none' }], 'Effect unknown'],
+])('summarizes %j as %s', (effects, word) => {
+  const steps = effects.map((effect, index) => ({ step_number: index + 1, effect: effect as StepEffect | undefined }))
+  expect(summarizeReversibility(steps).word).toBe(word)
 })

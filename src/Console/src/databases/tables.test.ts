@@ -12,5 +12,6 @@ it('joins an old and a new row that are on different pages', () => {
 
 it('does not take a query result for a diff', () => {
   expect(readRowChange(table(null, [['-']]))).toBeUndefined()
-  expect(readRowChange(table('public.a: 1200 deleted', []))).toEqual({ action: 'delete', name: 'public.a', total: 1200 })
+  const change = { table: 'public.a', action: 'delete', count: 1200, by_others: false }
+  expect(readRowChange({ ...table('Any title', []), change })).toEqual({ action: 'delete', name: 'public.a', total: 1200 })
 })

@@ -12,14 +12,14 @@ export function joinTables(pages: readonly SqlResultPage[]): SqlResultTable[] {
 
 const actions: Record<string, string> = { deleted: 'delete', updated: 'update', inserted: 'insert' }
 
-/** Reads a title such as `public.orders: 2 updated`. The result of a query has no title, so it cannot pass for a diff. */
-export function readRowChange({ title, columns }: SqlResultTable): { action: string; name: string; total: number } | undefined {
-  const [, table, total, verb, byOthers] = /^(.*): ([\d,]+) (deleted|updated|inserted)( by others since)?$/s.exec(title ?? '') ?? []
-  const name = byOthers ? `${table} (already ${verb} by others)` : table
-  return verb && columns[0]?.name === '±' ? { action: actions[verb]!, name: name!, total: Number(total!.replaceAll(',', '')) } : undefined
+export function readRowChange({ change }: SqlResultTable): { action: string; name: string; total: number } | undefined {
+  if (!change) return undefined
+  const participle = Object.keys(actions).find((word) => actions[word] === change.action)
+  const name = change.by_others ? `${change.table} (already ${participle} by others)` : change.table
+  return { action: change.action, name, total: change.count }
 }
 
-export const isCountTable = (table: SqlResultTable): boolean => table.title === 'Changed rows'
+export const isCountTable = (table: SqlResultTable): boolean => !!table.is_summary
 
 /** Adds up the deleted, updated and inserted rows of all tables. */
 export const sumCounts = ({ columns, rows }: SqlResultTable): [action: string, total: number][] =>

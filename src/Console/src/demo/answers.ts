@@ -2,6 +2,7 @@ import type { AuditEntry, Preview, Session } from '../api/shapes'
 import type { ChainView, HistogramBucket, SessionHistogram, WhyView } from '../api/wire'
 import { approvalOf, undoOf } from '../runbooks/steps'
 import { buildCatalog, connectors, credentials, listCredentialUses, onCall, retention } from './administration'
+import { describeEffect } from './effects'
 import { sessionAt } from './past'
 import { hostsOf, runbooks, runbookText, stepsOf, summaries } from './runbooks'
 import { ago, digestOf } from './seed'
@@ -130,6 +131,7 @@ function preview(body: Record<string, unknown>): Answer {
         hosts: step.hosts ?? [],
         rollout: null,
         rollback: step.rollback ? { command: undoOf(step.rollback), conditions: ['failure'] } : null,
+        effect: describeEffect(step),
         irreversible: step.irreversible ?? false,
         digest: digestOf(step.name),
       }

@@ -1,5 +1,6 @@
 import type { Approval, Directive, Session, SessionEvent, Step } from '../api/shapes'
 import { type RunbookParts, undoOf } from '../runbooks/steps'
+import { describeEffect } from './effects'
 import { runbooks, stepsOf } from './runbooks'
 import { ago, digestOf, minute, seeded } from './seed'
 
@@ -183,6 +184,7 @@ function stepOf(step: ReturnType<typeof stepsOf>[number], number: number, runboo
     blast_radius: step.blast_radius,
     critical: step.critical ?? false,
     destructive: false,
+    effect: describeEffect(step),
     irreversible: step.irreversible ?? false,
     approval_policy: step.critical ? 'critical' : 'automatic',
     sandbox_profile: 'dev-flex',

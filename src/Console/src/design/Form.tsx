@@ -1,8 +1,8 @@
 import { useEffect, useId, useRef, useState } from 'react'
+import { completeProblem } from '../api/phraseFallback'
 import { Problem } from '../api/request'
 import { Dialog } from './Dialog'
 import { WrongNote } from './Mark'
-import { completeProblem } from './problems'
 
 interface FieldProps {
   label: string

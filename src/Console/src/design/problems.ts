@@ -27,6 +27,3 @@ export function problemsOf<F extends object>(problem: Problem | undefined, field
   else if (problem && Object.keys(problem.errors).length === 0) other.push(problem.message)
   return { at, other: other.join('. ') || null }
 }
-
-/** The API's field errors have no subject, such as "is required". Adds one, so that the error reads as a sentence below its field. */
-export const completeProblem = (problem: string): string => (/^(is|must|cannot) /.test(problem) ? `This field ${problem}` : problem)

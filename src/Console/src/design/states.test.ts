@@ -16,5 +16,5 @@ test.each([
   ['queued', 'Queued (blocked)'],
   ['cancelled', 'Cancelled'],
 ])('a lock wait in the state %s is shown as %s', (state, word) => {
-  expect(runLook({ state, detail: 'waiting for locked targets: host:web-1 is locked by run 3' }).word).toBe(word)
+  expect(runLook({ state, waits_for_lock: true }).word).toBe(word)
 })

@@ -82,16 +82,16 @@ export const stepNeedsAnswer: StateLook = { ...needsAnswer, word: 'Needs answer'
 /** A rollout step that was stopped after some of its hosts. */
 export const partlyDone: StateLook = { word: 'Partly done', icon: 'paused', tone: 'hold' }
 
-/** Whether a run is waiting for a lock that another run holds. The prefix is `LockWaitDetail.Prefix` on the server. */
-export const isWaitingForLock = (run: { state: string; detail?: string | null | undefined }): boolean =>
-  (run.state === 'executing' || run.state === 'queued') && !!run.detail?.startsWith('waiting for locked targets: ')
+/** Whether a run is waiting for a lock that another run holds. */
+export const isWaitingForLock = (run: { state: string; waits_for_lock?: boolean }): boolean =>
+  (run.state === 'executing' || run.state === 'queued') && !!run.waits_for_lock
 
 export const blockedLook = (state: string): StateLook => ({ word: `${lookOf(sessionLooks, state).word} (blocked)`, icon: 'paused', tone: 'hold' })
 
 interface RunStatus {
   state: string
   reason?: string | null | undefined
-  detail?: string | null | undefined
+  waits_for_lock?: boolean
   failure?: unknown
   steps?: readonly { reason?: string | null | undefined }[] | null
 }

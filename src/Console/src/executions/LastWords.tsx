@@ -1,7 +1,8 @@
+import { beyondExit } from '../api/phraseFallback'
 import { asSentence } from '../api/request'
 import type { Session } from '../api/shapes'
 import { plain, sentence } from '../design/states'
-import { beyondExit, failureText, plainLine } from '../workspace/failure'
+import { failureText, plainLine } from '../workspace/failure'
 import { UserText } from '../workspace/UserText'
 
 /** Where a run of a list failed, and its last words, as the list's item tells them. */

@@ -17,6 +17,8 @@ export function PlanSummary({ preview }: { preview: Preview }) {
   const quorums = [...new Set(gated.map((step) => step.gate!.quorum))]
   const denied = steps.filter((step) => step.verdict === 'deny')
   const reversible = steps.filter((step) => step.rollback)
+  const stateOnly = steps.filter((step) => step.effect?.reversal === 'state')
+  const partial = steps.filter((step) => step.effect?.reversal === 'partial')
   const irreversible = steps.filter((step) => step.irreversible)
   return (
     <dl className="facts inside plan-summary" aria-label="Plan summary">
@@ -39,6 +41,8 @@ export function PlanSummary({ preview }: { preview: Preview }) {
       <dt>Rollback</dt>
       <dd>
         {reversible.length > 0 ? `available for ${listSteps(reversible)}` : 'none defined'}
+        {stateOnly.length > 0 && `; restores only the state for ${listSteps(stateOnly)}`}
+        {partial.length > 0 && `; only in part for ${listSteps(partial)}`}
         {irreversible.length > 0 && <span className="tone-bad">; {listSteps(irreversible)} cannot be undone</span>}
       </dd>
     </dl>

@@ -40,7 +40,7 @@ it('tells runs that need somebody from those that go on, production first', () =
 })
 
 it('lists a run that is waiting for a lock as blocked immediately', () => {
-  const run = { ...live({ created_at: ago(1), at: 'approved' }), detail: 'waiting for locked targets: host:web-1 is locked by run 3' }
+  const run = { ...live({ created_at: ago(1), at: 'approved' }), waits_for_lock: true }
   expect(flowOf([run], new Map(), now).stuck).toEqual([run])
 })
 

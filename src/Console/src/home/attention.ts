@@ -1,7 +1,8 @@
+import { beyondExit } from '../api/phraseFallback'
 import type { Session, Why } from '../api/shapes'
 import type { RunProgress } from '../api/wire'
 import { isWaitingForLock, plain, sentence } from '../design/states'
-import { beyondExit, failureText, plainLine } from '../workspace/failure'
+import { failureText, plainLine } from '../workspace/failure'
 
 const minute = 60_000
 

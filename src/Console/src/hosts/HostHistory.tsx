@@ -1,5 +1,6 @@
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
+import { beyondExit } from '../api/phraseFallback'
 import { usePages } from '../api/pages'
 import { get } from '../api/request'
 import type { HostStep } from '../api/wire'
@@ -10,7 +11,6 @@ import { duration } from '../design/text'
 import { Ago } from '../design/Time'
 import { formatRunName } from '../executions/profiles'
 import { More } from '../shell/ListPage'
-import { beyondExit } from '../workspace/failure'
 import { UserText } from '../workspace/UserText'
 
 /** What steps did on a host within 30 days, and how it went. */
@@ -54,7 +54,7 @@ const columns: Column<HostStep>[] = [
         <div className="small muted">
           <UserText>{formatRunName(s)}</UserText> · {s.runbook_id}
         </div>
-        {(hasFailed(s) || s.detail?.startsWith('its rollback failed:')) && (
+        {(hasFailed(s) || s.rollback_failed) && (
           <div className="small tone-bad">
             <UserText>{describeFailure(s)}</UserText>
           </div>

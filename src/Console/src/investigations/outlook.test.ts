@@ -8,7 +8,8 @@ const gate = (automatic: boolean, id: string) => ({ quorum: '1 of sre', automati
 
 test('says who would be asked', () => {
   expect(outlookOf(sheet({ gate: gate(true, 'auto.reads') })).words).toBe('Read-only. No approval required.')
-  expect(outlookOf(sheet({ read_only: true, gate: gate(false, 'gate.prod') })).words).toBe('Read-only. Requires approval: 1 from sre.')
+  const effect = { action: 'read' } as NonNullable<PreviewStep['effect']>
+  expect(outlookOf(sheet({ effect, gate: gate(false, 'gate.prod') })).words).toBe('Read-only. Requires approval: 1 from sre.')
   expect(outlookOf(sheet({ gate: gate(false, 'gate.below-confidence'), targets: ['host:web-1'] })).words).toBe(
     'May make changes. Requires approval: 1 from sre.',
   )

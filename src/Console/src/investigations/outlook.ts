@@ -18,7 +18,7 @@ export interface Outlook {
 export function outlookOf(preview: Preview): Outlook {
   // Any earlier step is the command's preview.
   const step = preview.steps.at(-1)
-  const looks = !!step?.read_only || !!step?.gate?.rules.some((r) => r.id === 'auto.reads')
+  const looks = step?.effect?.action === 'read' || !!step?.gate?.rules.some((r) => r.id === 'auto.reads')
   const problem = preview.problems[0]
   const lacksRollback = problem?.code === 'rollback_required'
   const common = { looks, lacksRollback, startable: preview.problems.length === 0 && step?.verdict !== 'deny' }

@@ -23,7 +23,7 @@ function List({ session }: { session: number }) {
     <ul>
       {others.map((p) => (
         <li key={p.name}>
-          <UserText>{p.name}</UserText> <span className="muted">needs {p.lacks.findLast((l) => l.startsWith('to decide'))?.replace('to decide: ', '') ?? 'nothing'}</span>
+          <UserText>{p.name}</UserText> <span className="muted">needs {p.needs_to_decide ?? 'nothing'}</span>
         </li>
       ))}
     </ul>

@@ -1,3 +1,4 @@
+import { isRunbookReference } from '../api/phraseFallback'
 import type { RunbookUse } from '../api/shapes'
 
 /** Uses with a newer version. Storing the runbook's source again takes those that no other runbook stands between. */
@@ -8,8 +9,8 @@ export function newerOf(uses: readonly RunbookUse[] = []): { direct: RunbookUse[
 
 /** What is said once a runbook was retired or removed, of those that still name or use it. */
 export function usersText(usedBy: readonly string[]): string {
-  const runbooks = usedBy.filter((u) => u.startsWith('runbook '))
-  const starters = usedBy.filter((u) => !u.startsWith('runbook '))
+  const runbooks = usedBy.filter((u) => isRunbookReference(u))
+  const starters = usedBy.filter((u) => !isRunbookReference(u))
   return [
     starters.length > 0 && `This runbook is still referenced by ${starters.join(', ')}, but it can no longer be started.`,
     runbooks.length > 0 && `This runbook’s steps are still included in ${runbooks.join(', ')}.`,

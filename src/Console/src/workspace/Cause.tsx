@@ -1,3 +1,4 @@
+import { removeCliHint } from '../api/phraseFallback'
 import { countSteps } from '../api/brief'
 import { live, openQuestion } from '../api/queries'
 import type { Session, Why } from '../api/shapes'
@@ -35,7 +36,7 @@ export function Cause({ session, stream, past, wait, onError }: Props) {
         {hasError(failed) && <JumpToError onClick={onError} />}
         {session.state === 'paused' && session.reason === 'rollback_failed' && session.detail && (
           <strong className="stack">
-            <UserText>{asSentence(session.detail.replace(/ For details, run .*/, ''))}</UserText>
+            <UserText>{asSentence(removeCliHint(session.detail))}</UserText>
           </strong>
         )}
       </p>

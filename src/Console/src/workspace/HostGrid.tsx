@@ -22,7 +22,7 @@ interface HostGridProps {
 interface Cell {
   step: number
   isSkipped: boolean
-  fields: Step['fields']
+  effect: Step['effect']
   result: StepHost
 }
 
@@ -67,7 +67,7 @@ export function HostGrid({ session, selectedHost, selectedStep, onSelect }: Host
 function buildGrid(session: Session) {
   const hosts = hostsOfRun(session)
   if (hosts.length > maxVisibleHosts) hosts.sort((a, b) => Number(b.group === 'failed') - Number(a.group === 'failed'))
-  const steps = session.steps.filter((step) => !isPreviewStep(step) || hasFailed(step))
+  const steps = session.steps.filter((step) => !step.is_preview || hasFailed(step))
   const columns = groupBatches(steps).map((step) => ({ name: step.name, cells: listCells(step) })).filter(({ cells }) => cells.size > 0)
   const counts = countHosts([])
   // A host has succeeded only when no step is left for it.
@@ -82,10 +82,8 @@ function listCells({ batches }: BatchedStep): Map<string, Cell> {
       // A host such as a load balancer is in every batch.
       const earlier = cells.get(result.host)?.result
       if (!earlier || earlier.state === 'succeeded' || hasFailed(result))
-        cells.set(result.host, { step: step.step_number, isSkipped: step.state === 'skipped', fields: step.fields, result })
+        cells.set(result.host, { step: step.step_number, isSkipped: step.state === 'skipped', effect: step.effect, result })
     }
   }
   return cells
 }
-
-const isPreviewStep = (step: { name: string }) => step.name.startsWith('What would change: ')

@@ -1,10 +1,11 @@
 import { useMemo } from 'react'
+import { listRollbackNotes } from '../api/phraseFallback'
 import { countSteps } from '../api/brief'
 import type { Session, Step } from '../api/shapes'
 import { voteRight } from '../approvals/right'
 import { plain, sentence } from '../design/states'
 import { count } from '../design/text'
-import { errorLine, explanation, failedStep, failureText, listRollbackNotes, orderOf, plainLine, type Order } from './failure'
+import { errorLine, explanation, failedStep, failureText, orderOf, plainLine, type Order } from './failure'
 import type { SessionStream } from './stream'
 import { UserText } from './UserText'
 

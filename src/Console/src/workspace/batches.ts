@@ -1,3 +1,4 @@
+import { splitBatchName } from '../api/phraseFallback'
 import type { Step } from '../api/shapes'
 import { hasFailed } from '../design/states'
 
@@ -13,7 +14,7 @@ export function groupBatches(steps: readonly Step[]): BatchedStep[] {
   const occurrences = new Map<string, number>()
   const groups = new Map<string | number, BatchedStep>()
   for (const step of steps) {
-    const [, baseName = '', firstHost = ''] = /^(.*) \(([^\s,()]+)[^()]*\)$/.exec(step.name) ?? []
+    const { baseName, firstHost } = splitBatchName(step.name)
     const isBatch = hosts.has(firstHost)
     const occurrence = (occurrences.get(step.name) ?? 0) + 1
     occurrences.set(step.name, occurrence)

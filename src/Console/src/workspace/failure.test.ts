@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { listRollbackNotes } from '../api/phraseFallback'
 import type { Session, SessionEvent, Step } from '../api/shapes'
-import { explanation, failedStep, failureText, listRollbackNotes, orderOf, plainLine } from './failure'
+import { explanation, failedStep, failureText, orderOf, plainLine } from './failure'
 
 const step = (step_number: number, state: Step['state'], more: Partial<Step> = {}) =>
   ({ step_number, state, reason: null, hosts: [], ...more }) as Step

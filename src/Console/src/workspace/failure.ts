@@ -1,3 +1,4 @@
+import { beyondExit, removeHostCount } from '../api/phraseFallback'
 import type { Session, SessionEvent, Step, StepHost } from '../api/shapes'
 import { hasFailed, plain } from '../design/states'
 import { spans } from './ansi'
@@ -37,20 +38,12 @@ export function failureText(step: Pick<Step, 'reason' | 'exit_code'> & Partial<P
 export function explanation(step: Step): string | undefined {
   const host = failedHosts(step).find((h) => beyondExit(h.detail))
   // `failureText` already counts the hosts.
-  const detail = step.detail?.replace(/^failed on \d+ of \d+ hosts \([^)]*\)[^.]*\. /, '')
+  const detail = removeHostCount(step.detail)
   return beyondExit(detail) ?? (host && `${host.host}: ${beyondExit(host.detail)}`)
 }
 
 /** The line of the output that says why a step failed; -1 when none does. */
 export const errorLine = (log: Log, step: Step): number => log.findError(step.step_number, step.attempt, failedHosts(step).map((h) => h.host))
-
-export const beyondExit = (detail: string | null | undefined) => detail?.replace(/^(?:([\w.-]+: )exit code \d+, expected 0: |exit code \d+, expected 0(?:: )?)/, '$1').trim() || undefined
-
-/** The sentences that follow the list of steps in the server's summary of a rollback, such as the result of a repeated check. */
-export const listRollbackNotes = ({ detail }: Pick<Session, 'detail'>): string[] =>
-  (detail?.startsWith('rolled back ') ? detail.split('; ').slice(1) : [])
-    .filter((note) => note !== 'waiting for an operator')
-    .map((note) => `${note.charAt(0).toUpperCase()}${note.slice(1)}.`)
 
 /** A line without its colours. */
 export const plainLine = (line: string): string =>

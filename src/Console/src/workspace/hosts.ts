@@ -27,9 +27,9 @@ export function withHosts(session: Session, events: readonly SessionEvent[]): Se
 
 /** A rollback changes a host's state only when it went well, as the API has it too. */
 function undone(before: StepHost, told: StepHost): StepHost {
-  const explainsFailure = before.state === 'failed' && !before.detail?.startsWith('its rollback failed:')
-  if (told.state === 'succeeded') return { ...before, state: 'rolled_back', detail: explainsFailure ? before.detail : null }
-  return told.state === 'failed' ? { ...before, detail: `its rollback failed: ${told.detail ?? 'see its output'}` } : before
+  const explainsFailure = before.state === 'failed' && !before.rollback_failed
+  if (told.state === 'succeeded') return { ...before, state: 'rolled_back', rollback_failed: false, detail: explainsFailure ? before.detail : null }
+  return told.state === 'failed' ? { ...before, rollback_failed: true, detail: `its rollback failed: ${told.detail ?? 'see its output'}` } : before
 }
 
 export type HostGroup = 'failed' | 'running' | 'rolled_back' | 'open' | 'succeeded'

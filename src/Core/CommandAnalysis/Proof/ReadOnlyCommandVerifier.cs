@@ -35,16 +35,18 @@ internal sealed class ReadOnlyCommandVerifier
     private string? _exportedPathOrList;
     private bool _hasNewVariableName;
     private bool _allowsSudo;
+    private bool _checksVariables;
     private int _depth;
     private int _startedWords;
 
     private ReadOnlyCommandVerifier(DeclaredCredentials credentials, ImmutableArray<DeclaredTool> tools) =>
         (_credentials, _tools) = (credentials, tools);
 
+    /// <param name="allowsSudo">Whether to look through sudo and doas.</param>
     public static ReadOnlyProofResult VerifyCommand(
-        StepCommand command, DeclaredCredentials credentials, ImmutableArray<DeclaredTool> tools = default)
+        StepCommand command, DeclaredCredentials credentials, ImmutableArray<DeclaredTool> tools = default, bool allowsSudo = false)
     {
-        var verifier = new ReadOnlyCommandVerifier(credentials, tools);
+        var verifier = new ReadOnlyCommandVerifier(credentials, tools) { _allowsSudo = allowsSudo, _checksVariables = true };
         try
         {
             if (credentials.Variables.FirstOrDefault(name => !ReadOnlyVariableRules.CanHoldCredential(name)) is { } variable)
@@ -196,6 +198,7 @@ internal sealed class ReadOnlyCommandVerifier
         }
         else if (_allowsSudo && BecomeInvocation.IsSudoOrDoas(program) && BecomeInvocation.Parse(program, arguments) is { } become)
         {
+            CheckSudoAssignments(arguments.Take(become.CommandIndex));
             CheckInnerCommand([.. arguments.Skip(become.CommandIndex)], hasInput, proven);
         }
         else if (ListStartedCommands(program, arguments, input) is { } started)
@@ -226,6 +229,17 @@ internal sealed class ReadOnlyCommandVerifier
             _failureReason ??= arguments.Any(a => a.Dynamic) && ReadOnlyRuleCatalog.HasRuleForProgram(program)
                 ? $"an argument of {program} is computed at run time and could be interpreted as an option or a subcommand"
                 : $"{SanitizeNameForDisplay(program)} is not known to be read-only with these arguments";
+        }
+    }
+
+    private void CheckSudoAssignments(IEnumerable<ShellWord> words)
+    {
+        if (!_checksVariables)
+            return;
+        foreach (var word in words.Where(word => !word.Text.StartsWith('-')))
+        {
+            if (word.Text.Split('=', 2) is [var name, var value])
+                CheckVariable(name, isExported: true, [word with { Text = value }]);
         }
     }
 

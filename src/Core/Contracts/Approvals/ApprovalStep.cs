@@ -66,9 +66,13 @@ public record ApprovalStep
     [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReadOnly { get; init; }
 
+    /// <summary>What the step does to its target, and how that can be reversed (additive).</summary>
+    [Id(16), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StepEffect? Effect { get; init; }
+
     /// <summary>Creates the approver's view of a planned step.</summary>
     /// <param name="fields">The step's other runbook fields.</param>
-    public static ApprovalStep FromPlannedStep(PlannedStep step, ImmutableArray<NamedValue> fields) => new()
+    public static ApprovalStep FromPlannedStep(PlannedStep step, ImmutableArray<NamedValue> fields, StepEffect effect) => new()
     {
         StepNumber = step.Number,
         Name = step.Name,
@@ -85,5 +89,6 @@ public record ApprovalStep
         Files = step.Files,
         Fields = fields,
         ReadOnly = step.IsProvenReadOnly,
+        Effect = effect,
     };
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Cavra.Actors.Databases;
 
 /// <summary>One page of the rows and messages that a database returned to a step.</summary>
@@ -21,7 +23,23 @@ public sealed record SqlResultPage(int Page, bool HasMore, ImmutableArray<SqlRes
 /// <param name="Continues">Whether the rows continue the last table of the previous page.</param>
 /// <param name="Truncated">Whether rows or parts of values were left out because of a limit.</param>
 public sealed record SqlResultTable(
-    string? Title, ImmutableArray<SqlResultColumn> Columns, ImmutableArray<string?[]> Rows, bool Continues, bool Truncated);
+    string? Title, ImmutableArray<SqlResultColumn> Columns, ImmutableArray<string?[]> Rows, bool Continues, bool Truncated)
+{
+    /// <summary>Set if the rows are the old and new values of a change.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SqlRowChange? Change { get; init; }
+
+    /// <summary>True if the table counts the changed rows of each database table.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSummary { get; init; }
+}
+
+/// <summary>The rows of one database table that changed in the same way.</summary>
+/// <param name="Table">The table's name, with its schema.</param>
+/// <param name="Action"><c>delete</c>, <c>update</c> or <c>insert</c>.</param>
+/// <param name="Count">The number of rows.</param>
+/// <param name="ByOthers">Whether somebody else made the change, after the step that is being undone.</param>
+public sealed record SqlRowChange(string Table, string Action, int Count, bool ByOthers);
 
 /// <summary>A column of a result.</summary>
 /// <param name="Name">The column's name.</param>

@@ -66,6 +66,10 @@ public sealed record HostStep
     /// <summary>The time from connecting to completion, in milliseconds.</summary>
     public long? ExecutionMs { get; init; }
 
+    /// <summary>True if the step's latest rollback failed on the host.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RollbackFailed { get; init; }
+
     /// <summary>The last output of a failed step. Absent if the caller may not read run logs.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }

@@ -29,6 +29,7 @@ public sealed class PlanInterner
         Writable = InternArray(step.Writable),
         Network = InternArray(step.Network),
         Targets = InternArray(step.Targets),
+        LockedTargets = InternArray(step.LockedTargets),
         ActionBudget = Intern(step.ActionBudget),
         SandboxProfile = Intern(step.SandboxProfile),
         Decision = InternDecision(step.Decision),

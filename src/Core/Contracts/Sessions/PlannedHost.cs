@@ -134,6 +134,10 @@ public sealed record HostProgress
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUnchanged { get; init; }
 
+    /// <summary>True if the step's latest rollback failed on this host. The detail then says why.</summary>
+    [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RollbackFailed { get; init; }
+
     /// <summary>
     /// Whether the command may have made changes on this host. A disconnected worker may have started more hosts than it reported.
     /// </summary>

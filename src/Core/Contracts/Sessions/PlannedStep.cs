@@ -72,6 +72,14 @@ public sealed record PlannedStep
     /// <summary>Declared targets for locks and budgets.</summary>
     [Id(20)] public ImmutableArray<string> Targets { get; init; } = [];
 
+    /// <summary>The targets to lock, if not all of them. A read as another user locks no hosts, but policy rules on them still apply.</summary>
+    [Id(160), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<string> LockedTargets { get; init; }
+
+    /// <summary>The locks that the step needs.</summary>
+    [JsonIgnore]
+    public ImmutableArray<string> Locks => LockedTargets.IsDefault ? Targets : LockedTargets;
+
     /// <summary>The limit on how often the step can act on a target, if any.</summary>
     [Id(21)] public ActionBudget? ActionBudget { get; init; }
 
@@ -208,7 +216,7 @@ public sealed record PlannedStep
     [Id(60), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ReadAssumption ReadAssumption { get; init; }
 
-    /// <summary>Whether policy proved that the step only reads. It informs approvers and decides nothing. Default: false.</summary>
+    /// <summary>Whether policy proved that the step only reads, as whichever user. It may still need approval. Default: false.</summary>
     [Id(150), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsProvenReadOnly { get; init; }
 
     /// <summary>The shell variables and working directory that the step shares with other steps. Null if it shares none.</summary>

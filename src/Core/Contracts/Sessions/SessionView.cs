@@ -104,6 +104,9 @@ public sealed record SessionView
     /// <summary>What to check before continuing or rolling back a paused run whose locks were taken over. Otherwise omitted.</summary>
     [Id(160), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? TakeoverWarning { get; init; }
 
+    /// <summary>True while the run waits for a lock that another run holds (additive).</summary>
+    [Id(163), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool WaitsForLock { get; init; }
+
     /// <summary>The event that paused the run, or null if it is not paused. Not part of the API.</summary>
     [Id(161), JsonIgnore] public long? PauseEventId { get; init; }
 
@@ -259,6 +262,12 @@ public sealed record StepView
 
     /// <summary>True if the step failed and certainly changed nothing, so that its rollback is skipped (additive).</summary>
     [Id(140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsUnchanged { get; init; }
+
+    /// <summary>What the step does to its target, and how that can be reversed (additive).</summary>
+    [Id(141), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepEffect? Effect { get; init; }
+
+    /// <summary>True if Cavra added the step to preview a later one (additive).</summary>
+    [Id(142), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPreview { get; init; }
 
     /// <summary>The step's changes to shell variables, for the next block of a notebook. Not part of the API.</summary>
     [Id(115), JsonIgnore] public ImmutableArray<ShellState> ShellChanges { get; init; }

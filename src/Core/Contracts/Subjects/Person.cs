@@ -35,4 +35,8 @@ public sealed record RunPerson
 
     /// <summary>Human-readable descriptions of the permissions that the user is missing.</summary>
     public required ImmutableArray<string> Lacks { get; init; }
+
+    /// <summary>What the user would need to vote on the open approval, for people.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NeedsToDecide { get; init; }
 }

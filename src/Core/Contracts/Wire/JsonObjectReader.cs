@@ -31,14 +31,20 @@ public abstract class JsonObjectReader(JsonElement root) : FieldReader<JsonEleme
         new(description, [.. _recordedFields!.Select(field => field()).DistinctBy(field => field.Name)]);
 
     /// <summary>Reports each field that was not read, because a misspelled field would otherwise silently get its default.</summary>
-    protected void RejectUnknownFields()
+    /// <returns>The names under which they were reported.</returns>
+    protected List<string> RejectUnknownFields()
     {
+        List<string> reported = [];
         foreach (var property in root.EnumerateObject())
         {
             var name = property.Name;
-            if (!KnownNames.Contains(name))
-                Fail(name[..Math.Min(name.Length, MaxReportedNameLength)], SpellingSuggester.FormatUnknownFieldError(name, KnownNames));
+            if (KnownNames.Contains(name))
+                continue;
+            reported.Add(name[..Math.Min(name.Length, MaxReportedNameLength)]);
+            Fail(reported[^1], SpellingSuggester.FormatUnknownFieldError(name, KnownNames));
         }
+
+        return reported;
     }
 
     /// <summary>Gets a field, even if it is null, and marks it as known.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.Policy;
 
 namespace Cavra.Actors.Wire;
@@ -31,11 +32,16 @@ public sealed record Refusal
     public ImmutableSortedDictionary<string, ImmutableArray<string>> Errors { get; init; } =
         ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty;
 
+    /// <summary>What went wrong, for programs that choose the next step. Null if the code says enough.</summary>
+    [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RefusalCause? Cause { get; init; }
+
     public static Refusal Create(ApiError code, string detail) => new() { Code = code.Value, Detail = detail };
 
     /// <summary>Returns the detail message followed by the validation messages for each field.</summary>
     public string FormatWithFieldErrors() =>
         Errors.Count == 0 ? Detail : $"{Detail} {string.Join(' ', Errors.Select(e => $"{e.Key}: {string.Join(' ', e.Value)}"))}";
+
+    public Refusal WithCause(RefusalCause? cause) => this with { Cause = cause };
 
     /// <summary>Returns a copy with an additional problem document member.</summary>
     public Refusal WithExtra(string name, string value) => this with { Extra = Extra.SetItem(name, value) };

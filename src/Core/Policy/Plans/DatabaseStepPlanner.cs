@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -17,22 +18,18 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
     private const int MaxListedDatabases = 10;
 
     private readonly TargetEnvironment _environment = EnvironmentProfileCatalog.GetRules(request.Profile).Environment;
-    private readonly SortedDictionary<int, string> _problems = [];
+    private readonly TargetProblems _problems = new(ApiError.DatabaseInvalid, "database");
 
     /// <summary>A refusal that lists each step that cannot use its database, or null if there is no such step.</summary>
-    public Refusal? Refusal => _problems.Count == 0 ? null
-        : Refusal.Create(ApiError.DatabaseInvalid, $"Step {_problems.First().Key}: {_problems.First().Value}") with
-        {
-            Errors = _problems.ToImmutableSortedDictionary(
-                p => $"steps.{p.Key}.database", p => ImmutableArray.Create(p.Value), StringComparer.Ordinal),
-        };
+    public Refusal? Refusal => _problems.ToRefusal();
 
     public PlannedStep AddDatabase(PlannedStep planned, RunbookStep step)
     {
         if (planned.Omitted is not null)
             return planned;
         var problem = step.Credentials.Select(ValidateCredential).FirstOrDefault(found => found is not null);
-        if (step.Database is { } name && Resolve(InputSubstitution.SubstituteInputs(name, inputs), ref problem) is { } database)
+        RefusalCause? cause = null;
+        if (step.Database is { } name && Resolve(InputSubstitution.SubstituteInputs(name, inputs), ref problem, out cause) is { } database)
         {
             database = database with { CanWrite = NeedsWriter(planned, step, database.IsPostgres), MaxRows = step.MaxRows };
             problem ??= ValidateStep(planned, database);
@@ -40,7 +37,7 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
         }
 
         if (problem is not null)
-            _problems[planned.Number] = problem;
+            _problems.Set(planned.Number, problem, cause);
         return planned;
     }
 
@@ -93,11 +90,15 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
             + $"Use `database: {d.Name}` with `sql`, or give the step a credential of its own.")
         .FirstOrDefault();
 
-    private PlannedDatabase? Resolve(string name, ref string? problem)
+    private PlannedDatabase? Resolve(string name, ref string? problem, out RefusalCause? cause)
     {
+        cause = null;
         var database = request.Databases.GetValueOrDefault(name);
         if (database is null || database.Environment != _environment)
         {
+            cause = database is null
+                ? new(CauseKinds.UnknownTarget) { Names = [HostSelector.SanitizeForMessage(name)] }
+                : RefusalCause.ForWrongEnvironment(name, database.Environment);
             problem = database is null
                 ? $"The database '{HostSelector.SanitizeForMessage(name)}' is not in the inventory. {ListDatabases()}"
                 : $"The database {name} belongs to {database.Environment.ToWireName()}, but this run is in {_environment.ToWireName()}.";

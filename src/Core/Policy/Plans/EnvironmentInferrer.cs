@@ -35,7 +35,7 @@ public sealed class EnvironmentInferrer(
     {
         var names = string.Join(", ", choices.Select(environment => environment.ToWireName()));
         return Refusal.Create(ApiError.EnvironmentProfileNotDerivable, $"{subject} ({names}). Select one with 'environment'.")
-            .WithExtra("environments", names);
+            .WithExtra("environments", names).WithCause(RefusalCause.ForEnvironments(CauseKinds.EnvironmentChoice, choices));
     }
 
     private bool HasAllTargets(Runbook runbook, PlanRequest request, TargetEnvironment environment)

@@ -14,12 +14,7 @@ internal sealed class KubeStepPlanner(CompileRequest request, IReadOnlyDictionar
     private readonly StepClusterResolver _resolver = new(request.KubeClusters, EnvironmentProfileCatalog.GetRules(request.Profile).Environment);
 
     /// <summary>A refusal that lists each step that cannot use its cluster, or null if there is no such step.</summary>
-    public Refusal? Refusal => _resolver.Problems.Count == 0 ? null
-        : Refusal.Create(ApiError.KubeClusterInvalid, $"Step {_resolver.Problems.First().Key}: {_resolver.Problems.First().Value}") with
-        {
-            Errors = _resolver.Problems.ToImmutableSortedDictionary(
-                p => $"steps.{p.Key}.cluster", p => ImmutableArray.Create(p.Value), StringComparer.Ordinal),
-        };
+    public Refusal? Refusal => _resolver.Problems.ToRefusal();
 
     /// <summary>Adds the cluster. Its credential is leased like any other, but the worker keeps it out of the sandbox.</summary>
     public PlannedStep AddCluster(PlannedStep planned, RunbookStep step)
@@ -47,10 +42,10 @@ internal sealed class KubeStepPlanner(CompileRequest request, IReadOnlyDictionar
             return planned with { EnforceReadOnly = true };
         var changed = planned.Undo is null ? FindChangedNamespaces(planned, cluster) : null;
         if (changed?.FirstOrDefault(name => !cluster.Namespaces.IsEmpty && !cluster.Namespaces.Contains(name)) is { } forbidden)
-            _resolver.Problems[planned.Number] = StepClusterResolver.DescribeForbiddenNamespace(cluster.Name, cluster.Namespaces, forbidden);
+            _resolver.Problems.Set(planned.Number, StepClusterResolver.DescribeForbiddenNamespace(cluster.Name, cluster.Namespaces, forbidden));
         else if (cluster.WriteNamespaces is [var only] && changed?.FirstOrDefault(name => name != only) is { } other)
-            _resolver.Problems[planned.Number] = $"The command modifies resources in the namespace {other}, but the step is limited to {only}. "
-                + $"Set `namespace: {other}` on the step.";
+            _resolver.Problems.Set(planned.Number, $"The command modifies resources in the namespace {other}, but the step is limited to {only}. "
+                + $"Set `namespace: {other}` on the step.");
         else if (cluster.WriteNamespaces.IsEmpty && changed is not null)
             cluster = cluster with { WriteNamespaces = changed.Count == 0 ? [cluster.DefaultNamespace] : [.. changed] };
         return planned with { Cluster = cluster };

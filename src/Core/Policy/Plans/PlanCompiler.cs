@@ -2,7 +2,6 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Rollouts;
@@ -33,7 +32,7 @@ public static class PlanCompiler
             problems.Add(Refusal.Create(ApiError.ValidationModeNotAllowed, modeProblem));
         var inputs = InputValueValidator.ValidateInputs(request.Runbook.Inputs, request.InputsJson, request.FileSizes, request.Runbook.Arguments);
         if (!inputs.IsValid)
-            return new CompiledPlan(null, [.. problems, PlanValidator.CreateInvalidInputsRefusal(inputs.Problems)]);
+            return new CompiledPlan(null, [.. problems, PlanValidator.CreateInvalidInputsRefusal(inputs)]);
 
         request = request with { Runbook = RowChangeDefaults.Apply(request, inputs.Values) };
         var wavePlanner = new WavePlanner(request.Hosts, profile.Environment, inputs.Values);
@@ -48,14 +47,12 @@ public static class PlanCompiler
         foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. steps.Select(s => s.Planned)]))
             planner.HostProblems.TryAdd(number, problem);
         foreach (var (key, problem) in wavePlanner.Problems)
-            planner.HostProblems[steps.FindIndex(s => s.Step.Wave?.Key == key) + 1] = problem;
-        if (PlanValidator.CreateInvalidHostsRefusal(planner.HostProblems) is { } hostsRefusal)
+            planner.HostProblems.Set(steps.FindIndex(s => s.Step.Wave?.Key == key) + 1, problem.Message, problem.Cause);
+        if (planner.HostProblems.ToRefusal() is { } hostsRefusal)
             problems.Add(hostsRefusal);
         if (planner.TargetRefusal is { } targetRefusal)
             problems.Add(targetRefusal);
-        problems.AddRange(planner.ConditionProblems.Select(p => Refusal.Create(
-            p.Value == EvaluationBudget.ExceededMessage ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
-            $"The condition of step {p.Key} cannot be evaluated: {p.Value}")));
+        problems.AddRange(planner.ConditionProblems);
         if (request.Requirements?.Refusal is { } budgetRefusal)
             problems.Add(budgetRefusal);
         problems.AddRange(PlanValidator.ValidateSteps(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));

@@ -1,6 +1,7 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -19,26 +20,14 @@ internal static class PlanValidator
             ApiError.EnvironmentNotAllowed,
             $"{runbook.RunbookId} can only run in {string.Join(", ", runbook.Environments.Select(e => e.ToWireName()))}, so it cannot use the environment profile "
                 + $"{profile.Name}."
-        );
+        ).WithCause(RefusalCause.ForEnvironments(CauseKinds.EnvironmentChoice, runbook.Environments));
 
-    public static Refusal CreateInvalidInputsRefusal(ImmutableSortedDictionary<string, ImmutableArray<string>> problems) =>
-        Refusal.Create(ApiError.InputsInvalid, string.Join(" ", problems.Select(p => $"The input {p.Key} {string.Join(" ", p.Value)}"))) with
+    public static Refusal CreateInvalidInputsRefusal(InputValidationResult inputs) =>
+        Refusal.Create(ApiError.InputsInvalid, string.Join(" ", inputs.Problems.Select(p => $"The input {p.Key} {string.Join(" ", p.Value)}"))) with
         {
-            Errors = problems.ToImmutableSortedDictionary(p => "inputs." + p.Key, p => p.Value, StringComparer.Ordinal),
+            Errors = inputs.Problems.ToImmutableSortedDictionary(p => "inputs." + p.Key, p => p.Value, StringComparer.Ordinal),
+            Cause = inputs.Missing.Length == inputs.Problems.Count ? new(CauseKinds.MissingInputs) { Names = [.. inputs.Problems.Keys] } : null,
         };
-
-    /// <summary>Returns a refusal that lists each step whose hosts cannot be resolved, or null if there are no such steps.</summary>
-    public static Refusal? CreateInvalidHostsRefusal(IReadOnlyDictionary<int, string> problems) =>
-        problems.Count == 0
-            ? null
-            : Refusal.Create(ApiError.HostsInvalid, $"Step {problems.First().Key}: {problems.First().Value}") with
-            {
-                Errors = problems.ToImmutableSortedDictionary(
-                    p => $"steps.{p.Key}.hosts",
-                    p => ImmutableArray.Create(p.Value),
-                    StringComparer.Ordinal
-                ),
-            };
 
     public static IEnumerable<Refusal> ValidateSteps(
         CompileRequest request,
@@ -51,7 +40,7 @@ internal static class PlanValidator
             ValidateSubstitutedValues(steps, valueProblems),
             ValidateCredentialsExist(request, steps),
             ValidateCredentialScopes(request, steps, profile),
-            ValidateNoStepIsDenied(steps)?.WithExtra("runbook_id", request.Runbook.RunbookId),
+            ValidateNoStepIsDenied(request, steps)?.WithExtra("runbook_id", request.Runbook.RunbookId),
             ValidateMandatoryRollbacks(request, steps, profile),
         }.OfType<Refusal>();
 
@@ -130,13 +119,14 @@ internal static class PlanValidator
             .Create(ApiError.CredentialScope,
                 $"No {environment} value is set for credential {string.Join(", ", descriptions)}. To set one, run: cavra credential put "
                 + $"{outOfScope[0].Id} --scope {environment}")
+            .WithCause(RefusalCause.ForEnvironments(CauseKinds.MissingCredentialValue, [profile.Environment]))
             .WithExtra("credentials", string.Join(",", outOfScope.Select(known => known.Id)));
     }
 
     private static IEnumerable<string> ListCredentialIds(IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps) =>
         steps.SelectMany(s => s.Planned.Credentials).Select(c => c.Id).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
-    private static Refusal? ValidateNoStepIsDenied(IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps)
+    private static Refusal? ValidateNoStepIsDenied(CompileRequest request, IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         var denied = steps
             .Select(s => s.Planned)
@@ -149,6 +139,7 @@ internal static class PlanValidator
         return Refusal.Create(ApiError.PolicyDenied, $"{subject} {step.Number} ({step.Name}) is denied: {decision.Reason}") with
         {
             Rules = [.. denied.SelectMany(d => d.Decision.Rules).Distinct()],
+            Cause = DenialCauseFinder.Find([.. denied.Select(d => d.Step)], request.Profile, request.Policy),
         };
     }
 

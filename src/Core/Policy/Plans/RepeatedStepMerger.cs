@@ -64,6 +64,7 @@ public static class RepeatedStepMerger
             Name = step.Name[..step.Name.LastIndexOf(" (", StringComparison.Ordinal)],
             Hosts = targetHosts.IsEmpty ? default : targetHosts,
             IsProvenReadOnly = repetitions.All(s => s.IsProvenReadOnly),
+            EnforceReadOnly = repetitions.All(s => s.EnforceReadOnly),
             Rollout = step.Rollout is null ? null : ReconstructRollout(repetitions, targetHosts.Length),
             Targets = CollectDistinctValues(repetitions, s => s.Targets),
             Network = CollectDistinctValues(repetitions, s => s.Network),

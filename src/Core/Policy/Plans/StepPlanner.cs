@@ -35,11 +35,13 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     private readonly HashSet<string> _changedHosts = new(StringComparer.Ordinal);
     private bool _rollsBackEarlier;
 
-    /// <summary>Errors from evaluating step conditions, by step number.</summary>
-    public IReadOnlyDictionary<int, string> ConditionProblems => _dataPlanner.Problems;
+    /// <summary>Errors from evaluating step conditions.</summary>
+    public IEnumerable<Refusal> ConditionProblems => _dataPlanner.Problems.Select(problem => Refusal.Create(
+        _dataPlanner.TooCostlySteps.Contains(problem.Key) ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
+        $"The condition of step {problem.Key} cannot be evaluated: {problem.Value}"));
 
     /// <summary>Errors from resolving step hosts, by step number.</summary>
-    public SortedDictionary<int, string> HostProblems => _hostPlanner.Problems;
+    public TargetProblems HostProblems => _hostPlanner.Problems;
 
     /// <summary>The reason why steps cannot use their Kubernetes clusters or databases, or null.</summary>
     public Refusal? TargetRefusal => _kubePlanner.Refusal ?? _databasePlanner.Refusal;
@@ -94,11 +96,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             planned = planned with { Omitted = planned.Omitted ?? "this run is read-only", Template = null };
         else if (omitted is null && step.Ask is null)
             _changedHosts.UnionWith((hosts.IsDefault ? [] : hosts.Select(h => h.Name)).Concat(step.Wave?.TargetHosts ?? []));
-        var isReadOnly = _readOnlySteps.Contains(number);
-        planned = _kubePlanner.Confine(planned, isReadOnly);
-        // Reads take no locks, so they neither block other runs nor wait for them.
-        if (step.Lock && !isReadOnly)
-            planned = AddLocks(planned);
+        planned = ConfineAndLock(planned, step);
         planned = _changePlanner.AddHostChange(planned, step);
         return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
     }
@@ -247,11 +245,33 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     private static IEnumerable<StepCommand> ListCommandAndRollback(RunbookStep step) =>
         new[] { step.Command, step.Rollback?.Command }.OfType<StepCommand>();
 
-    /// <summary>Locks the step's target like a declared one, so that two runs cannot restart the same service concurrently.</summary>
-    private static PlannedStep AddLocks(PlannedStep planned)
+    /// <summary>
+    /// Locks the step's target like a declared one, so that two runs cannot restart the same service concurrently. Reads lock only what they
+    /// declare, so they neither block other runs nor wait for them.
+    /// </summary>
+    private PlannedStep ConfineAndLock(PlannedStep planned, RunbookStep step)
     {
+        if (_readOnlySteps.Contains(planned.Number))
+            return _kubePlanner.Confine(planned with { IsProvenReadOnly = true }, isReadOnly: true);
+        var isPrivilegedRead = IsPrivilegedRead(planned);
+        planned = _kubePlanner.Confine(planned with { IsProvenReadOnly = isPrivilegedRead }, isReadOnly: false);
         var locks = StepTarget.ForStep(planned).LockNames.ToList();
-        return locks.Count == 0 ? planned : planned with { Targets = [.. planned.Targets.Union(locks, StringComparer.Ordinal)] };
+        if (!step.Lock || locks.Count == 0)
+            return planned;
+        return planned with
+        {
+            Targets = [.. planned.Targets.Union(locks, StringComparer.Ordinal)],
+            // An action budget is counted under the locks.
+            LockedTargets = isPrivilegedRead && planned.ActionBudget is null ? planned.Targets : default,
+        };
+    }
+
+    private bool IsPrivilegedRead(PlannedStep planned)
+    {
+        // Restricting a database client changes its arguments, which a host's sudo rules for a runbook can name exactly.
+        planned = planned with { EnforceReadOnly = request.Runbook.RunbookId == AdHocCommand.RunbookId };
+        var hostVariants = planned.Terminal is { State.IsDefaultOrEmpty: false } ? TerminalStepBinder.SplitByState(planned) : [];
+        return hostVariants.Prepend(planned).All(variant => ReadOnlyStepAnalyzer.IsPrivilegedRead(variant, request.Profile, request.Policy));
     }
 
     private PolicyDecision PlaceholderDecision => new() { Verdict = Verdict.Deny, Reason = "", Revision = request.PolicyRevision };
@@ -275,20 +295,20 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
 
         decision = request.Requirements?.ApplyToDecision(decision, planned.Number) ?? decision;
         decision = ReviewedPreviewRule.ApplyToDecision(request, planned, step, builtInDecision, decision);
+        var destructive = planned.Destructive || MatchesDestructiveRule(decision);
         var approveRollback = rollbackDecision is { TwoKey: true }
             || (rollbackDecision is { Verdict: Verdict.RequireApproval } && DecisionStrictnessComparer.IsUnknownOrSensitive(rollbackDecision))
             || (rollbackDecision is { Verdict: Verdict.RequireApproval } && decision.Verdict == Verdict.Allow && rollbackQuestion!.RunsAsAnotherUser);
         if (rollbackDecision is not null && approveRollback && decision.Verdict != Verdict.Deny)
             decision = MergeRollbackDecision(decision, rollbackDecision);
-        var destructive = planned.Destructive || MatchesDestructiveRule(decision);
         var quorum = CombineQuorums(planned.Number, step);
         return planned with
         {
             Destructive = destructive,
-            IsProvenReadOnly = _readOnlySteps.Contains(planned.Number) || (planned is { Rollback: null, Ask: null }
+            IsProvenReadOnly = planned.IsProvenReadOnly || (planned is { Rollback: null, Ask: null }
                 && ReadOnlyStepAnalyzer.HasNoSideEffects(planned with { Become = null }, request.Profile, request.Policy)),
             EnforceReadOnly = planned.EnforceReadOnly
-                || (_readOnlySteps.Contains(planned.Number) && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
+                || (planned.IsProvenReadOnly && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
             Decision = HideShellValues(planned, _changePlanner.ApplyToDecision(decision, planned.Number)),
             RollbackDecision = planned.Rollback is { Automatic: true }
                 ? AutomaticRollbackRule.Evaluate(planned, ChangeKindRegistry.GetForStep(step), request)
@@ -334,8 +354,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     }
 
     private bool MatchesDestructiveRule(PolicyDecision decision) =>
-        decision.Rules.Any(hit => !hit.Reason.StartsWith("Its rollback: ", StringComparison.Ordinal)
-            && request.Policy.Rules.Any(r => r.Id == hit.Id && r.Effect == RuleEffect.TwoKeys));
+        decision.Rules.Any(hit => request.Policy.Rules.Any(r => r.Id == hit.Id && r.Effect == RuleEffect.TwoKeys));
 
     private static int ToWholeSeconds(TimeSpan duration) => (int)Math.Ceiling(duration.TotalSeconds);
 }

@@ -29,6 +29,10 @@ internal sealed record PolicyRequirement
     /// <summary>Whether the requirement also applies to steps that are proven read-only.</summary>
     public bool AppliesToReadOnlySteps { get; init; }
 
+    /// <summary>Whether the requirement denies all changes, whoever makes them on whichever target. Reads as another user pass it.</summary>
+    public bool IsFreeze =>
+        Approval is null && !AppliesToReadOnlySteps && When.Facts.All(fact => fact.Name is "environment" or "profile" or "now");
+
     /// <summary>Whether a break-glass grant for the ticket overrides the denial.</summary>
     public bool AllowsBreakGlass { get; init; }
 

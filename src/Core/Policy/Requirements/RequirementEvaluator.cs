@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Requirements;
 
@@ -36,7 +37,7 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
                     .FirstOrDefault(d => d is not null);
             }
 
-            if (demand is not null)
+            if (demand is not null && !(requirement.IsFreeze && PassesFreeze(step)))
                 yield return (requirement, demand);
         }
     }
@@ -66,13 +67,17 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
         _ => "is not set",
     };
 
+    /// <summary>The proof is repeated, because the policy's read-only tools may have changed since the step was planned.</summary>
+    private bool PassesFreeze(PlannedStep step) =>
+        step.IsProvenReadOnly && ReadOnlyStepAnalyzer.IsPrivilegedRead(step, plan.EnvironmentProfile, data);
+
     private RequirementDemand? EvaluateRequirement(PolicyRequirement requirement, Dictionary<string, object?> facts)
     {
         if (!IsConditionMetAt(requirement, facts, change.At, out var problem))
             return null;
         var location = DescribeLocation(requirement);
         var lookupProblem = requirement.When.DependsOnChangeRecord && !budget.IsExceeded ? change.Record?.Problem : null;
-        var note = problem is not null ? $" The condition cannot be evaluated, so the requirement applies: {lookupProblem ?? problem}."
+        var note = problem is not null ? $" The condition cannot be evaluated, {PhraseFallback.UndecidedCondition}: {lookupProblem ?? problem}."
             : requirement.When.DependsOnChangeRecord ? DescribeChangeRecord(change)
             : "";
         if (requirement.Approval is { } quorum)

@@ -271,9 +271,8 @@ public static class PolicyEvaluator
                 + "If this command is read-only, add it to `tools`. If it makes changes, add it to `allow`.";
         if (command.AppearsReadOnly && entry.IsReadOnly && question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
             return $"The kubeconfig must be one of the step's credentials: list it under `credentials` and pass {ConnectorLaunch.CredentialsDirectory}/ID.";
-        var unlistedHosts = command.Hosts.Where(h => !question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)).ToList();
-        if (unlistedHosts.Count > 0 && data.AllowList.Any(e => CommandRuleMatcher.IsAllowedIgnoringHosts(data, e, question, command)))
-            return $"The command can only connect to hosts that are listed in the step. Add {unlistedHosts[0]} to the step's `network`.";
+        if (DenialCauseFinder.FindUndeclaredDestination(command, question, data) is { } destination)
+            return $"The command can only connect to hosts that are listed in the step. Add {destination} to the step's `network`.";
         if (entry.IsFromPreset)
             return $"The {data.Preset} preset does not allow this use of {command.Program}. To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
         if (data.AllowList.FirstOrDefault(e => !e.WritableFiles.IsEmpty && !e.IsFromPreset && e.Programs.Contains(command.Program))

@@ -3,6 +3,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -39,7 +40,30 @@ public static class ReadOnlyStepAnalyzer
             && ProveStepReadOnly(step, profile, data) is { } facts
             // A notebook's block that only sets variables is not an instruction. Policy evaluates the values with each block that receives them.
             && (step.Terminal is { Scope: not null, Saves.IsEmpty: false }
-                || facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program))));
+                || facts.Commands.Any(InspectsSystem)));
+
+    /// <summary>
+    /// Returns whether the step is proven to only read, but as another user. Such a step changes nothing, and still needs its approval
+    /// because of what it can reveal.
+    /// </summary>
+    internal static bool IsPrivilegedRead(PlannedStep step, EnvironmentProfile profile, PolicyData data)
+    {
+        if (step is not { Hosts.IsDefaultOrEmpty: false, Rollback: null, Preview: null, Ask: null, Keep.IsDefaultOrEmpty: true })
+            return false;
+        // Nothing repeats this proof with the outputs of earlier steps, so only the step's condition may use them.
+        if (step.Template?.Command is not null || IsUnprovable(step with { Template = null }))
+            return false;
+        var question = PolicyQuestion.ForStep(step, profile);
+        if (!question.RunsAsAnotherUser || CanRunFolderCode(step, profile, data))
+            return false;
+        // A query is a read only in a read-only transaction.
+        if (!step.EnforceReadOnly && ReadOnlyStepEnforcer.HasAnythingToRestrict(step))
+            return false;
+        if (GetFactsIfReadOnly((question with { BecomeUser = null }).AnalyzeCommand(data), data) is not { } facts)
+            return false;
+        var proof = ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials, data.Tools, allowsSudo: true);
+        return proof.FailureReason is null && facts.Commands.Any(InspectsSystem) && !facts.Commands.Any(MayWriteAsAnotherUser);
+    }
 
     /// <summary>Returns whether one command of a step is proven to change nothing and runs as the login user.</summary>
     public static bool IsReadOnly(PolicyQuestion question, PolicyData data) =>
@@ -48,7 +72,7 @@ public static class ReadOnlyStepAnalyzer
     /// <summary>Performs the check of <see cref="IsProvenReadOnly"/> on a standalone command that has no step or credentials.</summary>
     internal static bool IsCommandReadOnly(StepCommand command, PolicyData data) =>
         ProveReadOnly(command, DeclaredCredentials.None, data) is { } facts
-            && facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program));
+            && facts.Commands.Any(InspectsSystem);
 
     /// <summary>Returns whether a standalone command seems to have no side effects. This is not a proof, so use it only for advice.</summary>
     internal static bool AppearsReadOnly(StepCommand command, PolicyData data, bool isOnHosts) =>
@@ -66,7 +90,13 @@ public static class ReadOnlyStepAnalyzer
         step.IsDryRun || (!IsUnprovable(step)
             && LeavesNothingToUndo((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data));
 
-    private static bool LeavesNothingToUndo(CommandAnalysisResult facts, PolicyData data) => !facts.Commands.Any(c => c.StartsPodRead)
+    private static bool InspectsSystem(AnalyzedCommand command) => command.AppearsReadOnly && !NonInspectingPrograms.Contains(command.Program);
+
+    /// <summary>As root, testing another configuration gives nginx's directories to the user that it names.</summary>
+    private static bool MayWriteAsAnotherUser(AnalyzedCommand command) =>
+        command.Program == "nginx" && command.Arguments.Any(word => word.Dynamic || word.Text.AsSpan().ContainsAny('c', 'p'));
+
+    internal static bool LeavesNothingToUndo(CommandAnalysisResult facts, PolicyData data) => !facts.Commands.Any(c => c.StartsPodRead)
         ? GetFactsIfReadOnly(facts, data) is not null
         : facts.Opaque.Count == 0 && facts.Commands.All(c => c.StartsPodRead ? CommandRuleMatcher.IsTrustedProgramPath(data, c.Path)
             // A step that enters a pod has no read-only proxy, so its other calls must be reads without one.

@@ -42,6 +42,7 @@ public static class ShellStateVerifier
             ReadOnlyStepAnalyzer.IsReadOnly(command, data),
             rollback is null || ReadOnlyStepAnalyzer.IsReadOnly(rollback, data),
             ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, profile, data),
+            step.IsProvenReadOnly && ReadOnlyStepAnalyzer.IsPrivilegedRead(step, profile, data),
             UnprovenReadDetector.FindBlockingRule(step, profile, data) is null,
         ];
         var radii = new[] { command, rollback }.OfType<PolicyQuestion>()

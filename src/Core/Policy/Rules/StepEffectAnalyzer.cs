@@ -1,10 +1,30 @@
+using System.Runtime.CompilerServices;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Determines whether running a step can leave a change behind. It decides how failures are reported, never what needs approval.</summary>
+/// <summary>Determines what a step does to its target. It never decides what needs approval.</summary>
 public static class StepEffectAnalyzer
 {
+    // Views are built for every request, and the steps of a rolling update share their command.
+    private static readonly ConditionalWeakTable<StepCommand, CommandFacts> FactsByCommand = [];
+
+    /// <summary>Describes a step from its plan alone, so that a later policy does not change what a run's record says.</summary>
+    /// <param name="preview">What is known about the step's preview, if it has one.</param>
+    public static StepEffect Describe(PlannedStep step, PreviewCoverage preview)
+    {
+        preview = step.Preview is null ? PreviewCoverage.None : preview;
+        if (StepConnectorRegistry.FindForStep(step) is not { } connector)
+            return new(EffectAction.Unknown, Reversal.Unknown, preview, []);
+        var action = GetAction(step, connector);
+        var reversal = action == EffectAction.Read ? Reversal.NotNeeded : GetReversal(step);
+        return new(action, reversal, preview, ListUsers(step, connector));
+    }
+
     /// <summary>
     /// Returns false if the step's command only reads, as any user. A manual step can change anything, and so can a step whose author
     /// gave it a rollback, unless both commands are proven read-only and inspect the system.
@@ -12,8 +32,43 @@ public static class StepEffectAnalyzer
     public static bool CanMakeChanges(PlannedStep step, EnvironmentProfile profile, PolicyData data) => step switch
     {
         { Ask: not null } => true,
-        { EnforceReadOnly: true } => false,
+        { EnforceReadOnly: true } or { IsProvenReadOnly: true } => false,
         { Rollback: not null } => !ReadOnlyStepAnalyzer.IsProvenReadOnly(step, profile, data),
         _ => !ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, profile, data),
     };
+
+    private static EffectAction GetAction(PlannedStep step, StepConnector connector) => step switch
+    {
+        { Irreversible: true } or { Undo: not null, IsDryRun: false } => EffectAction.Change,
+        { Ask: not null } => EffectAction.Unknown,
+        { IsProvenReadOnly: true } or { EnforceReadOnly: true } => EffectAction.Read,
+        { Rollback: not null } or { Destructive: true } => EffectAction.Change,
+        _ when step.IsDryRun || GetFacts(step, connector).AppearsReadOnly => EffectAction.Unknown,
+        _ => EffectAction.Change,
+    };
+
+    private static Reversal GetReversal(PlannedStep step) => step switch
+    {
+        { Irreversible: true } or { Rollback: null } => Reversal.None,
+        { Rollback.Automatic: false } => Reversal.Command,
+        _ => ChangeKindRegistry.GetForStep(step).GetReversal(step),
+    };
+
+    private static ImmutableArray<string> ListUsers(PlannedStep step, StepConnector connector)
+    {
+        var users = connector.RequiresHosts ? GetFacts(step, connector).SudoUsers : [];
+        if (connector.GetEffectiveUser(step.Become) is { } become)
+            users = [become, .. users.Remove(become)];
+        return users.IsEmpty ? [.. StepTarget.ForStep(step).Logins.Distinct(StringComparer.Ordinal)] : users;
+    }
+
+    private static CommandFacts GetFacts(PlannedStep step, StepConnector connector) =>
+        FactsByCommand.GetValue(connector.ToPolicyCommand(step, step.Command), static command =>
+        {
+            var analysis = CommandAnalyzer.Analyze(command, isOnHosts: true);
+            var users = analysis.Commands.Select(started => started.BecomeUser).OfType<string>().Distinct(StringComparer.Ordinal);
+            return new(ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), [.. users]);
+        });
+
+    private sealed record CommandFacts(bool AppearsReadOnly, ImmutableArray<string> SudoUsers);
 }

@@ -1,12 +1,12 @@
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.StepChecks;
 
 /// <summary>Shortens the reason for a denial for readers who must not see commands, such as a notification's recipients.</summary>
 public static class DenialSummarizer
 {
-    private const string UndecidedCondition = "so the requirement applies";
-
     /// <summary>
     /// Removes what follows the first colon, where a reason can quote a command. Inventory changes and the text that an admin wrote for a
     /// requirement contain no commands, so they stay whole.
@@ -15,12 +15,8 @@ public static class DenialSummarizer
     public static string RemoveQuotes(string reason, ImmutableArray<RuleHit> rules)
     {
         if (rules is [var rule] && rule.Id.StartsWith(PolicyRequirement.RulePrefix, StringComparison.Ordinal))
-        {
-            // The error of a condition can name the values that it read.
-            return reason.Split(UndecidedCondition + ": ", 2) is [var start, _] ? $"{start}{UndecidedCondition}." : reason;
-        }
-
-        var intro = reason.Split(": ", 2)[0];
-        return intro.EndsWith(InventoryRechecker.ChangeIntro, StringComparison.Ordinal) ? reason : intro;
+            return PhraseFallback.RemoveConditionError(reason);
+        var isInventoryChange = rules is [var only] && only.Id.StartsWith(TargetChange.RulePrefix, StringComparison.Ordinal);
+        return isInventoryChange ? reason : reason.Split(": ", 2)[0];
     }
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Policy.StepChecks;
 /// </summary>
 internal static class InventoryRechecker
 {
-    public const string ChangeIntro = "The inventory changed after this run was planned";
+    private const string ChangeIntro = "The inventory changed after this run was planned";
 
     /// <summary>Returns the first change that prevents the step or its rollback from running, or null.</summary>
     public static RuleHit? FindChange(StepCheckRequest request, PlannedStep step, bool isRollback)

@@ -54,6 +54,8 @@ internal sealed class DatabaseChangeKind : ChangeKind
 
     public override PlannedStep RestrictToPreview(PlannedStep step) => step with { IsDryRun = true };
 
+    public override Reversal GetReversal(PlannedStep step) => Reversal.Exact;
+
     public override string? GetUndoScope(PlannedStep step) => step.Database?.Name;
 
     public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part) => undo with

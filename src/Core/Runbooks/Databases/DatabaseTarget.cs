@@ -8,9 +8,11 @@ namespace Cavra.Actors.Runbooks.Databases;
 /// <summary>The database that receives a step's SQL. It has no locks in Cavra, because its server locks the rows.</summary>
 internal sealed class DatabaseTarget(PlannedStep step, PlannedDatabase database) : StepTarget
 {
-    private const string RuleId = "inventory.database-changed";
+    private const string RuleId = TargetChange.RulePrefix + "database-changed";
 
     public override ImmutableArray<PlannedHost> SshDestinations => [database.ToHost()];
+
+    internal override IEnumerable<string> Logins => database is { CanWrite: true, Writer: { } writer } ? [writer.User] : [database.Reader.User];
 
     private string Subject => $"the database {database.Name}";
 

@@ -44,16 +44,18 @@ public static class HostChangeItems
             .Concat(operation.Group is { Length: > 0 } group ? [new("group", group)] : []);
     }
 
+    internal static IEnumerable<HostChangeItem> ListServices(PlannedHostChange change) =>
+        change.Items.Where(item => item is { Action: HostChangeItem.Service, Name: not "daemon-reload" });
+
     /// <summary>Tells approvers what a step's automatic rollback covers.</summary>
     internal static ImmutableArray<string> Describe(PlannedStep step)
     {
         if (step is not { HostChange: { } change, Rollback.Automatic: true })
             return [];
-        var services = change.Items.Where(item => item is { Action: HostChangeItem.Service, Name: not "daemon-reload" });
         return
         [
             .. change.Items.Where(item => item.IsChangedPath).Select(item => item.Target).Distinct(StringComparer.Ordinal),
-            .. services.Select(item => $"the state of the service {item.Target}").Distinct(StringComparer.Ordinal),
+            .. ListServices(change).Select(item => $"the state of the service {item.Target}").Distinct(StringComparer.Ordinal),
             .. change.IsPartial ? ["Only these are restored. Any other effect of the step remains."] : Array.Empty<string>(),
         ];
     }

@@ -54,6 +54,14 @@ internal sealed class HostChangeKind : ChangeKind
     public override PlannedStep RestrictToPreview(PlannedStep step) =>
         step with { IsDryRun = true, Become = null, Credentials = [.. step.Credentials.Where(credential => credential.Env is null)] };
 
+    public override Reversal GetReversal(PlannedStep step) => step.HostChange switch
+    {
+        null => Reversal.Unknown,
+        { IsPartial: true } => Reversal.Partial,
+        var change when HostChangeItems.ListServices(change).Any() => Reversal.State,
+        _ => Reversal.Exact,
+    };
+
     public override bool IsRestoredPerHost => true;
 
     public override string? GetUndoScope(PlannedStep step) => step.HostChange?.Account;

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
@@ -10,6 +11,9 @@ public sealed record HostSelection(ImmutableArray<InventoryHost> Hosts, string? 
 {
     /// <summary>Whether the selector matches any hosts, even if they cannot be used.</summary>
     public bool HasMatches { get; init; }
+
+    /// <summary>The cause of the problem, if it concerns one named host.</summary>
+    public RefusalCause? Cause { get; init; }
 }
 
 /// <summary>
@@ -47,8 +51,7 @@ public static class HostSelector
         var names = nameParts.Where(p => !IsNamePattern(p)).ToList();
         if (names.Count > 0 && labels.Count > 0)
             return CreateFailure($"'{SanitizeForMessage(selector)}' mixes names and labels. Use either names or labels.");
-        var nameError = scope.ValidateNames(names);
-        if (nameError is not null) return CreateFailure(nameError);
+        if (scope.ValidateNames(names) is { } failure) return failure;
         var found = names.Select(n => scope.FindByNameOrAlias(n)!).ToHashSet<InventoryHost>(ReferenceEqualityComparer.Instance);
         foreach (var pattern in nameParts.Where(IsNamePattern))
         {

@@ -29,15 +29,15 @@ internal sealed class HostSelectorScope(IReadOnlyDictionary<string, InventoryHos
         return _aliases[name].Take(2).ToList() is [var only] ? only : null;
     }
 
-    /// <summary>Returns an error message for the first name that is duplicated or cannot be selected, or null.</summary>
-    public string? ValidateNames(IReadOnlyList<string> names)
+    /// <summary>Returns a failure for the first name that is duplicated or cannot be selected, or null.</summary>
+    public HostSelection? ValidateNames(IReadOnlyList<string> names)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (var name in names)
         {
             var problem = ValidateName(name);
-            if (problem is not null) return problem;
-            if (!seen.Add(name)) return $"Host {name} is listed twice.";
+            if (problem is not null) return new([], problem) { Cause = FindCause(name) };
+            if (!seen.Add(name)) return new([], $"Host {name} is listed twice.");
         }
 
         return null;
@@ -93,16 +93,26 @@ internal sealed class HostSelectorScope(IReadOnlyDictionary<string, InventoryHos
         return host.MissingSince is null ? null : $"Host {name} is no longer listed by its inventory source {host.Source}.";
     }
 
+    private RefusalCause? FindCause(string name)
+    {
+        if (inventory.TryGetValue(name, out var host))
+            return host.Environment == environment ? null : RefusalCause.ForWrongEnvironment(name, host.Environment);
+        if (!InventoryHost.IsValidName(name))
+            return null;
+        return new(CauseKinds.UnknownTarget) { Names = [name], Suggestion = FindClosest(name, Hosts.Select(h => h.Name)) };
+    }
+
+    private static string FormatSuggestion(string word, IEnumerable<string> candidates, string prefix = "") =>
+        FindClosest(word, candidates) is { } closest ? $" Did you mean {prefix}{closest}?" : "";
+
     // Normalize and sort the candidates, because SpellingSuggester expects lowercase words with underscores and returns the first of several
     // equally close matches.
-    private static string FormatSuggestion(string word, IEnumerable<string> candidates, string prefix = "")
+    private static string? FindClosest(string word, IEnumerable<string> candidates)
     {
         var start = word[..Math.Min(1, word.Length)];
         var known = candidates.Distinct(StringComparer.Ordinal)
             .OrderBy(c => !c.StartsWith(start, StringComparison.OrdinalIgnoreCase)).ThenBy(c => c, NaturalStringComparer.Instance)
             .ToLookup(c => c.Replace('-', '_').ToLowerInvariant(), StringComparer.Ordinal);
-        return SpellingSuggester.FindClosestMatch(word, known.Select(k => k.Key)) is { } closest
-            ? $" Did you mean {prefix}{known[closest].First()}?"
-            : "";
+        return SpellingSuggester.FindClosestMatch(word, known.Select(k => k.Key)) is { } closest ? known[closest].First() : null;
     }
 }

@@ -11,9 +11,11 @@ internal sealed record HostUse(PlannedHost Host, bool SwitchesUser = false, bool
 /// <summary>The inventory hosts that a step runs on.</summary>
 internal sealed class HostTarget(PlannedStep step) : StepTarget
 {
-    private const string RuleId = "inventory.host-changed";
+    private const string RuleId = TargetChange.RulePrefix + "host-changed";
 
     public override ImmutableArray<PlannedHost> SshDestinations => step.Hosts;
+
+    internal override IEnumerable<string> Logins => step.Hosts.Select(host => host.User);
 
     internal override IEnumerable<string> LockNames => step.Hosts.Select(host => TargetLockNames.ForHost(host.Name));
 

@@ -15,6 +15,9 @@ public sealed record InputValidationResult(
     /// <summary>The file inputs. The string value of each one is the path at which a step can read the file.</summary>
     public ImmutableArray<InputFile> Files { get; init; } = [];
 
+    /// <summary>The required inputs that have no value.</summary>
+    public ImmutableArray<string> Missing { get; init; } = [];
+
     public bool IsValid => Problems.IsEmpty;
 }
 
@@ -57,11 +60,12 @@ public static class InputValueValidator
         foreach (var name in jsonValues.Keys.Where(n => !declarations.Any(d => d.Name == n)))
             problems[name] = [FormatUnknownInputError(name, declarations)];
         var values = declarations.ToDictionary(d => d.Name, _ => "", StringComparer.Ordinal);
+        List<string> missing = [];
         foreach (var input in declarations.Where(d => !problems.ContainsKey(d.Name)))
         {
             var suppliedValue = files.FirstOrDefault(f => f.Input == input.Name)?.Path ?? texts.GetValueOrDefault(input.Name) ?? input.Default;
             if (suppliedValue is null && input.Required)
-                problems[input.Name] = ["is required."];
+                missing.Add(input.Name);
             else if (suppliedValue is not null && ValidateValue(input, suppliedValue) is { } problem)
                 problems[input.Name] = [problem];
             else if (input.Type == InputType.List)
@@ -70,9 +74,11 @@ public static class InputValueValidator
                 values[input.Name] = suppliedValue ?? "";
         }
 
+        foreach (var name in missing)
+            problems[name] = ["is required."];
         if (!arguments.IsDefaultOrEmpty && problems.Count == 0)
             ResolveArguments(arguments, values, problems);
-        return new InputValidationResult(values.ToFrozenDictionary(StringComparer.Ordinal), problems.ToImmutable()) { Files = files.ToImmutable() };
+        return new(values.ToFrozenDictionary(StringComparer.Ordinal), problems.ToImmutable()) { Files = files.ToImmutable(), Missing = [.. missing] };
     }
 
     private static void ResolveArguments(

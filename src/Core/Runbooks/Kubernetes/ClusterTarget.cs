@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks.Kubernetes;
 /// <summary>The Kubernetes cluster that a step reaches through the worker's proxy.</summary>
 internal sealed class ClusterTarget(PlannedStep step, PlannedKubeCluster cluster) : StepTarget
 {
-    private const string RuleId = "inventory.cluster-changed";
+    private const string RuleId = TargetChange.RulePrefix + "cluster-changed";
 
     internal override IEnumerable<string> LockNames => step.EnforceReadOnly ? [] : TargetLockNames.ForCluster(cluster);
 

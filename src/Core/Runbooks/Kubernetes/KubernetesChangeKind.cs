@@ -85,6 +85,9 @@ internal sealed class KubernetesChangeKind : ChangeKind
         Services = default,
     };
 
+    public override Reversal GetReversal(PlannedStep step) =>
+        CommandAnalyzer.Analyze(step.Command, isOnHosts: false).Commands.Any(RestartsWorkload) ? Reversal.State : Reversal.Exact;
+
     public override string? GetUndoScope(PlannedStep step) => step.Cluster?.Name;
 
     public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part)
@@ -92,4 +95,7 @@ internal sealed class KubernetesChangeKind : ChangeKind
         var namespaces = part.Steps.Select(step => step.Cluster?.WriteNamespaces is [var name] ? name : null).Distinct().ToList();
         return undo with { Cluster = part.Steps[0].Cluster?.Name, Namespace = namespaces is [var only] ? only : null };
     }
+
+    private static bool RestartsWorkload(AnalyzedCommand command) =>
+        command is { Program: "kubectl" or "oc", Subcommand.Verb.Text: "rollout" } && command.Arguments.Any(word => word.Text == "restart");
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -13,7 +14,7 @@ internal sealed class StepClusterResolver(IReadOnlyDictionary<string, Kubernetes
     private const int MaxListedClusters = 10;
 
     /// <summary>The errors, by step number.</summary>
-    public SortedDictionary<int, string> Problems { get; } = [];
+    public TargetProblems Problems { get; } = new(ApiError.KubeClusterInvalid, "cluster");
 
     /// <summary>Returns the step's cluster, or null if the step has none or cannot use it.</summary>
     public PlannedKubeCluster? ResolveCluster(int stepNumber, RunbookStep step, IReadOnlyDictionary<string, string> inputs)
@@ -31,10 +32,11 @@ internal sealed class StepClusterResolver(IReadOnlyDictionary<string, Kubernetes
         var name = InputSubstitution.SubstituteInputs([step.Cluster], inputs)[0];
         var stepNamespace = step.Namespace is null ? null : InputSubstitution.SubstituteInputs([step.Namespace], inputs)[0];
         if (inventory.GetValueOrDefault(name) is not { } cluster)
-            return Fail(stepNumber, $"The Kubernetes cluster '{HostSelector.SanitizeForMessage(name)}' is not in the inventory. {ListClusters()}");
+            return Fail(stepNumber, $"The Kubernetes cluster '{HostSelector.SanitizeForMessage(name)}' is not in the inventory. {ListClusters()}",
+                new(CauseKinds.UnknownTarget) { Names = [HostSelector.SanitizeForMessage(name)] });
         if (cluster.Environment != environment)
             return Fail(stepNumber, $"The Kubernetes cluster {name} belongs to {cluster.Environment.ToWireName()}, but this run is in "
-                + $"{environment.ToWireName()}. {ListClusters()}");
+                + $"{environment.ToWireName()}. {ListClusters()}", RefusalCause.ForWrongEnvironment(name, cluster.Environment));
         if (stepNamespace is not null && !KubernetesCluster.IsValidNamespace(stepNamespace))
             return Fail(stepNumber, KubeClusterValidator.DescribeInvalidNamespace(stepNamespace));
         if (stepNamespace is not null && !cluster.Namespaces.IsEmpty && !cluster.Namespaces.Contains(stepNamespace))
@@ -66,9 +68,9 @@ internal sealed class StepClusterResolver(IReadOnlyDictionary<string, Kubernetes
             : $"Clusters in {environment.ToWireName()}: {string.Join(", ", names.Take(MaxListedClusters))}{(names.Count > MaxListedClusters ? ", ..." : ".")}";
     }
 
-    private PlannedKubeCluster? Fail(int stepNumber, string problem)
+    private PlannedKubeCluster? Fail(int stepNumber, string problem, RefusalCause? cause = null)
     {
-        Problems[stepNumber] = problem;
+        Problems.Set(stepNumber, problem, cause);
         return null;
     }
 }

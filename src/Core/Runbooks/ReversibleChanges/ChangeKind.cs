@@ -50,6 +50,9 @@ internal abstract class ChangeKind
     /// <summary>Removes the same access for the repeated preview, which runs immediately before the step.</summary>
     public abstract PlannedStep RestrictToPreview(PlannedStep step);
 
+    /// <summary>Returns how much of the step its automatic rollback takes back.</summary>
+    public abstract Reversal GetReversal(PlannedStep step);
+
     /// <summary>Whether each of a step's hosts keeps and restores its own saved state.</summary>
     public virtual bool IsRestoredPerHost => false;
 

@@ -4,7 +4,9 @@ using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Rollouts;
 
@@ -17,7 +19,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
     private int _knownHostCount;
 
     /// <summary>The host resolution errors, by step number.</summary>
-    public SortedDictionary<int, string> Problems { get; } = [];
+    public TargetProblems Problems { get; } = new(ApiError.HostsInvalid, "hosts");
 
     /// <summary>Returns the distinct hosts of a step. Returns a default array if the step has no hosts or they cannot be resolved.</summary>
     public ImmutableArray<PlannedHost> ResolveHosts(int stepNumber, RunbookStep runbookStep, IReadOnlyDictionary<string, string> inputs)
@@ -48,7 +50,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
                 + $"most {DurationFormat.Format(limit)}, or use a stored key for {certificateHost.Name}.";
         if (problem is null && hosts.Count > 0)
             return hosts.DrainToImmutable();
-        Problems[stepNumber] = problem ?? "No hosts are selected.";
+        Problems.Set(stepNumber, problem ?? "No hosts are selected.", selection.Cause);
         return default;
     }
 

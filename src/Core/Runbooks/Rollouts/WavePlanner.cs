@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Rollouts;
 
@@ -14,11 +15,11 @@ namespace Cavra.Actors.Runbooks.Rollouts;
 internal sealed class WavePlanner(
     IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment, IReadOnlyDictionary<string, string> inputs)
 {
-    private readonly Dictionary<string, string> _problems = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (string, RefusalCause?)> _problems = new(StringComparer.Ordinal);
     private int _stepCount;
 
     /// <summary>The errors that prevented a rolling update from being expanded, by its key.</summary>
-    public IReadOnlyDictionary<string, string> Problems => _problems;
+    public IReadOnlyDictionary<string, (string Message, RefusalCause? Cause)> Problems => _problems;
 
     public Runbook ExpandRollingUpdates(Runbook runbook)
     {
@@ -51,7 +52,7 @@ internal sealed class WavePlanner(
         _stepCount += count;
         if (problem is null)
             return waves.SelectMany((w, i) => new WaveStepBuilder(steps, w, i + 1, CreateWaveSettings(wave, i, hosts.Length)).BuildSteps());
-        _problems[wave.Key] = problem;
+        _problems[wave.Key] = (problem, selection.Cause);
         return steps.Select((s, index) => StepWave.SubstituteHostValues(s, _ => "1") with { Wave = wave with { StepIndex = index } });
     }
 

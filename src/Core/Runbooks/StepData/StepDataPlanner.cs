@@ -13,6 +13,7 @@ internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<strin
 {
     private static readonly Dictionary<string, IReadOnlyDictionary<string, object>> NoStepOutputs = [];
     private readonly Dictionary<int, string> _problems = [];
+    private readonly HashSet<int> _tooCostlySteps = [];
     private readonly EvaluationBudget _budget = new();
 
     // Cache parsed conditions. A rolling update repeats them for every wave, and the budget reuses a result only for the same parsed
@@ -28,6 +29,9 @@ internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<strin
 
     /// <summary>The errors for conditions that could not be evaluated, by step number.</summary>
     public IReadOnlyDictionary<int, string> Problems => _problems;
+
+    /// <summary>The steps whose problem is that the evaluation budget was used up.</summary>
+    public IReadOnlySet<int> TooCostlySteps => _tooCostlySteps;
 
     /// <summary>
     /// Returns the reason that the step is skipped, if that is already known, and a template for the parts that must be resolved at run
@@ -83,6 +87,8 @@ internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<strin
         var wasExceeded = _budget.IsExceeded;
         var result = condition.Evaluate(_typedInputs, NoStepOutputs, out var problem, _budget);
         var isUndecidable = _budget.IsExceeded || (result is null && !condition.DependsOnSteps && !usesDeferredArgs);
+        if (_budget.IsExceeded && !wasExceeded)
+            _tooCostlySteps.Add(stepNumber);
         if (isUndecidable && !wasExceeded)
             _problems[stepNumber] = StepCondition.GetHostReferences(step.When!).FirstOrDefault() is { } host
                 ? $"{host} refers to the current host of a rolling update and is only valid in its nested `steps`. Elsewhere, select hosts with "

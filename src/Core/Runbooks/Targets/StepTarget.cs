@@ -19,6 +19,9 @@ public abstract class StepTarget
     /// <summary>The hosts that the step's SSH connections lead to.</summary>
     public virtual ImmutableArray<PlannedHost> SshDestinations => [];
 
+    /// <summary>The users that the step logs in as.</summary>
+    internal virtual IEnumerable<string> Logins => [];
+
     /// <summary>The locks that cover everything that the step can change on the target.</summary>
     internal virtual IEnumerable<string> LockNames => [];
 
@@ -60,7 +63,10 @@ internal sealed record RecheckScope(
     CurrentInventory Inventory, TargetEnvironment Environment, ImmutableArray<string> RoundHosts, Func<ImmutableArray<string>> GetPendingHosts);
 
 /// <summary>A change to the inventory that stops a step.</summary>
-internal sealed record TargetChange(string RuleId, string Description);
+internal sealed record TargetChange(string RuleId, string Description)
+{
+    public const string RulePrefix = "inventory.";
+}
 
 /// <param name="Subject">The target's name in messages.</param>
 /// <param name="Step">The step with the target's current labels.</param>

@@ -1,3 +1,5 @@
+using Cavra.Actors.Sessions;
+
 namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>Describes what an approval would allow to run. It is sent only to destinations that enable the <c>details</c> setting.</summary>
@@ -26,14 +28,17 @@ public sealed record NotificationStep(int Number, string Name, string Command, I
 {
     private const int MaxListedHosts = 10;
 
-    /// <summary>A one-line summary with the step's number, name and hosts.</summary>
+    public StepEffect? Effect { get; init; }
+
+    /// <summary>A one-line summary with the step's number, name, hosts and effect.</summary>
     public string Summary
     {
         get
         {
-            if (Hosts.IsDefaultOrEmpty) return $"Step {Number}: {Name}";
+            var effect = Effect is null ? "" : $" ({Effect.ToSummary()})";
+            if (Hosts.IsDefaultOrEmpty) return $"Step {Number}: {Name}{effect}";
             var more = Hosts.Length > MaxListedHosts ? $" and {Hosts.Length - MaxListedHosts} more" : "";
-            return $"Step {Number}: {Name}, on {string.Join(", ", Hosts.Take(MaxListedHosts))}{more}";
+            return $"Step {Number}: {Name}, on {string.Join(", ", Hosts.Take(MaxListedHosts))}{more}{effect}";
         }
     }
 }

@@ -11,9 +11,13 @@ namespace Cavra.Actors.Storage.Hosts;
 /// <summary>Reads the per-host step history that session commits write.</summary>
 internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistoryReader
 {
-    private const string Columns = """
+    // An earlier release writes only the detail, also when it updates a newer row.
+    private const string RollbackFailed =
+        $"((h.rollback_failed AND h.state <> 'rolled_back') OR h.detail LIKE '{PhraseFallback.RollbackFailed}%') IS TRUE";
+
+    private const string Columns = $"""
         h.session_id, s.ticket_id, s.runbook_id, s.requested_by, s.environment, h.step_number, t.name, h.attempt, h.at, h.state, h.outcome, h.reason,
-        h.exit_code, h.execution_ms, h.detail
+        h.exit_code, h.execution_ms, h.detail, {RollbackFailed}
         """;
 
     // A failed step takes precedence, because the rollbacks of the run's earlier steps are newer than the failure.
@@ -34,7 +38,7 @@ internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistory
         SELECT {Columns}
         FROM host_history h JOIN execution_sessions s USING (session_id) JOIN execution_steps t USING (session_id, step_number)
         WHERE h.tenant_id = $1 AND h.host = $2
-            AND (NOT $3 OR h.state = 'failed' OR (h.state = 'rolled_back' AND h.outcome <> 'succeeded') OR h.detail LIKE 'its rollback failed:%')
+            AND (NOT $3 OR h.state = 'failed' OR (h.state = 'rolled_back' AND h.outcome <> 'succeeded') OR {RollbackFailed})
             AND ($4::timestamptz IS NULL OR (h.at, h.session_id, h.step_number, h.attempt) < ($4, $5, $6, $7))
         ORDER BY h.at DESC, h.session_id DESC, h.step_number DESC, h.attempt DESC LIMIT $8
         """;
@@ -60,7 +64,7 @@ internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistory
         TenantId tenant, IReadOnlyList<string> hosts, CancellationToken cancellationToken) =>
         await database.QueryAsTenantAsync(
             tenant, DatabaseExecutor.CreateCommand(SelectLatestSql, tenant.Value, hosts.ToArray()),
-            DatabaseExecutor.CreateListReader(row => (row.GetString(15), ReadHostStep(row))), cancellationToken);
+            DatabaseExecutor.CreateListReader(row => (row.GetString(16), ReadHostStep(row))), cancellationToken);
 
     private static HostStep ReadHostStep(NpgsqlDataReader row) => new()
     {
@@ -79,5 +83,6 @@ internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistory
         ExitCode = row.IsDBNull(12) ? null : row.GetInt32(12),
         ExecutionMs = row.IsDBNull(13) ? null : row.GetInt64(13),
         Detail = row.GetStringOrNull(14),
+        RollbackFailed = row.GetBoolean(15),
     };
 }

@@ -104,12 +104,14 @@ internal static class CommitSqlBuilder
 
     private const string UpsertHostHistoryCte = """
         , hh AS (
-            INSERT INTO host_history AS t (tenant_id, host, session_id, step_number, attempt, at, state, outcome, reason, exit_code, execution_ms, detail)
-            SELECT won.tenant_id, h.host, h.session_id, h.step_number, h.attempt, h.at, h.state, h.outcome, h.reason, h.exit_code, h.execution_ms, h.detail
+            INSERT INTO host_history AS t (tenant_id, host, session_id, step_number, attempt, at, state, outcome, reason, exit_code, execution_ms, detail,
+                rollback_failed)
+            SELECT won.tenant_id, h.host, h.session_id, h.step_number, h.attempt, h.at, h.state, h.outcome, h.reason, h.exit_code, h.execution_ms, h.detail,
+                h.rollback_failed
             FROM {0} JOIN won USING (session_id)
             ON CONFLICT (tenant_id, host, session_id, step_number, attempt) DO UPDATE SET
                 at = excluded.at, state = excluded.state, outcome = excluded.outcome, reason = excluded.reason, exit_code = excluded.exit_code,
-                execution_ms = excluded.execution_ms, detail = excluded.detail
+                execution_ms = excluded.execution_ms, detail = excluded.detail, rollback_failed = excluded.rollback_failed
         )
         """;
 

@@ -149,6 +149,7 @@ internal sealed class HostHistoryRowSet : SqlRowSet<(long Session, HostRow Row)>
         AddIntegerColumn("exit_code", r => r.Row.Progress.ExitCode);
         AddBigintColumn("execution_ms", r => r.Row.Progress.ExecutionMs);
         AddTextColumn("detail", r => ToStorableText(r.Row.Progress.Detail));
+        AddBooleanColumn("rollback_failed", r => r.Row.Progress.RollbackFailed);
     }
 
     /// <summary>

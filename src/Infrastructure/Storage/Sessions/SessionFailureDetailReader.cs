@@ -3,6 +3,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Journal;
 using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Wire;
 using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
@@ -70,7 +71,7 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
 
     private static SessionView WithDetail(SessionView view, string? detail)
     {
-        if (!IsFailedOrPaused(view)) return view with { Failure = null, Detail = detail };
+        if (!IsFailedOrPaused(view)) return view with { Failure = null, Detail = detail, WaitsForLock = detail is not null };
         return view.Failure is { } failure ? view with { Failure = failure with { Detail = detail } } : view with { Detail = detail };
     }
 
@@ -98,9 +99,10 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
     private static string? ExtractLockWaitDetail(string payload)
     {
         var decision = JsonElement.Parse(payload);
-        return decision.TryGetProperty("wait_until", out _) && decision.TryGetProperty("detail", out var detail)
-            ? LockWaitDetail.FromReason(detail.GetString())
-            : null;
+        if (!decision.TryGetProperty("wait_until", out _) || !decision.TryGetProperty("detail", out var detail))
+            return null;
+        var hasHolder = decision.TryGetProperty("held_by_session", out _) || PhraseFallback.NamesLockHolder(detail.GetString());
+        return hasHolder ? PhraseFallback.LockWait + detail.GetString() : null;
     }
 
     /// <summary>Returns the failure's detail text without its exit code prefix, or null if nothing remains.</summary>
@@ -109,13 +111,7 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
         using var json = JsonDocument.Parse(payload);
         if (!json.RootElement.TryGetProperty("detail", out var detail) || detail.GetString() is not { } text)
             return null;
-        if (text.StartsWith("exit code ", StringComparison.Ordinal))
-        {
-            var separatorIndex = text.IndexOf(": ", StringComparison.Ordinal);
-            text = separatorIndex < 0 ? "" : text[(separatorIndex + 2)..];
-        }
-
-        return TruncateOrNull(text.Trim());
+        return TruncateOrNull(PhraseFallback.RemoveExitCode(text).Trim());
     }
 
     private static string? GetLastOutputLine(string payload) =>

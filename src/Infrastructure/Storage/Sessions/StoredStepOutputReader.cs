@@ -4,6 +4,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Journal;
 using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Wire;
 using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
@@ -184,5 +185,5 @@ internal sealed class StoredStepOutputReader(DatabaseExecutor database)
     }
 
     // The worker emits a status chunk with this text when it starts dropping output.
-    private static bool IsTruncationNotice(string payload) => payload.Contains("output limit of ", StringComparison.Ordinal);
+    private static bool IsTruncationNotice(string payload) => PhraseFallback.IsOutputLimitNotice(payload);
 }

@@ -58,14 +58,16 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
     /// <summary>Adds the counts and values to the result. Returns false if they do not fit.</summary>
     internal async Task<bool> TryWriteRowsAsync(IReadOnlyList<TableChange> changes, IEnumerable<TableChange> conflicts)
     {
-        context.Results.StartTable("Changed rows", [new("table", "text"), new("deleted", "number"), new("updated", "number"), new("inserted", "number")]);
+        context.Results.StartTable(
+            "Changed rows", [new("table", "text"), new("deleted", "number"), new("updated", "number"), new("inserted", "number")], isSummary: true);
         foreach (var change in changes)
             await context.Results.TryAddRowAsync([change.Table.Name, $"{change.Deleted}", $"{change.Updated}", $"{change.Inserted}"]);
-        var parts = conflicts.SelectMany(SplitByAction).Select(part => (part.Change, Action: $"{part.Participle} by others since"))
-            .Concat(changes.SelectMany(SplitByAction).Select(part => (part.Change, Action: part.Participle)));
-        foreach (var (change, action) in parts)
+        var parts = conflicts.SelectMany(SplitByAction).Select(part => (part, IsByOthers: true))
+            .Concat(changes.SelectMany(SplitByAction).Select(part => (part, IsByOthers: false)));
+        foreach (var ((verb, participle, change), isByOthers) in parts)
         {
-            if (!await TryWriteDifferenceAsync($"{change.Table.Name}: {change.Rows.Count} {action}", change))
+            var title = $"{change.Table.Name}: {change.Rows.Count} {participle}{(isByOthers ? " by others since" : "")}";
+            if (!await TryWriteDifferenceAsync(title, new(change.Table.Name, verb, change.Rows.Count, isByOthers), change))
                 return false;
         }
 
@@ -92,13 +94,13 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
         .OrderBy(group => group.Key.Order)
         .Select(group => (group.Key.Verb, group.Key.Participle, change with { Rows = [.. group] }));
 
-    private async Task<bool> TryWriteDifferenceAsync(string title, TableChange change)
+    private async Task<bool> TryWriteDifferenceAsync(string title, SqlRowChange heading, TableChange change)
     {
         var table = change.Table;
         var columns = table.Positions.Where(column => change.IsIdentifying(column) || change.Rows.Any(row => row.HasChanged(column))).ToList();
         var names = columns.Select(column =>
             table.Columns[column].Name + (change.Rows.Any(row => RowChange.IsGenerated(row.New?[column])) ? " " + GeneratedLabel : ""));
-        context.Results.StartTable(title, names.Prepend("±").Select(name => new SqlResultColumn(name, "text")));
+        context.Results.StartTable(title, names.Prepend("±").Select(name => new SqlResultColumn(name, "text")), heading);
         var key = table.FindPositions(table.Key);
         var ordered = change.Rows.Select(row => (Row: row, Key: RowChange.Format(row.Old ?? row.New, key)))
             .OrderBy(entry => entry.Key.Length).ThenBy(entry => entry.Key, StringComparer.Ordinal);

@@ -50,7 +50,7 @@ internal sealed class RowRestorer(DatabaseStepContext context, RowChangeSession 
         var computed = changes.Where(change => change.Rows.Any(row => row.IsDerived)).Select(change => change.Table.Root).Distinct();
         warnings.AddRange(computed.Select(table => $"Triggers compute values in {table} when the undo runs, so those can differ from this preview."));
         var result = await _reporter.CompletePreviewAsync(changes, conflicts, warnings, text => _reporter.ComputeHash(text + FormatEffect(undos)));
-        return result with { Preview = new UndoPreview(records, Describe(undos)) };
+        return result with { Preview = new UndoPreview(records, Describe(undos)), HasPreviewGap = computed.Any() };
     }
 
     internal async Task<StepExecutionResult> UndoRunAsync()

@@ -32,6 +32,9 @@ internal sealed class PreviewReport : IChangePreview
 
     internal bool HasChanges => _report.Counts.Count > 0;
 
+    /// <summary>Whether an error may have kept changes out of the preview.</summary>
+    internal bool HasGap { get; set; }
+
     /// <summary>Adds a change.</summary>
     /// <param name="request">The client's request.</param>
     /// <param name="shown">The verb and the object to display.</param>

@@ -123,6 +123,10 @@ public sealed record StepResultFrame : SessionFrame
     [Id(140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPartial { get; init; }
 
+    /// <summary>For an automatic preview, whether it shows every change. Absent for other steps, and from earlier workers.</summary>
+    [Id(141), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsPreviewComplete { get; init; }
+
     /// <summary>The shell variables that the step changed and that later steps need. Secret values are encrypted.</summary>
     [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<ShellState> ShellChanges { get; init; }
 }

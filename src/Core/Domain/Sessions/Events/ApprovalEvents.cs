@@ -144,6 +144,10 @@ internal sealed record PolicyDecided : MovingEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? WaitUntil { get; init; }
 
+    /// <summary>A run that holds one of the awaited locks, if one is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? HeldBySession { get; init; }
+
     /// <summary>The time by which the worker must report the command's result.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ResultBy { get; init; }

@@ -187,6 +187,10 @@ internal abstract record RunEnded : SessionEvent
 internal sealed record StepCompleted : RunEnded
 {
     public override string Type => EventTypes.StepCompleted;
+
+    /// <summary>For an automatic preview, whether it shows every change. Absent for other steps, and from earlier workers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsPreviewComplete { get; init; }
 }
 
 /// <summary>Recorded when a step fails, cannot be run, or ends with an unknown outcome.</summary>

@@ -22,7 +22,7 @@ internal static class LockTakeoverRules
     {
         SessionState.Queued or SessionState.Executing => session.TargetsWaitSince is not null,
         SessionState.WaitingForApproval =>
-            !session.HoldsTargets && session.Steps.Any(step => step.IsAhead && !session.Plan.Steps[step.Number - 1].Targets.IsDefaultOrEmpty),
+            !session.HoldsTargets && session.Steps.Any(step => step.IsAhead && !session.Plan.Steps[step.Number - 1].Locks.IsDefaultOrEmpty),
         _ => false,
     };
 

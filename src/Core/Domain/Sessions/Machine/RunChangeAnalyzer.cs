@@ -20,4 +20,18 @@ internal static class RunChangeAnalyzer
         turn.Session is { Origin.Source: SessionSource.Schedule } session
         && session.Plan.Steps[number - 1].OnFailure == OnFailure.Fail
         && !session.Steps.Any(s => (s.Dispatched || s.State == StepState.Succeeded) && CanMakeChanges(turn, s.Number));
+
+    /// <summary>Returns how much of the step's changes its latest preview showed.</summary>
+    public static PreviewCoverage GetPreviewCoverage(Session session, PlannedStep step)
+    {
+        if (step.Preview?.PreviewStepId is not { } id || session.Plan.Steps.FirstOrDefault(s => s.StepId == id) is not { } preview)
+            return PreviewCoverage.None;
+        return session.Steps[preview.Number - 1] switch
+        {
+            { State: StepState.Failed } or { State: StepState.Succeeded, IsPreviewComplete: false } => PreviewCoverage.Incomplete,
+            { State: StepState.Succeeded, IsPreviewComplete: true } => PreviewCoverage.Complete,
+            { State: StepState.Succeeded } => PreviewCoverage.Unknown,
+            _ => PreviewCoverage.Pending,
+        };
+    }
 }

@@ -136,6 +136,9 @@ internal sealed record Session
     /// <summary>A description of the sessions that held the target locks when the wait started.</summary>
     public string? TargetsWaitFor { get; init; }
 
+    /// <summary>Whether the latest wait for targets found a run that holds one of them.</summary>
+    public bool IsLockHeldByOther { get; init; }
+
     /// <summary>The time until which the session keeps its worker slot while it waits for target locks.</summary>
     public DateTimeOffset? TargetsWaitUntil { get; init; }
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -62,14 +63,24 @@ internal static partial class SessionFold
             StepNumbers = e.StepNumbers,
             Attempts = attempts,
             Commands = [.. steps.Select(s => s.GetDisplayCommand())],
-            Steps = [.. RepeatedStepMerger.MergeRepeatedSteps(steps)
-                .Select(s => ApprovalStep.FromPlannedStep(s.Step, s.Fields) with { Rollback = s.Step.GetDisplayRollback() })],
+            Steps = [.. BuildApprovalSteps(session, steps)],
             BlastRadius = steps.Max(s => s.BlastRadius),
             Quorum = e.Quorum,
             Digest = e.Digest,
             RequestedAt = e.OccurredAt,
             ExpiresAt = e.OccurredAt,
         };
+    }
+
+    private static IEnumerable<ApprovalStep> BuildApprovalSteps(Session session, PlannedStep[] steps)
+    {
+        var repetitions = steps.ToLookup(step => step.Repeat?.First ?? step.Number);
+        foreach (var (step, fields) in RepeatedStepMerger.MergeRepeatedSteps(steps))
+        {
+            var worstPreview = repetitions[step.Repeat?.First ?? step.Number].Max(one => RunChangeAnalyzer.GetPreviewCoverage(session, one));
+            var effect = StepEffectAnalyzer.Describe(step, worstPreview);
+            yield return ApprovalStep.FromPlannedStep(step, fields, effect) with { Rollback = step.GetDisplayRollback() };
+        }
     }
 
     /// <summary>Marks the first waiting step as rejected and returns the gate's later steps to pending.</summary>

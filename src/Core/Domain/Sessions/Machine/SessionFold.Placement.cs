@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
@@ -76,9 +77,10 @@ internal static partial class SessionFold
         var key = new RunKey(e.AssignmentId, step, e.Attempt ?? 1, e.IsRollback);
         var outcomeText = e.ProcessesStopped ? WorkerLossMessages.StoppedAfterRestart : WorkerLossMessages.FormatLateOutcome(outcome);
         // Replace the "outcome unknown" message so that the operator sees the reported outcome.
-        var detail = WorkerLossMessages.StartsWithMessage(updated.Detail, WorkerLossMessages.FormatUnknownStepOutcome(step))
+        var detail = PhraseFallback.StartsWithMessage(updated.Detail, WorkerLossMessages.FormatUnknownStepOutcome(step))
             ? $"step {step}: {outcomeText}"
-            : updated.Detail == WorkerLossMessages.FormatUnknownRollbackOutcome(step) ? $"the rollback of step {step}: {outcomeText}"
+            : PhraseFallback.StartsWithMessage(updated.Detail, WorkerLossMessages.FormatUnknownRollbackOutcome(step))
+            ? $"the rollback of step {step}: {outcomeText}"
             : updated.Detail;
         updated = updated with { Detail = detail, Orphans = updated.Orphans.RemoveAll(o => o.Key == key) };
         return updated.WithStep(step, s => e.IsRollback
@@ -87,7 +89,7 @@ internal static partial class SessionFold
             {
                 Outcome = outcome,
                 ExitCode = e.ExitCode,
-                Detail = WorkerLossMessages.StartsWithMessage(s.Detail, WorkerLossMessages.StepOutcomeUnknown) ? outcomeText : s.Detail,
+                Detail = PhraseFallback.StartsWithMessage(s.Detail, WorkerLossMessages.StepOutcomeUnknown) ? outcomeText : s.Detail,
                 Hosts = StepHostFold.ApplyRecoveredHosts(s.Hosts, e.Hosts),
                 Unsettled = null,
                 Settled = s.Settled.Add(key),

@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
@@ -12,6 +13,7 @@ internal static partial class SessionFold
             {
                 TargetsWaitSince = session.TargetsWaitSince ?? e.OccurredAt,
                 TargetsWaitUntil = e.WaitUntil,
+                IsLockHeldByOther = e.HeldBySession is not null || PhraseFallback.NamesLockHolder(e.Detail),
                 TargetsWaitFor = e.Detail
             };
         if (e.AssignmentId is not { } assignment || e.ResultBy is not { } resultBy)
@@ -94,6 +96,7 @@ internal static partial class SessionFold
             Reason = reason,
             Outcome = e.Outcome,
             WasReportedUnchanged = e is StepFailed { IsUnchanged: true },
+            IsPreviewComplete = (e as StepCompleted)?.IsPreviewComplete,
             ExitCode = e.ExitCode,
             ExecutionMs = e.ExecutionMs,
             CompletedAt = e.OccurredAt,

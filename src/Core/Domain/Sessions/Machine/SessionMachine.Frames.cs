@@ -226,6 +226,7 @@ internal static partial class SessionMachine
                 : new StepCompleted
                 {
                     Outputs = frame.Outputs.IsDefaultOrEmpty ? default : frame.Outputs,
+                    IsPreviewComplete = turn.DecisionContext.HasNinthFormat ? frame.IsPreviewComplete : null,
                     ShellChanges = shellChanges,
                     KeptFiles = frame.KeptFiles.IsDefaultOrEmpty ? default : frame.KeptFiles,
                     Step = number,

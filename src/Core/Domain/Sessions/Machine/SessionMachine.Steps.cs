@@ -157,7 +157,7 @@ internal static partial class SessionMachine
             Approvals = approvals.IsEmpty ? null : approvals,
             AssignmentId = session.Placement.Assignment,
             ResultBy = turn.Now + StepTimeoutCalculator.GetMaxDuration(step, isRollback: false) + turn.Options.ResultGracePeriod,
-            Targets = step.Targets.IsDefaultOrEmpty ? null : step.Targets,
+            Targets = step.Locks.IsDefaultOrEmpty ? null : step.Locks,
         });
     }
 

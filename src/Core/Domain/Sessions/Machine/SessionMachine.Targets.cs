@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
@@ -14,7 +15,7 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
-        if (step.Targets.IsDefaultOrEmpty || (session.HoldsTargets && step.ActionBudget is null)) return true;
+        if (step.Locks.IsDefaultOrEmpty || (session.HoldsTargets && step.ActionBudget is null)) return true;
         if (turn.DecisionContext.Targets is not { Taken: true } targets)
         {
             WaitForTargets(turn, number);
@@ -37,7 +38,7 @@ internal static partial class SessionMachine
         var step = session.Plan.Steps[number - 1];
         var locks = turn.DecisionContext.Targets?.Locks ?? [];
         ImmutableArray<RuleHit> rules = locks.IsEmpty
-            ? [new("target.locked", $"waiting for {string.Join(", ", step.Targets)}")]
+            ? [new("target.locked", $"waiting for {string.Join(", ", step.Locks)}")]
             : [.. locks.Select(l => new RuleHit("target.locked", $"{l.Target} is locked by run {l.HeldBySession}"))];
         turn.EmitEvent(new PolicyDecided
         {
@@ -50,6 +51,7 @@ internal static partial class SessionMachine
             Attempt = session.Steps[number - 1].Attempt,
             Targets = SessionTargetRules.GetPlanTargets(session.Plan),
             WaitUntil = turn.Now + turn.Options.TargetWaitTimeout,
+            HeldBySession = turn.DecisionContext.HasNinthFormat && !locks.IsEmpty ? locks[0].HeldBySession.Value : null,
             Detail = rules[0].Reason,
         });
     }
@@ -66,7 +68,7 @@ internal static partial class SessionMachine
     private static SessionDecision CheckTargetWaitTimeout(SessionTurn turn)
     {
         if (turn.Session.TargetsWaitUntil > turn.Now) return SessionTurn.CreateNoOp("not_due");
-        QueueForWorker(turn, LockWaitDetail.Prefix + turn.Session.TargetsWaitFor);
+        QueueForWorker(turn, PhraseFallback.LockWait + turn.Session.TargetsWaitFor);
         return turn.ToAcceptedDecision();
     }
 }

@@ -20,14 +20,14 @@ internal static class SessionTargetRules
     {
         var all = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var step in plan.Steps)
-            if (!step.Targets.IsDefaultOrEmpty) all.UnionWith(step.Targets);
+            if (!step.Locks.IsDefaultOrEmpty) all.UnionWith(step.Locks);
         return [.. all];
     }
 
     public static bool HasTargets(SessionPlan plan)
     {
         foreach (var step in plan.Steps)
-            if (!step.Targets.IsDefaultOrEmpty) return true;
+            if (!step.Locks.IsDefaultOrEmpty) return true;
         return false;
     }
 
@@ -48,8 +48,8 @@ internal static class SessionTargetRules
         var previews = steps.Select(s => s.Preview?.PreviewStepId).OfType<string>().ToHashSet(StringComparer.Ordinal);
         if (previews.Count == 0) return session.ActedOn;
         return session.ActedOn.Intersect(steps
-            .Where(s => !s.Targets.IsDefaultOrEmpty && session.Steps[s.Number - 1].Dispatched && !(s.StepId is { } id && previews.Contains(id)))
-            .SelectMany(s => s.Targets));
+            .Where(s => !s.Locks.IsDefaultOrEmpty && session.Steps[s.Number - 1].Dispatched && !(s.StepId is { } id && previews.Contains(id)))
+            .SelectMany(s => s.Locks));
     }
 
     private static bool IsWaitingForPerson(Session session) =>
@@ -60,13 +60,13 @@ internal static class SessionTargetRules
     /// </summary>
     public static IEnumerable<string> GetAffectedTargets(PlannedStep step, StepProgress progress)
     {
-        if (step.Targets.IsDefaultOrEmpty || progress.IsUnchanged || progress.Outcome is null or StepOutcome.NotRun) return [];
+        if (step.Locks.IsDefaultOrEmpty || progress.IsUnchanged || progress.Outcome is null or StepOutcome.NotRun) return [];
         // A playbook can delegate tasks to any host of the step, including hosts that have not started yet.
         if (step.Hosts.IsDefaultOrEmpty || StepConnectorRegistry.FindByName(step.Connector ?? "") is { HandlesMultipleHosts: true })
-            return step.Targets;
+            return step.Locks;
         var untouched = step.Hosts.Where(h => progress.Hosts.GetValueOrDefault(h.Name) is not { MayHaveActed: true })
             .Select(h => TargetLockNames.ForHost(h.Name)).ToHashSet(StringComparer.Ordinal);
-        return step.Targets.Where(target => !untouched.Contains(target));
+        return step.Locks.Where(target => !untouched.Contains(target));
     }
 
     /// <summary>

@@ -24,6 +24,9 @@ internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Rea
             StepOutcome.Succeeded when !isRollback && !HasExpectedOutputs(frame, step) => new(StepOutcome.Failed, StepReason.ExpectationFailed),
             StepOutcome.Succeeded when !isRollback && !HasExpectedArtifacts(frame, step) => new(StepOutcome.Failed, StepReason.ExpectationFailed),
             StepOutcome.Succeeded => new(StepOutcome.Succeeded, null),
+            // A host cannot confirm the end of another user's process, but nothing can race with a read.
+            StepOutcome.Unknown when frame.Reason == StepReason.Timeout && step is { IsProvenReadOnly: true, Rollback: null } =>
+                new(StepOutcome.Failed, StepReason.Timeout),
             StepOutcome.Unknown => new(StepOutcome.Unknown, IsCausedByWorkerLoss(frame.Reason) ? StepReason.WorkerLost : frame.Reason),
             StepOutcome.NotRun => new(StepOutcome.NotRun, frame.Reason ?? StepReason.SandboxError),
             // A rollback such as `SET balance = balance - 10` must not follow a transaction that was not committed.

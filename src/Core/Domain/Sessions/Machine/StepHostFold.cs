@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -7,8 +8,6 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Tracks a step's per-host progress from its events and selects the hosts for its next command.</summary>
 internal static class StepHostFold
 {
-    private const string RollbackFailedPrefix = "its rollback failed:";
-
     /// <summary>The progress of a step that has not started on any host.</summary>
     public static ImmutableSortedDictionary<string, HostProgress> EmptyProgress { get; } =
         ImmutableSortedDictionary.Create<string, HostProgress>(StringComparer.Ordinal);
@@ -156,11 +155,11 @@ internal static class StepHostFold
     private static HostProgress MergeRollbackProgress(ImmutableSortedDictionary<string, HostProgress> hosts, HostProgress reported)
     {
         var before = hosts.GetValueOrDefault(reported.Host) ?? new HostProgress { Host = reported.Host };
-        var explainsFailure = before.State == StepState.Failed && before.Detail?.StartsWith(RollbackFailedPrefix, StringComparison.Ordinal) == false;
+        var explainsFailure = before is { State: StepState.Failed, RollbackFailed: false };
         return reported.State switch
         {
-            StepState.Succeeded => before with { State = StepState.RolledBack, Detail = explainsFailure ? before.Detail : null },
-            StepState.Failed => before with { Detail = $"{RollbackFailedPrefix} {reported.Detail ?? "see its output"}" },
+            StepState.Succeeded => before with { State = StepState.RolledBack, RollbackFailed = false, Detail = explainsFailure ? before.Detail : null },
+            StepState.Failed => before with { RollbackFailed = true, Detail = $"{PhraseFallback.RollbackFailed} {reported.Detail ?? "see its output"}" },
             _ => before,
         };
     }

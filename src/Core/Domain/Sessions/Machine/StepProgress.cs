@@ -102,6 +102,9 @@ internal sealed record StepProgress
     /// <summary>Whether the last result said that its attempt changed nothing.</summary>
     public bool WasReportedUnchanged { get; init; }
 
+    /// <summary>For an automatic preview, whether it shows every change. Null if the worker did not say.</summary>
+    public bool? IsPreviewComplete { get; init; }
+
     /// <summary>Whether the step failed and no attempt left a change. The hosts' results prove this even if the step's result was lost.</summary>
     public bool IsUnchanged => State == StepState.Failed && !ActedBefore && (WasReportedUnchanged || StepHostFold.AreAllUnchanged(Hosts));
 

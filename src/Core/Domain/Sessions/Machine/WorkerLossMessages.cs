@@ -19,10 +19,6 @@ internal static class WorkerLossMessages
         _ => "later reported failure",
     };
 
-    /// <summary>Returns whether the detail is the given message, optionally followed by a semicolon and more text.</summary>
-    internal static bool StartsWithMessage(string? detail, string message) =>
-        detail == message || detail?.StartsWith(message + "; ", StringComparison.Ordinal) == true;
-
     internal static string FormatUnknownStepOutcome(int number) => $"what became of step {number} is unknown";
 
     internal static string FormatUnknownRollbackOutcome(int number) => $"what became of the rollback of step {number} is unknown";

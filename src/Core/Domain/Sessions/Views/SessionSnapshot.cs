@@ -129,7 +129,7 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
     /// <summary>Builds a step's view. If the step has more than <paramref name="maxHosts"/> hosts, failed and running hosts take priority.</summary>
     private StepView BuildStepView(int number, int maxHosts)
     {
-        var view = SessionViewBuilder.BuildStepView(session.Plan.Steps[number - 1], session.Steps[number - 1]);
+        var view = SessionViewBuilder.BuildStepView(session, number);
         if (view.Hosts.IsDefault || view.Hosts.Length <= maxHosts) return view;
         var hostLocks = view.Hosts.Select(h => TargetLockNames.ForHost(h.Host)).ToHashSet(StringComparer.Ordinal);
         return view with

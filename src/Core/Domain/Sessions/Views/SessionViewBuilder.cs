@@ -1,6 +1,7 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
@@ -21,6 +22,8 @@ internal static class SessionViewBuilder
     public static SessionView BuildViewWithoutSteps(Session session)
     {
         var plan = session.Plan;
+        var waitsForLock = session.TargetsWaitSince is not null
+            && session is { State: SessionState.Queued } or { State: SessionState.Executing, IsLockHeldByOther: true };
         var placement = session.Placement.HasWorker ? session.Placement : session.Former?.Placement;
         return new()
         {
@@ -51,7 +54,8 @@ internal static class SessionViewBuilder
             CompletedAt = session.CompletedAt,
             Steps = [],
             Title = plan.Title,
-            Detail = (session.State == SessionState.Executing ? LockWaitDetail.FromReason(session.TargetsWaitFor) : null) ?? session.Detail,
+            Detail = waitsForLock && session.State == SessionState.Executing ? PhraseFallback.LockWait + session.TargetsWaitFor : session.Detail,
+            WaitsForLock = waitsForLock,
             BreakGlass = session.BreakGlass,
             Origin = session.Origin,
             Inputs = session.Inputs,
@@ -98,13 +102,15 @@ internal static class SessionViewBuilder
     private static ImmutableArray<StepView> BuildStepViews(Session session)
     {
         var views = ImmutableArray.CreateBuilder<StepView>(session.Steps.Length);
-        for (var index = 0; index < session.Steps.Length; index++) views.Add(BuildStepView(session.Plan.Steps[index], session.Steps[index]));
+        for (var index = 0; index < session.Steps.Length; index++) views.Add(BuildStepView(session, index + 1));
         return views.MoveToImmutable();
     }
 
-    public static StepView BuildStepView(PlannedStep planned, StepProgress step)
+    public static StepView BuildStepView(Session session, int number)
     {
-        var view = StepViewBuilder.BuildStepView(planned, SessionRowBuilder.BuildStepRow(step));
+        var planned = session.Plan.Steps[number - 1];
+        var step = session.Steps[number - 1];
+        var view = StepViewBuilder.BuildStepView(planned, SessionRowBuilder.BuildStepRow(step), RunChangeAnalyzer.GetPreviewCoverage(session, planned));
         return view with
         {
             Detail = step.Detail,

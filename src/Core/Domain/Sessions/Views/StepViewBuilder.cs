@@ -1,8 +1,10 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
@@ -12,7 +14,7 @@ public static class StepViewBuilder
     /// <summary>
     /// Builds a step view from the planned step and its row. Rows contain no hosts, outputs or failure details, so the view omits them.
     /// </summary>
-    public static StepView BuildStepView(PlannedStep planned, StepRow row) => new()
+    public static StepView BuildStepView(PlannedStep planned, StepRow row, PreviewCoverage preview = PreviewCoverage.Unknown) => new()
     {
         StepNumber = planned.Number,
         StepId = planned.StepId,
@@ -54,6 +56,8 @@ public static class StepViewBuilder
         Connector = planned.Connector,
         Rollout = RepeatedStepMerger.GetDisplayedRollout(planned),
         Files = planned.Files,
+        Effect = StepEffectAnalyzer.Describe(planned, preview),
+        IsPreview = PhraseFallback.IsPreviewStepName(planned.Name),
         Undo = planned.Undo,
         Database = planned.Database,
         Fields = PlannedStepFields.GetDisplayValues(planned),

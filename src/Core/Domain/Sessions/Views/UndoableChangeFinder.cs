@@ -23,7 +23,7 @@ internal static class UndoableChangeFinder
             .Select(group => CreatePart(session.Plan, group.First().Undo, [.. group.Select(target => target.Host).OfType<string>()]))
             .Select(part => part with { SkippedPreparations = SkippedPreparationFinder.Find(session, part) });
         var remaining = session.Plan.Steps.Where(step => session.Steps[step.Number - 1].MayHaveActed)
-            .Where(step => step is { Rollback.Automatic: false } or { Rollback: null, Irreversible: true } or { Rollback: null, Targets: not [] });
+            .Where(step => step is { Rollback.Automatic: false } or { Rollback: null, Irreversible: true } or { Rollback: null, Locks: not [] });
         return new(session.Plan.Title, [.. parts], [.. remaining.Where(step => !step.IsRepeatableCheck).Select(step => step.Number)]);
     }
 

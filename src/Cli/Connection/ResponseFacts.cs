@@ -1,0 +1,53 @@
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+using Models = Cavra.Actors.Client.Models;
+
+namespace Cavra.Actors.Cli.Connection;
+
+/// <summary>Reads facts from a response's fields, or from <see cref="PhraseFallback"/> if the server is too old to send them.</summary>
+internal static class ResponseFacts
+{
+    internal static StepEffect ReadEffect(this Models.PreviewStep step)
+    {
+        if (step.Effect is { Exists: true } effect)
+        {
+            return new(
+                Parse(effect.Action, EffectAction.Unknown),
+                Parse(effect.Reversal, Reversal.Unknown),
+                Parse(effect.Preview, PreviewCoverage.Unknown),
+                [.. effect.Users]);
+        }
+
+        bool? isAutomatic = step.Rollback.Exists ? step.Rollback.Automatic : null;
+        ImmutableArray<NamedValue> fields = [.. step.Fields.Select(field => new NamedValue(field.Name, field.Value))];
+        return PhraseFallback.InferEffect(step.ReadOnly, step.Irreversible, isAutomatic, fields);
+    }
+
+    internal static RefusalCause ReadCause(this Models.Problem problem)
+    {
+        if (problem.Cause is { Exists: true } cause)
+        {
+            return new(cause.Kind)
+            {
+                Names = [.. cause.Names],
+                Environments = [.. cause.Environments],
+                Suggestion = NullIfEmpty(cause.Suggestion),
+                Profile = NullIfEmpty(cause.Profile),
+                Reason = NullIfEmpty(cause.Reason),
+            };
+        }
+
+        var errors = problem.Errors.ToDictionary(error => error.Key, error => error.Value.ToText());
+        var message = string.Join('\n', [problem.Detail, .. problem.Rules.Select(rule => rule.Reason), .. errors.Values]);
+        return PhraseFallback.InferCause(problem.Code, message, errors);
+    }
+
+    internal static bool IsWaitingForLock(this Models.SessionView run) => run.WaitsForLock || PhraseFallback.IsLockWait(run.Detail);
+
+    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
+
+    // A newer server can send a value that this release does not know.
+    private static T Parse<T>(string name, T unknown)
+        where T : struct, Enum => WireNames<T>.TryParse(name, out var value) ? value : unknown;
+}

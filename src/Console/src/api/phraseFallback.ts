@@ -1,0 +1,31 @@
+// The console's part of `PhraseFallback`, and its only code that reads the server's sentences. It shortens and groups stored text for display.
+// Text that it does not recognize is shown whole. A label, a state or an action needs a field instead.
+
+/** Removes the exit code from a failure's detail, for views that already show it. */
+export const beyondExit = (detail: string | null | undefined): string | undefined =>
+  detail?.replace(/^(?:([\w.-]+: )exit code \d+, expected 0: |exit code \d+, expected 0(?:: )?)/, '$1').trim() || undefined
+
+export const removeHostCount = (detail: string | null | undefined): string | undefined =>
+  detail?.replace(/^failed on \d+ of \d+ hosts \([^)]*\)[^.]*\. /, '')
+
+export const removeCliHint = (detail: string): string => detail.replace(/ For details, run .*/, '')
+
+/** The sentences that follow the list of steps in the server's summary of a rollback, such as the result of a repeated check. */
+export const listRollbackNotes = ({ detail }: { detail: string | null }): string[] =>
+  (detail?.startsWith('rolled back ') ? detail.split('; ').slice(1) : [])
+    .filter((note) => note !== 'waiting for an operator')
+    .map((note) => `${note.charAt(0).toUpperCase()}${note.slice(1)}.`)
+
+/** The API's field errors have no subject, such as "is required". Adds one, so that the error reads as a sentence below its field. */
+export const completeProblem = (problem: string): string => (/^(is|must|cannot) /.test(problem) ? `This field ${problem}` : problem)
+
+/** Whether a preview's output counts rows. Approvals are bound to this text, so its wording is fixed. */
+export const countsRows = (output: string): boolean => /^(delete|update|insert|create) .+: [\d,]+ rows?$/m.test(output)
+
+export const isRunbookReference = (usedBy: string): boolean => usedBy.startsWith('runbook ')
+
+/** Splits the name of a step in a rolling update, `NAME (HOSTS)`. Both parts are empty for other names. */
+export function splitBatchName(name: string): { baseName: string; firstHost: string } {
+  const [, baseName = '', firstHost = ''] = /^(.*) \(([^\s,()]+)[^()]*\)$/.exec(name) ?? []
+  return { baseName, firstHost }
+}

@@ -1,0 +1,96 @@
+using System.Text.Json.Serialization;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Sessions;
+
+/// <summary>What a step does to its target. Whether it needs approval is a separate matter.</summary>
+/// <param name="Action">Whether the step is proven to only read, or is treated as a change.</param>
+/// <param name="Reversal">How a change can be reversed: exactly, in its state only, in part, by a written command, or not at all.</param>
+/// <param name="Preview">Whether the step's preview shows everything that it will change.</param>
+/// <param name="Users">The users that the command switches to, or else its configured logins. Empty for a step on the worker.</param>
+[GenerateSerializer, Alias("cavra.step-effect"), Immutable]
+public sealed record StepEffect(EffectAction Action, Reversal Reversal, PreviewCoverage Preview, ImmutableArray<string> Users)
+{
+    /// <summary>Returns the label that the CLI and notifications show. The console uses the same words.</summary>
+    public string ToLabel() => (Action, Reversal) switch
+    {
+        (EffectAction.Read, _) => "read-only",
+        (_, Reversal.Exact) => "can be undone",
+        (_, Reversal.State) => "state can be restored",
+        (_, Reversal.Partial) => "can be partly undone",
+        (_, Reversal.Command) => "can be rolled back",
+        (EffectAction.Change, Reversal.None) => "cannot be undone",
+        _ => "effect unknown",
+    };
+
+    /// <summary>Returns the label with the users, and a warning if the preview is incomplete.</summary>
+    public string ToSummary()
+    {
+        var users = Users.IsDefaultOrEmpty ? "" : $", runs as {RangeListFormatter.FormatNames(Users)}";
+        var warning = Preview == PreviewCoverage.Incomplete ? ", preview incomplete" : "";
+        return ToLabel() + users + warning;
+    }
+}
+
+/// <summary>Whether a step changes anything.</summary>
+[GenerateSerializer, Alias("cavra.effect-action")]
+[JsonConverter(typeof(SnakeCaseEnumConverter<EffectAction>))]
+public enum EffectAction
+{
+    /// <summary>The step is manual, or looks like a read but is not proven to be one.</summary>
+    Unknown,
+
+    /// <summary>The step is proven to change nothing.</summary>
+    Read,
+
+    /// <summary>The step can make changes.</summary>
+    Change,
+}
+
+/// <summary>How a step's changes can be reversed.</summary>
+[GenerateSerializer, Alias("cavra.reversal")]
+[JsonConverter(typeof(SnakeCaseEnumConverter<Reversal>))]
+public enum Reversal
+{
+    /// <summary>Cavra cannot tell.</summary>
+    Unknown,
+
+    /// <summary>The step only reads.</summary>
+    NotNeeded,
+
+    /// <summary>Cavra restores what it saved.</summary>
+    Exact,
+
+    /// <summary>Cavra restores the earlier state, but cannot take back an interruption.</summary>
+    State,
+
+    /// <summary>Cavra restores the listed files. Other effects remain.</summary>
+    Partial,
+
+    /// <summary>The author wrote a rollback.</summary>
+    Command,
+
+    /// <summary>The step has no rollback.</summary>
+    None,
+}
+
+/// <summary>How much of a step's changes its preview shows, from best to worst.</summary>
+[GenerateSerializer, Alias("cavra.preview-coverage")]
+[JsonConverter(typeof(SnakeCaseEnumConverter<PreviewCoverage>))]
+public enum PreviewCoverage
+{
+    /// <summary>The preview shows every change.</summary>
+    Complete,
+
+    /// <summary>The preview has not run yet.</summary>
+    Pending,
+
+    /// <summary>The author wrote the preview command, or its completeness was not recorded.</summary>
+    Unknown,
+
+    /// <summary>The preview could not determine every change.</summary>
+    Incomplete,
+
+    /// <summary>The step has no preview.</summary>
+    None,
+}

@@ -1,0 +1,98 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Wire;
+
+/// <summary>
+/// The only code that reads Cavra's own sentences. It recovers facts from stored runs and older servers, which lack the fields for them, and
+/// shortens messages for display. Text that it does not recognize is unknown, or is shown whole. New facts need a field instead.
+/// </summary>
+public static partial class PhraseFallback
+{
+    // Stored runs contain these phrases, so they cannot be reworded.
+    public const string LockWait = "waiting for locked targets: ";
+    public const string RollbackFailed = "its rollback failed:";
+    public const string OutputLimit = "output limit of ";
+    public const string UndecidedCondition = "so the requirement applies";
+    public const string RunbookReference = "runbook ";
+
+    private const string ExitCode = "exit code ";
+    private const int MatchTimeoutMs = 1000;
+
+    /// <summary>Returns the effect of a step in an approval request of any release.</summary>
+    public static StepEffect GetEffect(ApprovalStep step) =>
+        step.Effect ?? InferEffect(step.ReadOnly, step.Irreversible, step.Rollback?.Automatic, step.Fields.IsDefault ? [] : step.Fields);
+
+    /// <summary>Describes a step that has no <c>effect</c> field. It never concludes that a change can be undone exactly.</summary>
+    /// <param name="isRollbackAutomatic">Null if the step has no rollback.</param>
+    public static StepEffect InferEffect(bool isReadOnly, bool isIrreversible, bool? isRollbackAutomatic, ImmutableArray<NamedValue> fields)
+    {
+        var preview = fields.Any(field => field.Name == "preview") ? PreviewCoverage.Unknown : PreviewCoverage.None;
+        ImmutableArray<string> users = [.. fields.Where(field => field.Name == "become").Select(field => field.Value)];
+        var restores = fields.FirstOrDefault(field => field.Name == "restores")?.Value ?? "";
+        var (action, reversal) = isRollbackAutomatic switch
+        {
+            _ when isIrreversible => (EffectAction.Change, Reversal.None),
+            _ when isReadOnly => (EffectAction.Read, Reversal.NotNeeded),
+            null => (EffectAction.Unknown, Reversal.None),
+            false => (EffectAction.Change, Reversal.Command),
+            _ when Has(restores, "Only these are restored") => (EffectAction.Change, Reversal.Partial),
+            _ when Has(restores, "the state of the service ") => (EffectAction.Change, Reversal.State),
+            _ => (EffectAction.Change, Reversal.Unknown),
+        };
+        return new(action, reversal, preview, users);
+    }
+
+    /// <summary>Adds the fields that earlier workers put only in the title of a table of changed rows.</summary>
+    public static SqlResultTable AddRowChange(SqlResultTable table)
+    {
+        if (table is not { Title: { } title, Change: null, IsSummary: false })
+            return table;
+        if (RowTitleRegex().Match(title) is not { Success: true, Groups: var parts })
+            return table with { IsSummary = title == "Changed rows" };
+        var count = int.Parse(parts["count"].Value, CultureInfo.InvariantCulture);
+        return table with { Change = new(parts["table"].Value, parts["action"].Value, count, parts["others"].Success) };
+    }
+
+    /// <summary>Runbooks cannot use the prefix, which stored plans and their digests contain.</summary>
+    public static bool IsPreviewStepName(string name) => name.StartsWith(PlannedPreview.StepNamePrefix, StringComparison.Ordinal);
+
+    public static bool IsLockWait(string runDetail) => runDetail.StartsWith(LockWait, StringComparison.Ordinal);
+
+    public static bool NamesLockHolder(string? decisionDetail) => Has(decisionDetail ?? "", " is locked by run ");
+
+    public static bool IsOutputLimitNotice(string text) => Has(text, OutputLimit);
+
+    public static bool IsWarningAboutStep(string warning, string name) => warning.StartsWith($"step '{name}'", StringComparison.Ordinal);
+
+    /// <summary>Returns whether an entry of <c>used_by</c> is a runbook, and not a schedule or webhook.</summary>
+    public static bool IsRunbookReference(string usedBy) => usedBy.StartsWith(RunbookReference, StringComparison.Ordinal);
+
+    /// <summary>Returns whether a stored detail is the given message, optionally followed by a semicolon and more text.</summary>
+    public static bool StartsWithMessage(string? detail, string message) =>
+        detail == message || detail?.StartsWith(message + "; ", StringComparison.Ordinal) == true;
+
+    public static bool MentionsExitCode(string detail) => Has(detail, ExitCode);
+
+    /// <summary>Removes the exit code from the start of a failure's detail, for views that already show it.</summary>
+    public static string RemoveExitCode(string detail)
+    {
+        if (!detail.StartsWith(ExitCode, StringComparison.Ordinal))
+            return detail;
+        return detail.Split(": ", 2) is [_, var rest] ? rest : "";
+    }
+
+    /// <summary>Removes a condition's error, which can name the values that it read, from a requirement's reason.</summary>
+    public static string RemoveConditionError(string reason) =>
+        reason.Split(UndecidedCondition + ": ", 2) is [var start, _] ? $"{start}{UndecidedCondition}." : reason;
+
+    private static bool Has(string text, string phrase) => text.Contains(phrase, StringComparison.Ordinal);
+
+    [GeneratedRegex(
+        @"^(?<table>.*): (?<count>[0-9]{1,9}) (?<action>delete|update|insert)e?d(?<others> by others since)?\z",
+        RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        MatchTimeoutMs)]
+    private static partial Regex RowTitleRegex();
+}

@@ -1,0 +1,117 @@
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Sessions;
+using static Cavra.Actors.Policy.FleetPlanFixture;
+
+namespace Cavra.Actors.Policy.Tests.Plans;
+
+public sealed class StepEffectTests
+{
+    private const string Freeze = "when: environment == 'dev', deny: Frozen";
+    private const string Read = "command: sudo tail /var/log/a";
+
+    [Theory]
+    [InlineData("command: tail /var/log/a", "deploy")]
+    [InlineData("command: tail /var/log/a, become: root", "root")]
+    [InlineData("command: sudo tail -f /var/log/a", "root")]
+    [InlineData("command: doas -u www ss -ltnp", "www")]
+    [InlineData("command: sudo journalctl -u web | grep -c error", "root")]
+    [InlineData("command: sudo LC_ALL=C ls /root", "root")]
+    [InlineData("command: sudo nginx -t", "root")]
+    public void ProvenRead_AsAnyUser_TakesNoLockAndPassesAFreeze(string fields, string user)
+    {
+        var step = Plan(fields, Freeze);
+
+        (Describe(step).Action, Describe(step).Reversal).ShouldBe((EffectAction.Read, Reversal.NotNeeded));
+        Describe(step).Users.ShouldBe([user]);
+        step.Locks.ShouldBeEmpty();
+        step.Decision.Verdict.ShouldBe(user == "deploy" ? Verdict.Allow : Verdict.RequireApproval);
+    }
+
+    [Theory]
+    [InlineData("command: sudo touch /a")]
+    [InlineData("command: sudo cat /a >/b")]
+    [InlineData("command: sudo cat /a | sudo tee /b")]
+    [InlineData("command: sudo LD_PRELOAD=/a cat /b")]
+    [InlineData("command: sudo LESSOPEN=/a cat /b")]
+    [InlineData("command: sudo -u postgres psql -c 'select 1'")]
+    [InlineData("command: sudo -i cat /a")]
+    [InlineData("command: sudo /tmp/cat /a")]
+    [InlineData("command: sudo journalctl --vacuum-time=1d")]
+    [InlineData("command: sudo find /a -delete")]
+    [InlineData("command: sudo sort $(cat /a)")]
+    [InlineData("command: sudo nginx -t -c /a")]
+    [InlineData(Read + ", rollback: {command: sudo touch /a}")]
+    [InlineData(Read + ", irreversible: true")]
+    public void PossibleChange_UnderSudo_LocksAndIsFrozen(string fields)
+    {
+        var step = Plan(fields, Freeze);
+
+        Describe(step).Action.ShouldNotBe(EffectAction.Read);
+        step.Locks.ShouldBe(["host:web-1"]);
+        step.Decision.Verdict.ShouldBe(Verdict.Deny);
+    }
+
+    [Theory]
+    [InlineData("when: now.year > 2000 && profile == 'dev-flex', deny: Frozen", false)]
+    [InlineData(Freeze + ", reads: true", true)]
+    [InlineData("when: environment == 'dev', approval: 1 of dba", true)]
+    [InlineData("when: environment == 'dev' && requester.name == 'ann', deny: Not you", true)]
+    [InlineData("when: step.as == 'root', deny: No root", true)]
+    [InlineData("when: step.changes, deny: Frozen", true)]
+    [InlineData("when: size(hosts) > 0, deny: No hosts", true)]
+    public void ReadAsRoot_Requirement_AppliesUnlessItIsAFreeze(string requirement, bool applies) =>
+        Plan(Read, requirement).Decision.Rules.Any(rule => rule.Id == "requirement.r").ShouldBe(applies);
+
+    [Fact]
+    public void ReadAsRoot_WithDeclaredTarget_LocksOnlyThatButPolicySeesTheHost()
+    {
+        var step = Plan(Read + ", targets: [audit]");
+
+        step.Locks.ShouldBe(["audit"]);
+        PolicyQuestion.ForStep(step, EnvironmentProfile.DevFlex).Targets.ShouldBe(["audit", "host:web-1"]);
+    }
+
+    [Theory]
+    [InlineData("command", true)]
+    [InlineData("rb-test", false)]
+    public void QueryUnderSudo_Planned_IsRestrictedAndUnlockedOnlyAdHoc(string runbookId, bool isRead)
+    {
+        var request = CreateRequest("", "  - {hosts: web-1, command: sudo -u postgres psql -c 'select 1'}");
+
+        var step = CompileWithRequirements(request with { Runbook = request.Runbook with { RunbookId = runbookId } }).Plan!.Steps[0];
+
+        (step.EnforceReadOnly, step.Locks.IsEmpty).ShouldBe((isRead, isRead));
+    }
+
+    [Theory]
+    [InlineData("command: touch /etc/a, rollback: auto", Reversal.Exact)]
+    [InlineData("command: systemctl restart web, rollback: auto", Reversal.State)]
+    [InlineData("command: migrate, files: [/etc/a], rollback: auto", Reversal.Partial)]
+    [InlineData("command: touch /etc/a, rollback: {command: rm /etc/a}", Reversal.Command)]
+    [InlineData("command: touch /etc/a", Reversal.None)]
+    public void Change_OnHost_SaysHowItIsReversed(string fields, Reversal expected)
+    {
+        var effect = Describe(Plan(fields));
+
+        (effect.Action, effect.Reversal).ShouldBe((EffectAction.Change, expected));
+    }
+
+    [Theory]
+    [InlineData("kubectl rollout -n shop restart deploy/web", Reversal.State)]
+    [InlineData("kubectl annotate deploy/web 'note=rollout restart'", Reversal.Exact)]
+    public void Change_InCluster_SaysHowItIsReversed(string command, Reversal expected) =>
+        Describe(KubePlanFixture.PlanStep(command, "cluster: eu, rollback: auto")).Reversal.ShouldBe(expected);
+
+    [Fact]
+    public void ReadAsRoot_StoredWithoutProof_IsUnknown() =>
+        Describe(Plan(Read) with { IsProvenReadOnly = false }).Action.ShouldBe(EffectAction.Unknown);
+
+    private static StepEffect Describe(PlannedStep step) => StepEffectAnalyzer.Describe(step, PreviewCoverage.Pending);
+
+    private static PlannedStep Plan(string fields, string? requirement = null)
+    {
+        var policy = requirement is null ? "" : $"requirements: [{{id: r, {requirement}}}]";
+        return CompileWithRequirements(CreateRequest(policy, $"  - {{name: S, hosts: web-1, {fields}}}")).Plan!.Steps.ShouldHaveSingleItem();
+    }
+}
