@@ -35,7 +35,7 @@ internal sealed partial class AssignmentManager
         var earlier = _assignments.Values.FirstOrDefault(h =>
             h.Frame.SessionId == frame.SessionId
             && h.Frame.AssignmentId != frame.AssignmentId
-            && h.Current is null
+            && h.Current is null or { IsReported: true }
             && (h.ShouldRetainFiles || h.IsRecovered)
         );
         if (earlier is not null)

@@ -13,11 +13,15 @@ internal sealed partial class WorkFolderManager
     private const int MaxRetainedFolders = 256;
     private static readonly TimeSpan RetainedFolderLifetime = TimeSpan.FromDays(1);
 
+    // An assignment's release and its successor can both retain it, and the slower one would delete what the other has just moved.
+    private readonly Lock _retainLock = new();
+
     /// <summary>Retains the work folder of a finished assignment, if it has one, for the session's next assignment.</summary>
     internal void RetainFolder(AssignFrame assignment)
     {
         try
         {
+            using var scope = _retainLock.EnterScope();
             if (Directory.Exists(GetWorkFolderPath(assignment.AssignmentId)))
             {
                 var retainedPath = GetRetainedFolderPath(assignment);
