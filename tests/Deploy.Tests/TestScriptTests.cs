@@ -89,6 +89,22 @@ public sealed class TestScriptTests : IDisposable
         Calls.Select(call => call.Split(' ')[^1]).ShouldBe(["Tier!=Slow|Tier=Fast", "Tier=Slow&Tier!=Fast"]);
     }
 
+    [Theory]
+    [InlineData("--changed", "all", "Tier!=Slow|Tier=Fast Tier=Slow&Tier!=Fast")]
+    [InlineData("--changed", "none", "Tier!=Slow|Tier=Fast")]
+    [InlineData("--changed", "Name~A|Name~B", "Tier!=Slow|Tier=Fast Tier=Slow&Tier!=Fast&(Name~A|Name~B)")]
+    [InlineData("--changed=topic --slow", "Name~", "Tier=Slow&Tier!=Fast&(Name~topic)")]
+    public async Task TestScript_ChangedOption_NarrowsOnlyTheSlowTier(string arguments, string selection, string filters)
+    {
+        var scripts = Directory.CreateDirectory(Path.Combine(_home, ".ci")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(scripts, "changed.py"), $"import sys; print('{selection}' + sys.argv[1])");
+
+        var (code, output) = await RunTestScriptAsync(arguments, "report Passed");
+
+        code.ShouldBe(0, output);
+        Calls.Select(call => call.Split(' ')[^1]).ShouldBe(filters.Split(' '));
+    }
+
     [Fact]
     public async Task TestScript_UnknownOption_ExitsWithUsageError()
     {
