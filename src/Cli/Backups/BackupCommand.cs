@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.IO.Compression;
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Cli.Backups;
 
@@ -82,7 +83,7 @@ internal static class BackupCommand
 
     private static async Task WriteBackupAsync(CliContext context, BackupLocations locations, string path, Action<string> warn)
     {
-        var runner = new ProgramRunner(context.CancellationToken);
+        var runner = AdminPrograms.CreateRunner(context.CancellationToken);
         var work = $"{path}.{Guid.NewGuid():N}.partial";
         if (!Directory.Exists(Path.GetDirectoryName(path)))
             throw CliFailureException.WithCode("backup_path_invalid", $"{Path.GetDirectoryName(path)} does not exist. Create it first.");

@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Cli.Backups;
 

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Cli.Backups;
 

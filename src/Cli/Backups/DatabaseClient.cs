@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Cavra.Actors.Cli.Processes;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Cli.Backups;
 

@@ -52,7 +52,7 @@ internal sealed class DatabaseRestorer(DatabaseClient owner, DatabaseClient admi
         if (IsLoadedInPlace)
         {
             await owner.LoadAsync(dump);
-            await SkipUsedRunIdsAsync(owner with { Runner = ProgramRunner.Uninterruptible }, now - manifest.CreatedAt);
+            await SkipUsedRunIdsAsync(owner with { Runner = AdminPrograms.Uninterruptible }, now - manifest.CreatedAt);
             commitFiles();
             return null;
         }
@@ -60,7 +60,7 @@ internal sealed class DatabaseRestorer(DatabaseClient owner, DatabaseClient admi
         var staged = $"{NamePrefix}_restore_{BackupLocations.FormatStamp(now)}";
         var previous = $"{NamePrefix}_before_{BackupLocations.FormatStamp(now)}";
         await admin.QueryAsync($"CREATE DATABASE {QuoteName(staged)} OWNER {QuoteName(owner.User)} TEMPLATE template0 ENCODING 'UTF8'");
-        var cleanup = admin with { Runner = ProgramRunner.Uninterruptible };
+        var cleanup = admin with { Runner = AdminPrograms.Uninterruptible };
         try
         {
             await owner.WithDatabase(staged).LoadAsync(dump);

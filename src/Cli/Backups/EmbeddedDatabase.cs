@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Processes;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Cli.Backups;
 
@@ -39,7 +40,7 @@ internal sealed class EmbeddedDatabase(DatabaseClient client, Func<Task>? stop) 
         await File.WriteAllTextAsync(Path.Combine(socket, "hba"), "local all all trust\n");
         var database = new EmbeddedDatabase(CreateClient(runner, socket), async () =>
         {
-            await ProgramRunner.Uninterruptible.RunAsync([.. control, "-m", "fast", "stop"]);
+            await AdminPrograms.Uninterruptible.RunAsync([.. control, "-m", "fast", "stop"]);
             Directory.Delete(socket, recursive: true);
         });
         try

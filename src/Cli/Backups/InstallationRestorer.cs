@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Processes;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Backups;
@@ -11,7 +12,7 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
 {
     private const string ExternalDatabaseRoot = "/var/lib/cavra-actors";
 
-    private readonly ProgramRunner _runner = new(context.CancellationToken);
+    private readonly ProgramRunner _runner = AdminPrograms.CreateRunner(context.CancellationToken);
     private readonly CliOutputPrinter _printer = new(context, isJson: false);
     private readonly DateTimeOffset _now = context.Time.GetUtcNow();
     private readonly ServerSettingsFiles _saved = ServerSettingsFiles.Read(name => backup.ReadTextOrNull(BackupManifest.SettingsPrefix + name));
@@ -157,7 +158,7 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
         {
             UndoFiles();
             if (Directory.Exists(_externalHome)) Directory.Delete(_externalHome, recursive: true);
-            foreach (var unit in units) await ProgramRunner.Uninterruptible.RunAsync(["systemctl", "start", unit]);
+            foreach (var unit in units) await AdminPrograms.Uninterruptible.RunAsync(["systemctl", "start", unit]);
             throw;
         }
 

@@ -33,7 +33,7 @@ internal static class RestoreCommand
 
     private static async Task StartServicesAsync(CliOutputPrinter printer, BackupManifest manifest, BackupLocations locations, bool shouldStart)
     {
-        var runner = ProgramRunner.Uninterruptible;
+        var runner = AdminPrograms.Uninterruptible;
         var units = manifest.Units.Length > 0 ? manifest.Units : ["cavra-host.service"];
         var command = "systemctl enable --now " + string.Join(' ', units);
         // A newer server would migrate the database immediately, which would undo a downgrade.

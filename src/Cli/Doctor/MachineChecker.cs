@@ -38,7 +38,7 @@ internal static class MachineChecker
             return [new(WorkerReport.SandboxCheck, DiagnosticStatus.Skipped, "the worker program is not installed")];
         }
 
-        var runner = new ProgramRunner(cancellationToken, ProgramTimeout) { WorkingDirectory = context.CurrentDirectory };
+        var runner = AdminPrograms.CreateRunner(cancellationToken, ProgramTimeout) with { WorkingDirectory = context.CurrentDirectory };
         var variables = new Dictionary<string, string?>(StringComparer.Ordinal)
         {
             ["CAVRA_SANDBOX__MAC"] = context.GetVariable("CAVRA_SANDBOX__MAC") ?? "available",

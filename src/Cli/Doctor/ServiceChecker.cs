@@ -24,7 +24,7 @@ internal sealed class ServiceChecker(CliContext context, string root = "/")
     {
         if (!Directory.Exists(Path.Combine(root, "run/systemd/system"))) return [];
         // The pattern matches only loaded units, so stopped workers are found through their folders.
-        var result = await new ProgramRunner(cancellationToken, MachineChecker.ProgramTimeout).RunAsync(
+        var result = await AdminPrograms.CreateRunner(cancellationToken, MachineChecker.ProgramTimeout).RunAsync(
         [
             "systemctl", "show", "--property=Id,ActiveState,SubState,UnitFileState,MainPID", "--", HostUnit, WorkerUnitPrefix + "*",
             .. ListEntries("etc/cavra/workers", "*").Where(folder => !IsUnfinishedJoin(folder))

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cavra.Actors.Cli.Processes;
 
 namespace Cavra.Actors.Cli.Setup;
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Cli.Setup;
 
@@ -12,5 +13,5 @@ internal static class SetupContextExtensions
     /// <summary>Prints a line of progress. Standard output is kept for the join token.</summary>
     internal static void Report(this CliContext context, string line) => context.Error.WriteLine(TerminalTextEscaper.EscapeLine(line));
 
-    internal static ProgramRunner CreateRunner(this CliContext context) => new(context.CancellationToken, ProgramTimeout);
+    internal static ProgramRunner CreateRunner(this CliContext context) => AdminPrograms.CreateRunner(context.CancellationToken, ProgramTimeout);
 }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Cli.Setup;
 

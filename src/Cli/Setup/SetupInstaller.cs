@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Processes;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Cli.Setup;
 
@@ -195,7 +196,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         string[] login = ["login", server, .. CaArguments];
         context.Report("");
         context.Report($"Logging {user} in. To skip this step, pass --no-login.");
-        var (code, output, _) = await Runner.RunAsync([.. cavra, .. login], variables: variables, showsErrors: true);
+        var (code, output, _) = await (Runner with { ShouldShowErrors = true }).RunAsync([.. cavra, .. login], variables: variables);
         foreach (var line in output.Split('\n', StringSplitOptions.RemoveEmptyEntries)) context.Report(line);
         if (code != ExitCodes.Ok)
         {

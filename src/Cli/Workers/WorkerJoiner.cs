@@ -106,7 +106,8 @@ internal static class WorkerJoiner
     private static async Task RunSystemctlAsync(string verb, string name, CancellationToken cancellationToken)
     {
         var unit = $"cavra-worker@{name}.service";
-        if (await new ProgramRunner(cancellationToken, SystemctlTimeout).RunAsync(["systemctl", verb, unit]) is { ExitCode: not 0 } failed)
+        var runner = AdminPrograms.CreateRunner(cancellationToken, SystemctlTimeout);
+        if (await runner.RunAsync(["systemctl", verb, unit]) is { ExitCode: not 0 } failed)
             throw CliFailureException.WithCode(
                 "program_failed", $"`systemctl {verb} {unit}` failed: {failed.Error.TrimEnd('.')}. Fix this and join again with the same token.");
     }

@@ -36,7 +36,7 @@ internal static class WorkerMachineValidator
                 variables[name] = settings[name];
         }
 
-        var result = await new ProgramRunner(cancellationToken, MachineChecker.ProgramTimeout).RunAsync(
+        var result = await AdminPrograms.CreateRunner(cancellationToken, MachineChecker.ProgramTimeout).RunAsync(
             [WorkerJoiner.WorkerProgram, WorkerReport.ModeArgument, "--environments", grant.Environments], variables: variables);
         CheckReport(WorkerReport.Parse(result.Output));
     }

@@ -11,7 +11,7 @@ internal sealed class CommitSignatureVerifier(string homeDirectory, string signe
 
     /// <summary>Verifies the commit's signature.</summary>
     /// <exception cref="SourceException">No trusted signer signed the commit.</exception>
-    public async Task VerifySignatureAsync(GitProcessRunner git, RepositoryCommit commit, CancellationToken cancellationToken)
+    public async Task VerifySignatureAsync(GitClient git, RepositoryCommit commit, CancellationToken cancellationToken)
     {
         var signersFile = Path.Combine(homeDirectory, "signers");
         await File.WriteAllTextAsync(signersFile, signers.ReplaceLineEndings("\n") + "\n", cancellationToken);

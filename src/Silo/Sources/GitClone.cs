@@ -7,7 +7,7 @@ namespace Cavra.Actors.Silo.Sources;
 /// A cached bare clone of one revision. It is shallow and fetches file contents on demand, unless the server does not support that.
 /// </summary>
 /// <param name="directory">The absolute path of the clone.</param>
-internal sealed class GitClone(GitProcessRunner git, GitRemoteAccess access, string directory, SourceRevision revision)
+internal sealed class GitClone(GitClient git, GitRemoteAccess access, string directory, SourceRevision revision)
 {
     private const string TipRef = "refs/cavra/tip";
     private const string BlobFilter = "--filter=blob:none";

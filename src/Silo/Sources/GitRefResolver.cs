@@ -12,7 +12,7 @@ internal static class GitRefResolver
     /// <summary>Resolves the source's ref. The returned access has the URL at which the repository responded.</summary>
     /// <exception cref="SourceException">The repository is unreachable, or the ref is missing or ambiguous.</exception>
     public static async Task<(GitRemoteAccess Access, SourceRevision Revision)> ResolveAsync(
-        RunbookSource source, GitProcessRunner git, GitRemoteAccess access, CancellationToken cancellationToken)
+        RunbookSource source, GitClient git, GitRemoteAccess access, CancellationToken cancellationToken)
     {
         var name = source.Ref;
         string[] candidates = name == "HEAD" || name.StartsWith("refs/", StringComparison.Ordinal)
@@ -45,7 +45,7 @@ internal static class GitRefResolver
     /// </summary>
     /// <exception cref="SourceException">The repository is unreachable.</exception>
     public static async Task<(GitRemoteAccess Access, Dictionary<string, string> CommitsByRef)> ListRefsAsync(
-        GitProcessRunner git, GitRemoteAccess access, string[] refNames, CancellationToken cancellationToken)
+        GitClient git, GitRemoteAccess access, string[] refNames, CancellationToken cancellationToken)
     {
         try
         {

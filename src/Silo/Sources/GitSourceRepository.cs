@@ -34,7 +34,7 @@ internal sealed class GitSourceRepository(
     {
         var home = EnsureHomeDirectory(source);
         using var accessProvider = new GitRemoteAccessProvider(source, home, _guard, credentials, sealedValues);
-        var git = new GitProcessRunner(home);
+        var git = new GitClient(home);
         var (clone, revision, commit) = await FetchLatestCommitAsync(source, home, accessProvider, cancellationToken);
         if (source.Signers is { } signers) await new CommitSignatureVerifier(home, signers).VerifySignatureAsync(git, commit, cancellationToken);
         using var http = httpClients.CreateClient(nameof(LfsClient));
@@ -83,7 +83,7 @@ internal sealed class GitSourceRepository(
         RunbookSource source, string home, GitRemoteAccessProvider accessProvider, CancellationToken cancellationToken)
     {
         const int MaxAttempts = 3;
-        var git = new GitProcessRunner(home);
+        var git = new GitClient(home);
         var access = await accessProvider.GetAccessAsync(accessProvider.SourceAddress, cancellationToken);
         // A push can move the ref between listing and fetching it.
         for (var attempt = 0; attempt < MaxAttempts; attempt++)

@@ -121,7 +121,7 @@ internal sealed class LfsClient(HttpClient http, GitRemoteAccess access)
         return request;
     }
 
-    // Matches the credential helper in GitProcessRunner: the first line is either USER:TOKEN or TOKEN.
+    // Matches the credential helper in GitClient: the first line is either USER:TOKEN or TOKEN.
     private AuthenticationHeaderValue CreateBasicHeader(ReadOnlySpan<byte> secret)
     {
         var line = secret.IndexOf((byte)'\n') is >= 0 and var end ? secret[..end] : secret;

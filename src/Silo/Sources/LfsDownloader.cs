@@ -7,7 +7,7 @@ namespace Cavra.Actors.Silo.Sources;
 
 /// <summary>Replaces the Git LFS pointers of one commit with their content, which is cached between syncs.</summary>
 /// <param name="cacheDirectory">The directory that contains the verified objects.</param>
-internal sealed class LfsDownloader(HttpClient http, GitProcessRunner git, GitRemoteAccessProvider accessProvider, string cacheDirectory)
+internal sealed class LfsDownloader(HttpClient http, GitClient git, GitRemoteAccessProvider accessProvider, string cacheDirectory)
 {
     private const int MaxObjectsPerBatch = 100;
     private const long MaxTotalBytes = 1L << 30;

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Silo.Sources;
 
 /// <summary>Fetches the submodules of one commit into cached clones.</summary>
 /// <param name="cacheDirectory">The directory that contains the clones.</param>
-internal sealed class SubmoduleFetcher(GitProcessRunner git, GitRemoteAccessProvider accessProvider, string cacheDirectory)
+internal sealed class SubmoduleFetcher(GitClient git, GitRemoteAccessProvider accessProvider, string cacheDirectory)
 {
     private const int MaxSubmodules = 100;
     private const string PathSuffix = ".path";

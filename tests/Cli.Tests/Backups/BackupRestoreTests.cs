@@ -66,7 +66,7 @@ public sealed class BackupRestoreTests
         WriteSettings(cli, target);
         cli.WriteFile("data/keys/installation.key", "newer");
         var immutable = Path.Combine(cli.Folder, "etc/settings.json");
-        var runner = ProgramRunner.Uninterruptible;
+        var runner = AdminPrograms.Uninterruptible;
         Assert.SkipUnless((await runner.RunAsync(["chattr", "+i", immutable])).ExitCode == 0, "needs root and immutable files");
         try
         {

@@ -87,7 +87,7 @@ public sealed class SshHostFixture : IAsyncDisposable
         string[] addresses = [.. Enumerable.Range(FirstHostNumber + All.Count, count).Select(number => $"{network}{number}")];
         var namespaceArgument = "--net=" + GetNetworkNamespace(name);
         foreach (var address in addresses)
-            await SystemProgramRunner.RunAsync("nsenter", [namespaceArgument, "ip", "address", "add", address + "/24", "dev", "eth0"], CancellationToken.None);
+            await DemoPrograms.RunAsync("nsenter", [namespaceArgument, "ip", "address", "add", address + "/24", "dev", "eth0"], CancellationToken.None);
         return addresses;
     }
 

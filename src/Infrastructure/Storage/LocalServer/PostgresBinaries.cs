@@ -56,7 +56,7 @@ internal sealed record PostgresBinaries(string Directory, int MajorVersion)
     private static async Task<PostgresBinaries?> ProbeDirectoryAsync(string directory, CancellationToken cancellationToken)
     {
         if (!RequiredPrograms.All(p => File.Exists(System.IO.Path.Combine(directory, p)))) return null;
-        var version = await PostgresToolRunner.RunToolAsync(
+        var version = await PostgresTools.RunToolAsync(
             [System.IO.Path.Combine(directory, "pg_ctl"), "--version"], TimeSpan.FromSeconds(10), cancellationToken);
         return version.Succeeded && ParseMajorVersion(version.Output) is { } major ? new(directory, major) : null;
     }

@@ -51,18 +51,18 @@ internal sealed record PostgresOsUser(string UserName, int? UserId, int? GroupId
 
     /// <summary>Returns whether this user can enter <paramref name="directory"/>. Tests real access, so ACLs are taken into account.</summary>
     internal async Task<bool> CanEnterDirectoryAsync(string directory, CancellationToken cancellationToken)
-        => (await PostgresToolRunner.RunToolAsync(BuildCommandLine("test", "-x", directory), CommandTimeout, cancellationToken)).Succeeded;
+        => (await PostgresTools.RunToolAsync(BuildCommandLine("test", "-x", directory), CommandTimeout, cancellationToken)).Succeeded;
 
     /// <summary>Ensures that <paramref name="directory"/> exists, is owned by this user and is inaccessible to others.</summary>
     internal async Task EnsurePrivateDirectoryAsync(string directory, CancellationToken cancellationToken)
     {
         IReadOnlyList<string> ownerArguments = RequiresUserSwitch ? ["-o", $"{UserId}", "-g", $"{GroupId}"] : [];
-        var result = await PostgresToolRunner.RunToolAsync(
+        var result = await PostgresTools.RunToolAsync(
             ["install", "-d", "-m", "0700", .. ownerArguments, directory], CommandTimeout, cancellationToken);
         if (!result.Succeeded)
             throw new StorageStartException("data_directory_unusable", $"Cannot create {directory} for the user {UserName}: {result.Output}");
         // In a world-writable location, another user could have planted a symlink or their own directory. Verify the type, owner and mode.
-        var stat = await PostgresToolRunner.RunToolAsync(["stat", "-c", "%F|%U|%a", directory], CommandTimeout, cancellationToken);
+        var stat = await PostgresTools.RunToolAsync(["stat", "-c", "%F|%U|%a", directory], CommandTimeout, cancellationToken);
         if (stat.Output != $"directory|{UserName}|700")
             throw new StorageStartException(
                 "data_directory_unusable",

@@ -46,7 +46,7 @@ internal sealed class PostgresProcessController(
         await identity.EnsurePrivateDirectoryAsync(layout.SocketDirectory, cancellationToken);
         var seconds = ((int)options.StartTimeout.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         // pg_ctl starts PostgreSQL in its own process session, so a Ctrl-C sent to Cavra does not also stop the database.
-        var result = await PostgresToolRunner.RunToolAsync(
+        var result = await PostgresTools.RunToolAsync(
             identity.BuildCommandLine(
                 binaries.GetProgramPath("pg_ctl"), "start", "-w", "-t", seconds, "-s", "-D", layout.DataDirectory, "-l", layout.LogFile),
             options.StartTimeout + TimeSpan.FromSeconds(5), cancellationToken);
@@ -75,7 +75,7 @@ internal sealed class PostgresProcessController(
     private async Task ReloadConfigurationAsync(CancellationToken cancellationToken)
     {
         PostgresConfigWriter.WriteConfigFiles(layout, options, identity);
-        await PostgresToolRunner.RunToolAsync(
+        await PostgresTools.RunToolAsync(
             identity.BuildCommandLine(binaries.GetProgramPath("pg_ctl"), "reload", "-s", "-D", layout.DataDirectory), TimeSpan.FromSeconds(10),
             cancellationToken);
     }
@@ -94,7 +94,7 @@ internal sealed class PostgresProcessController(
     private async Task<bool> TryStopServerAsync(string mode, TimeSpan timeout)
     {
         var seconds = ((int)timeout.TotalSeconds).ToString(CultureInfo.InvariantCulture);
-        var result = await PostgresToolRunner.RunToolAsync(
+        var result = await PostgresTools.RunToolAsync(
             identity.BuildCommandLine(binaries.GetProgramPath("pg_ctl"), "stop", "-w", "-s", "-m", mode, "-t", seconds, "-D", layout.DataDirectory),
             timeout + TimeSpan.FromSeconds(5));
         return result.Succeeded || PostmasterPidFile.ReadIfRunning(layout.DataDirectory) is null;
@@ -106,7 +106,7 @@ internal sealed class PostgresProcessController(
         // Initialize in a temporary directory and rename it, so that a partial cluster is never mistaken for a complete one.
         var tempDirectory = layout.DataDirectory + ".new";
         if (Directory.Exists(tempDirectory)) Directory.Delete(tempDirectory, recursive: true);
-        var result = await PostgresToolRunner.RunToolAsync(
+        var result = await PostgresTools.RunToolAsync(
             identity.BuildCommandLine(
                 binaries.GetProgramPath("initdb"), "-D", tempDirectory, "-U", PostgresConfigWriter.OwnerRole, "-E", "UTF8", "--locale=C.UTF-8",
                 "--data-checksums", "--auth-local=peer", "--auth-host=reject"),

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Cavra.Actors.Cli.Backups;
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Processes;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Demo.Database;
@@ -12,7 +13,7 @@ internal sealed record DemoDatabaseServer(string Folder, int Port)
 {
     private const string FolderPrefix = "cavra-demo-db-";
 
-    private static readonly ProgramRunner Runner = new(CancellationToken.None, TimeSpan.FromMinutes(2));
+    private static readonly ProgramRunner Runner = AdminPrograms.CreateRunner(CancellationToken.None, TimeSpan.FromMinutes(2));
 
     // PostgreSQL refuses to run as root.
     private static string? User => Environment.IsPrivilegedProcess ? "postgres" : null;

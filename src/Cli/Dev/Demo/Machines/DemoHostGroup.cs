@@ -32,7 +32,7 @@ internal sealed class DemoHostGroup(string folder)
     internal static void EnsurePrerequisites()
     {
         EnsureRunningAsRoot();
-        foreach (var program in RequiredPrograms) SystemProgramRunner.FindExecutable(program);
+        foreach (var program in RequiredPrograms) DemoPrograms.FindExecutable(program);
     }
 
     internal string GetRootDirectory(string name) => Path.Combine(folder, name);
@@ -47,7 +47,7 @@ internal sealed class DemoHostGroup(string folder)
         if (!File.Exists(KeyFile + ".pub"))
         {
             File.Delete(KeyFile);
-            await SystemProgramRunner.RunAsync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "cavra-demo", "-f", KeyFile], cancellationToken);
+            await DemoPrograms.RunAsync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "cavra-demo", "-f", KeyFile], cancellationToken);
         }
 
         _setups = setups;

@@ -128,5 +128,5 @@ internal sealed record DemoHostNetwork(int Number)
     }
 
     private static Task<string> RunIpCommandAsync(CancellationToken cancellationToken, params string[] arguments) =>
-        SystemProgramRunner.RunAsync("ip", arguments, cancellationToken);
+        DemoPrograms.RunAsync("ip", arguments, cancellationToken);
 }

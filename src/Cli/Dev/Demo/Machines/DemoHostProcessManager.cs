@@ -34,10 +34,10 @@ internal static class DemoHostProcessManager
         // Start the host in its own process session so that Ctrl-C in the terminal does not reach it.
         string[] arguments =
         [
-            "/bin/sh", "-c", "exec \"$@\" 2>\"$0\"", errorLog, SystemProgramRunner.FindExecutable("unshare"), .. UnshareOptions,
+            "/bin/sh", "-c", "exec \"$@\" 2>\"$0\"", errorLog, DemoPrograms.FindExecutable("unshare"), .. UnshareOptions,
             "/bin/sh", "-eu", bootScript, root, Path.GetFileName(root), address, stopOnExit ? "tied" : "free",
         ];
-        var startInfo = new ProcessStartInfo(SystemProgramRunner.FindExecutable("setsid"), arguments)
+        var startInfo = new ProcessStartInfo(DemoPrograms.FindExecutable("setsid"), arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

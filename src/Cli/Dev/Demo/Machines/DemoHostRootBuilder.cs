@@ -46,7 +46,7 @@ internal sealed class DemoHostRootBuilder(string root, DemoHostOptions setup)
     {
         var path = Path.Combine(root, HostKeyPath);
         File.Delete(path);
-        await SystemProgramRunner.RunAsync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "root@" + name, "-f", path], cancellationToken);
+        await DemoPrograms.RunAsync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "root@" + name, "-f", path], cancellationToken);
     }
 
     private async Task PopulateRootAsync(string clientKey, CancellationToken cancellationToken)
@@ -75,7 +75,7 @@ internal sealed class DemoHostRootBuilder(string root, DemoHostOptions setup)
     // Set permissions explicitly so that they do not depend on the caller's umask.
     private async Task SetPermissionsAsync(CancellationToken cancellationToken)
     {
-        await SystemProgramRunner.RunAsync("chmod", ["-R", "u+rwX,go+rX,go-w", root], cancellationToken);
+        await DemoPrograms.RunAsync("chmod", ["-R", "u+rwX,go+rX,go-w", root], cancellationToken);
         string[] secretPaths = ["etc/shadow", "etc/sudoers", "etc/doas.conf", HostKeyPath, "home/deploy/.ssh/authorized_keys"];
         foreach (var path in secretPaths.Where(p => File.Exists(GetFullPath(p))))
             File.SetUnixFileMode(GetFullPath(path), PrivateMode);
@@ -84,7 +84,7 @@ internal sealed class DemoHostRootBuilder(string root, DemoHostOptions setup)
             File.SetUnixFileMode(path, ExecutableMode);
         if (setup.ShellDelay > TimeSpan.Zero) File.SetUnixFileMode(GetFullPath(SlowShellPath.TrimStart('/')), ExecutableMode);
         foreach (var path in new[] { "tmp", "var/tmp" }) File.SetUnixFileMode(GetFullPath(path), TempDirectoryMode);
-        await SystemProgramRunner.RunAsync(
+        await DemoPrograms.RunAsync(
             "chown", ["-R", "-h", $"{DeployUserId}:{DeployUserId}", .. _deployOwnedPaths.Select(GetFullPath)], cancellationToken);
     }
 
@@ -108,7 +108,7 @@ internal sealed class DemoHostRootBuilder(string root, DemoHostOptions setup)
         {
             WriteFile(path, content + "\n");
             WriteFile("etc/pam.d/" + program, "auth required pam_unix.so\naccount required pam_unix.so\nsession required pam_permit.so\n");
-            var file = SystemProgramRunner.FindExecutable(program);
+            var file = DemoPrograms.FindExecutable(program);
             yield return $"{file} {file} none bind,ro,nodev\n";
         }
     }
@@ -116,7 +116,7 @@ internal sealed class DemoHostRootBuilder(string root, DemoHostOptions setup)
     private async Task WriteUserAccountsAsync(CancellationToken cancellationToken)
     {
         var password = setup.Password.Length == 0 ? "*"
-            : (await SystemProgramRunner.RunAsync("openssl", ["passwd", "-6", setup.Password], cancellationToken)).Trim();
+            : (await DemoPrograms.RunAsync("openssl", ["passwd", "-6", setup.Password], cancellationToken)).Trim();
         WriteFile("etc/hostname", setup.Name + "\n");
         WriteFile("etc/passwd", $"""
             root:x:0:0:root:/root:/bin/bash

@@ -1,7 +1,5 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using Cavra.Actors.Application.Sources;
-using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.Silo.Sources;
 
@@ -10,7 +8,7 @@ namespace Cavra.Actors.Silo.Sources;
 /// hooks, and uses only HTTPS and SSH.
 /// </summary>
 /// <param name="homeDirectory">A directory that is dedicated to this git process.</param>
-internal sealed class GitProcessRunner(string homeDirectory)
+internal sealed class GitClient(string homeDirectory)
 {
     private const int MaxOutputBytes = 16 << 20;
     private const int MaxStderrBytes = 4096;
@@ -63,116 +61,45 @@ internal sealed class GitProcessRunner(string homeDirectory)
         var script = access?.Secret is null ? AnonymousScript : access.Address.IsSsh ? SshKeyScript : TokenScript;
         string[] command = ["sh", "-c", script, "sh", .. program];
         if (script == SshKeyScript) command = ["ssh-agent", .. command];
-        var startInfo = new ProcessStartInfo(command[0], command[1..])
+        var runner = new ProgramRunner(cancellationToken, CommandTimeout)
         {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             WorkingDirectory = homeDirectory,
+            // Git inherits only the search path and this machine's CA certificate locations.
+            ShouldInherit = name => name is "PATH" or "SSL_CERT_FILE" or "SSL_CERT_DIR" or "GIT_SSL_CAINFO",
+            Variables = CreateVariables(access),
+            MaxOutputBytes = MaxOutputBytes,
+            MaxErrorBytes = MaxStderrBytes,
         };
-        SetEnvironment(startInfo, access);
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(CommandTimeout);
-        using var process = StartProcess(startInfo);
-        try
-        {
-            var stderrTask = ReadTruncatedAsync(process.StandardError.BaseStream, MaxStderrBytes, timeoutSource.Token);
-            await WriteSecretToStdinAsync(process, access?.Secret, timeoutSource.Token);
-            var output = await ReadOutputWithLimitAsync(process.StandardOutput.BaseStream, timeoutSource.Token);
-            await process.WaitForExitAsync(timeoutSource.Token);
-            return process.ExitCode == 0
-                ? output
-                : throw new SourceException("repository_unreachable", FormatGitError(await stderrTask, process.ExitCode));
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new SourceException("repository_unreachable", $"git timed out after {CommandTimeout.TotalMinutes:0} minutes.");
-        }
-        finally
-        {
-            if (!process.HasExited) process.Kill(entireProcessTree: true);
-        }
+        ReadOnlyMemory<byte>[] input = access?.Secret is { } secret ? [secret.Memory, "\n"u8.ToArray()] : [];
+        var result = await runner.RunWithBytesAsync(command, input);
+        if (!result.IsSuccess) throw CreateFailure(command[0], result);
+        return Encoding.UTF8.GetString(result.OutputBytes);
     }
 
-    private static Process StartProcess(ProcessStartInfo startInfo)
+    private Dictionary<string, string?> CreateVariables(GitRemoteAccess? access) => new(StringComparer.Ordinal)
     {
-        try
-        {
-            return Process.Start(startInfo)!;
-        }
-        catch (Win32Exception e)
-        {
-            throw new SourceException("git_missing", $"This server cannot run {startInfo.FileName}: {e.Message}. Install git and an OpenSSH client.");
-        }
-    }
-
-    private void SetEnvironment(ProcessStartInfo startInfo, GitRemoteAccess? access)
-    {
-        // Git inherits only the search path and this machine's CA certificate locations.
-        string[] inheritedNames = ["PATH", "SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"];
-        var inherited = inheritedNames.Select(name => (name, Value: startInfo.Environment.TryGetValue(name, out var value) ? value : null)).ToList();
-        startInfo.Environment.Clear();
-        foreach (var (name, value) in inherited)
-        {
-            if (value is not null) startInfo.Environment[name] = value;
-        }
-
-        startInfo.Environment["HOME"] = homeDirectory;
-        startInfo.Environment["GNUPGHOME"] = Path.Combine(homeDirectory, "gnupg");
-        startInfo.Environment["LC_ALL"] = "C";
-        startInfo.Environment["GIT_CONFIG_NOSYSTEM"] = "1";
-        startInfo.Environment["GIT_CONFIG_GLOBAL"] = "/dev/null";
-        startInfo.Environment["GIT_TERMINAL_PROMPT"] = "0";
-        startInfo.Environment["GIT_LITERAL_PATHSPECS"] = "1";
+        ["HOME"] = homeDirectory,
+        ["GNUPGHOME"] = Path.Combine(homeDirectory, "gnupg"),
+        ["LC_ALL"] = "C",
+        ["GIT_CONFIG_NOSYSTEM"] = "1",
+        ["GIT_CONFIG_GLOBAL"] = "/dev/null",
+        ["GIT_TERMINAL_PROMPT"] = "0",
+        ["GIT_LITERAL_PATHSPECS"] = "1",
         // The data directory may be inside another repository, whose configuration must not apply.
-        startInfo.Environment["GIT_CEILING_DIRECTORIES"] = Path.GetDirectoryName(homeDirectory);
+        ["GIT_CEILING_DIRECTORIES"] = Path.GetDirectoryName(homeDirectory),
         // A partial clone fetches missing objects on demand. Without checked access, it must not connect.
-        startInfo.Environment["GIT_ALLOW_PROTOCOL"] = access is null ? "none" : access.Address.IsSsh ? "ssh" : "https";
-        startInfo.Environment["CAVRA_GIT_USER"] = access?.TokenUser;
-        if (access?.SshCommand is { } ssh) startInfo.Environment["GIT_SSH_COMMAND"] = ssh;
-    }
+        ["GIT_ALLOW_PROTOCOL"] = access is null ? "none" : access.Address.IsSsh ? "ssh" : "https",
+        ["CAVRA_GIT_USER"] = access?.TokenUser,
+        ["GIT_SSH_COMMAND"] = access?.SshCommand,
+    };
 
-    private static async Task WriteSecretToStdinAsync(Process process, SecretBuffer? secret, CancellationToken cancellationToken)
+    private static SourceException CreateFailure(string program, ProgramResult result) => result.Outcome switch
     {
-        try
-        {
-            if (secret is not null)
-            {
-                await process.StandardInput.BaseStream.WriteAsync(secret.Memory, cancellationToken);
-                await process.StandardInput.BaseStream.WriteAsync("\n"u8.ToArray(), cancellationToken);
-            }
-
-            process.StandardInput.Close();
-        }
-        catch (IOException)
-        {
-            // The process exited before reading its input. Its error output explains why.
-        }
-    }
-
-    private static async Task<string> ReadOutputWithLimitAsync(Stream stream, CancellationToken cancellationToken)
-    {
-        using var bytes = new MemoryStream();
-        var buffer = new byte[16 * 1024];
-        while (await stream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
-        {
-            if (bytes.Length + count > MaxOutputBytes)
-                throw new SourceException("repository_too_large", "The repository has too many files. Specify a smaller folder.");
-            await bytes.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
-        }
-
-        return Encoding.UTF8.GetString(bytes.ToArray());
-    }
-
-    private static async Task<string> ReadTruncatedAsync(Stream stream, int maxBytes, CancellationToken cancellationToken)
-    {
-        using var bytes = new MemoryStream();
-        var buffer = new byte[4096];
-        while (await stream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
-            await bytes.WriteAsync(buffer.AsMemory(0, (int)Math.Min(count, maxBytes - bytes.Length)), cancellationToken);
-        return Encoding.UTF8.GetString(bytes.ToArray());
-    }
+        ProgramOutcome.NotStarted => new("git_missing", $"This server cannot run {program}: {result.Error}. Install git and an OpenSSH client."),
+        ProgramOutcome.TimedOut => new("repository_unreachable", $"git timed out after {CommandTimeout.TotalMinutes:0} minutes."),
+        ProgramOutcome.OutputTooLarge => new("repository_too_large", "The repository has too many files. Specify a smaller folder."),
+        _ => new("repository_unreachable", FormatGitError(result.Error, result.ExitCode)),
+    };
 
     private static string FormatGitError(string stderr, int exitCode)
     {
