@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
+using Cavra.Actors.Installation.Processes;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
@@ -29,7 +29,7 @@ internal sealed class SudoPermissionChecker(CliContext context, InventoryHost ho
                 string.Concat(host.HostKeys.Select(key => $"{host.Name} {key}\n")));
             var (output, error) = await RunScriptOverSshAsync(knownHostsFile, BuildCheckScript(rules));
             var results = output.Split('\n').Where(l => l.StartsWith("right ", StringComparison.Ordinal)).Select(l => l.Split(' ', 4)).ToList();
-            if (results.Count != rules.Count) return (null, error.Trim().Split('\n')[^1]);
+            if (results.Count != rules.Count) return (null, error.Split('\n')[^1]);
             return ([.. rules.Zip(results, (rule, result) => rule with
             {
                 ProgramPath = result[3].StartsWith('/') ? result[3] : null,
@@ -79,34 +79,10 @@ internal sealed class SudoPermissionChecker(CliContext context, InventoryHost ho
             .. ListInventoryOptions(),
             host.Name, "/bin/sh",
         ];
-        var startInfo = new ProcessStartInfo("ssh", arguments)
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
-        timeout.CancelAfter(SshTimeout);
-        using var process = Process.Start(startInfo)!;
-        try
-        {
-            var (output, error) = (process.StandardOutput.ReadToEndAsync(timeout.Token), process.StandardError.ReadToEndAsync(timeout.Token));
-            await process.StandardInput.WriteAsync(script);
-            process.StandardInput.Close();
-            return (await output, await error);
-        }
-        catch (IOException)
-        {
-            return ("", await process.StandardError.ReadToEndAsync(timeout.Token));
-        }
-        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
-        {
-            return ("", $"no response within {SshTimeout.TotalSeconds:0} s");
-        }
-        finally
-        {
-            if (!process.HasExited) process.Kill(entireProcessTree: true);
-        }
+        var result = await new ProgramRunner(context.CancellationToken, SshTimeout).RunAsync(["ssh", .. arguments], script);
+        if (result.Outcome == ProgramOutcome.NotStarted) throw new CliFailureException($"{result.Error}. Install the OpenSSH client.");
+        if (result.Outcome == ProgramOutcome.TimedOut) return ("", $"no response within {SshTimeout.TotalSeconds:0} s");
+        // The output is not trimmed, because the last field of a line is empty if the host lacks the program.
+        return (Encoding.UTF8.GetString(result.OutputBytes), result.Error);
     }
 }

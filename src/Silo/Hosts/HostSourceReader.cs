@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Net.Http.Headers;
 using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Installation.Processes;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Hosts;
@@ -29,13 +29,13 @@ internal sealed class HostSourceReader(HttpClient http)
                 ? await DownloadInventoryAsync(url, source.TokenFile, cancellationToken)
                 : await RunInventoryProgramAsync([.. source.Program!.Value], cancellationToken);
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
+        catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException)
         {
             throw new HostSourceException(e.Message);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new HostSourceException($"timed out after {FetchTimeout.TotalSeconds:0} s");
+            throw CreateTimeoutFailure();
         }
     }
 
@@ -53,46 +53,26 @@ internal sealed class HostSourceReader(HttpClient http)
 
     private static async Task<byte[]> RunInventoryProgramAsync(string[] program, CancellationToken cancellationToken)
     {
-        var startInfo = new ProcessStartInfo(program[0], program[1..])
+        var path = Environment.GetEnvironmentVariable("PATH") ?? "/usr/bin:/bin";
+        var runner = new ProgramRunner(cancellationToken, FetchTimeout)
         {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
+            ShouldInherit = _ => false,
+            Variables = new Dictionary<string, string?>(StringComparer.Ordinal) { ["PATH"] = path },
+            MaxOutputBytes = HostFile.MaxBytes,
+            MaxErrorBytes = MaxStderrBytes,
         };
-        var path = startInfo.Environment.TryGetValue("PATH", out var inheritedPath) ? inheritedPath : null;
-        startInfo.Environment.Clear();
-        startInfo.Environment["PATH"] = path ?? "/usr/bin:/bin";
-        using var process = Process.Start(startInfo)!;
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(FetchTimeout);
-        try
+        var result = await runner.RunAsync(program);
+        if (result.IsSuccess) return result.OutputBytes;
+        throw result.Outcome switch
         {
-            process.StandardInput.Close();
-            var stderrTask = ReadWithLimitAsync(process.StandardError.BaseStream, MaxStderrBytes, discardExcess: true, timeoutSource.Token);
-            var output = await ReadWithLimitAsync(process.StandardOutput.BaseStream, HostFile.MaxBytes, discardExcess: false, timeoutSource.Token);
-            await process.WaitForExitAsync(timeoutSource.Token);
-            if (process.ExitCode == 0) return output;
-            throw new HostSourceException($"the program exited with code {process.ExitCode}: {Encoding.UTF8.GetString(await stderrTask).Trim()}");
-        }
-        finally
-        {
-            if (!process.HasExited) process.Kill(entireProcessTree: true);
-        }
+            ProgramOutcome.NotStarted => new HostSourceException(result.Error),
+            ProgramOutcome.TimedOut => CreateTimeoutFailure(),
+            ProgramOutcome.OutputTooLarge => new HostSourceException($"the inventory is larger than {HostFile.MaxBytes} bytes"),
+            _ => new HostSourceException($"the program exited with code {result.ExitCode}: {result.Error}"),
+        };
     }
 
-    private static async Task<byte[]> ReadWithLimitAsync(Stream stream, int maxBytes, bool discardExcess, CancellationToken cancellationToken)
-    {
-        using var bytes = new MemoryStream();
-        var buffer = new byte[16 * 1024];
-        while (await stream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
-        {
-            if (!discardExcess && bytes.Length + count > maxBytes) throw new HostSourceException($"the inventory is larger than {maxBytes} bytes");
-            await bytes.WriteAsync(buffer.AsMemory(0, (int)Math.Min(count, maxBytes - bytes.Length)), cancellationToken);
-        }
-
-        return bytes.ToArray();
-    }
+    private static HostSourceException CreateTimeoutFailure() => new($"timed out after {FetchTimeout.TotalSeconds:0} s");
 }
 
 /// <summary>Thrown when a host inventory source cannot be read.</summary>

@@ -1,5 +1,4 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using Cavra.Actors.Installation.Processes;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
@@ -12,7 +11,8 @@ internal static class BubblewrapVersionChecker
     /// <summary>Returns an error message if the program is not a supported version of bubblewrap; otherwise null.</summary>
     internal static async Task<string?> CheckVersionAsync(string program)
     {
-        var output = await ReadVersionOutputAsync(program);
+        var runner = new ProgramRunner(CancellationToken.None, QueryTimeout) { ShouldShowErrors = true };
+        var (_, output, _) = await runner.RunAsync([program, "--version"]);
         var versionText = output.StartsWith("bubblewrap ", StringComparison.Ordinal) ? output["bubblewrap ".Length..].Trim() : "";
         if (!Version.TryParse(versionText, out var version))
             return $"{program} is not bubblewrap: '{program} --version' did not print a bubblewrap version";
@@ -20,27 +20,5 @@ internal static class BubblewrapVersionChecker
             ? null
             : $"{program} is bubblewrap {versionText}, but {MinVersion} or newer is required. Debian 12, Ubuntu 24.04 and later releases include a supported "
                 + "version";
-    }
-
-    private static async Task<string> ReadVersionOutputAsync(string program)
-    {
-        using var timeoutCts = new CancellationTokenSource(QueryTimeout);
-        try
-        {
-            var startInfo = new ProcessStartInfo(program, ["--version"]) { RedirectStandardOutput = true, UseShellExecute = false };
-            using var process = Process.Start(startInfo)!;
-            try
-            {
-                return await process.StandardOutput.ReadToEndAsync(timeoutCts.Token);
-            }
-            finally
-            {
-                process.Kill();
-            }
-        }
-        catch (Exception error) when (error is Win32Exception or OperationCanceledException or IOException)
-        {
-            return "";
-        }
     }
 }
