@@ -86,7 +86,7 @@ public static class CavraSiloExtensions
         services.AddSingleton<IPlanThreads, PlanThreadScheduler>();
         services.AddHostedSingleton<ISubjectDirectory, SubjectDirectory>();
         services.AddRegistryDirectory(s => s.Credentials);
-        services.AddSingleton<IHostKeyScanner, HostKeyScanner>();
+        services.AddSingleton<IHostScanService, HostScanService>();
         services.AddHostInventory().AddNotificationChannels();
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
         services.AddEvidenceSigner(configuration);

@@ -4,6 +4,8 @@ using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Credentials.Ssh;
+using Cavra.Actors.Installation.Processes;
 using Cavra.Actors.Runbooks.Hosts;
 using HostRecord = Cavra.Actors.Hosts.InventoryHost;
 
@@ -27,7 +29,7 @@ internal static class HostScanCommand
                         + $"{CliExecutable.Name} host edit {host.Name} --host-key KEY");
             }
 
-            var keys = await SshKeyScanner.ScanHostKeysAsync(context, host.Address, (int)host.Port);
+            var keys = await ScanHostKeysAsync(context, host.Address, (int)host.Port);
             var stored = host.HostKeys.ToList();
             var isKnown = keys.Order(StringComparer.Ordinal).SequenceEqual(stored.Order(StringComparer.Ordinal));
             if (!call.Printer.IsJson) PrintKeyComparison(call, keys, stored);
@@ -38,6 +40,26 @@ internal static class HostScanCommand
                 $"saved the keys for {host.Name}" : isKnown ? "these keys are already saved" : "nothing was saved");
             return shouldSave || isKnown ? ExitCodes.Ok : ExitCodes.Failed;
         });
+    }
+
+    /// <summary>Returns the host's keys, each as <c>TYPE BASE64</c>.</summary>
+    /// <exception cref="CliFailureException">The host returned no keys.</exception>
+    internal static async Task<IReadOnlyList<string>> ScanHostKeysAsync(CliContext context, string address, int port)
+    {
+        var scan = await new HostKeyScanner(FindScanProgram(context)).ScanAsync(address, port, context.CancellationToken);
+        if (!scan.Keys.IsEmpty) return scan.Keys;
+        if (scan.Outcome == ProgramOutcome.TimedOut)
+            throw new CliFailureException($"{address} port {port} did not respond within {HostKeyScanner.ScanTimeout.TotalSeconds:0} s.");
+        var reason = scan.Error ?? "Check that an SSH server is listening on that port.";
+        throw new CliFailureException($"{address} port {port} returned no host key. {reason}");
+    }
+
+    private static string FindScanProgram(CliContext context)
+    {
+        var folders = (context.GetVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
+        var fileName = OperatingSystem.IsWindows() ? HostKeyScanner.ProgramName + ".exe" : HostKeyScanner.ProgramName;
+        return folders.Select(folder => Path.Combine(folder, fileName)).FirstOrDefault(File.Exists)
+            ?? throw new CliFailureException($"{HostKeyScanner.ProgramName} was not found. Install the OpenSSH client (Debian: openssh-client).");
     }
 
     private static void PrintKeyComparison(ApiCommandContext call, IReadOnlyList<string> keys, List<string> stored)

@@ -113,7 +113,7 @@ internal sealed class HostSetup(ApiCommandContext call, IReadOnlyDictionary<stri
         if (_settings.JumpHost is not null) return;
         try
         {
-            host.Keys = await SshKeyScanner.ScanHostKeysAsync(call.Context, host.Endpoint.Address, host.Endpoint.Port);
+            host.Keys = await HostScanCommand.ScanHostKeysAsync(call.Context, host.Endpoint.Address, host.Endpoint.Port);
             host.IsScanned = !host.Keys.ToHashSet(StringComparer.Ordinal).SetEquals(host.Stored.HostKeys);
         }
         catch (CliFailureException error)

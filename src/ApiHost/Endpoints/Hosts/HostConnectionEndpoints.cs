@@ -25,7 +25,7 @@ internal sealed record HostResult(string Host, HostStep Step);
 
 /// <summary>The endpoints that fetch a host's keys, test the connection to it, and report its latest result.</summary>
 internal sealed class HostConnectionEndpoints(
-    IRegistryDirectory<InventoryHost> directory, IHostKeyScanner scanner, CreateSessionHandler sessions, IHostHistoryReader history,
+    IRegistryDirectory<InventoryHost> directory, IHostScanService scanner, CreateSessionHandler sessions, IHostHistoryReader history,
     EnvironmentAuthorizer scope, IAuditLog audit, TimeProvider time)
 {
     private const int MaxHosts = 100;

@@ -1,7 +1,6 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.Hosts;
 
-namespace Cavra.Actors.Runbooks.Tests.Hosts;
+namespace Cavra.Actors.Contracts.Hosts;
 
 public sealed class SshPublicKeyParserTests
 {

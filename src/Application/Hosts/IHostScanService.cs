@@ -4,7 +4,7 @@ using Cavra.Actors.Hosts;
 namespace Cavra.Actors.Application.Hosts;
 
 /// <summary>Fetches the SSH host keys of an inventory host.</summary>
-public interface IHostKeyScanner
+public interface IHostScanService
 {
     Task<EditResult<HostKeyScan>> ScanAsync(InventoryHost host, CancellationToken cancellationToken);
 }

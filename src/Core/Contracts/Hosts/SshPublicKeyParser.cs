@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Cavra.Actors.Runbooks.Hosts;
+namespace Cavra.Actors.Hosts;
 
 /// <summary>Parses and validates SSH public host keys (RFC 4253 section 6.6, RFC 5656, RFC 8709).</summary>
 public static class SshPublicKeyParser

@@ -1,19 +1,18 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Installation.Processes;
 using Cavra.Actors.Notifications.Egress;
-using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Hosts;
 
-/// <summary>Fetches the SSH host keys of an inventory host with <c>ssh-keyscan</c>.</summary>
-internal sealed class HostKeyScanner(SiloSettings settings) : IHostKeyScanner, IDisposable
+/// <summary>Limits which addresses the server scans for SSH host keys, and how many at once.</summary>
+internal sealed class HostScanService(SiloSettings settings) : IHostScanService, IDisposable
 {
     private const int MaxConcurrentScans = 4;
     private const int MaxAddresses = 4;
@@ -40,10 +39,6 @@ internal sealed class HostKeyScanner(SiloSettings settings) : IHostKeyScanner, I
         {
             return Fail($"The Cavra server cannot resolve {host.Address}. Check the host's address.");
         }
-        catch (Win32Exception)
-        {
-            return Fail($"ssh-keyscan is not installed on the Cavra server. Install the OpenSSH client, or run `cavra host scan {host.Name}`.");
-        }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return FailWithNoKey(host);
@@ -63,8 +58,13 @@ internal sealed class HostKeyScanner(SiloSettings settings) : IHostKeyScanner, I
         // Scan the addresses that were checked. A second lookup of the name could return different ones.
         foreach (var address in addresses.Take(MaxAddresses))
         {
-            var keys = await RunKeyScanAsync(address, host.Port, cancellationToken);
-            if (!keys.IsEmpty) return new(new HostKeyScan(keys));
+            var scan = await new HostKeyScanner().ScanAsync(address.ToString(), host.Port, cancellationToken);
+            if (scan.Outcome == ProgramOutcome.NotStarted)
+                return Fail($"ssh-keyscan is not installed on the Cavra server. Install the OpenSSH client, or run `cavra host scan {host.Name}`.");
+            // Never report the scan's error. It can contain the banner of whichever service listens on the port.
+            if (scan.Keys.IsEmpty) continue;
+            var keys = scan.Keys.Select(key => new ScannedHostKey(key, InventoryHost.ComputeKeyFingerprint(key)));
+            return new(new HostKeyScan([.. keys]));
         }
 
         return FailWithNoKey(host);
@@ -77,30 +77,6 @@ internal sealed class HostKeyScanner(SiloSettings settings) : IHostKeyScanner, I
         var isLocal = IPAddress.IsLoopback(plain) || plain.IsIPv6LinkLocal || plain.Equals(IPAddress.IPv6Any)
             || LocalNetworks.Any(network => network.Contains(plain)) || EgressAddressClassifier.IsMetadataService(plain);
         return !isLocal || settings.Notifications.AllowedPrivateTargets.Contains(new IPEndPoint(address, port).ToString());
-    }
-
-    private static async Task<ImmutableArray<ScannedHostKey>> RunKeyScanAsync(IPAddress address, int port, CancellationToken cancellationToken)
-    {
-        string[] arguments = ["-T", "5", "-p", port.ToString(CultureInfo.InvariantCulture), address.ToString()];
-        using var process = Process.Start(
-            new ProcessStartInfo("ssh-keyscan", arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
-        try
-        {
-            // Discard standard error. It can contain the banner of whichever service listens on the port.
-            var output = process.StandardOutput.ReadToEndAsync(cancellationToken);
-            await Task.WhenAll(output, process.StandardError.BaseStream.CopyToAsync(Stream.Null, cancellationToken));
-            await process.WaitForExitAsync(cancellationToken);
-            return
-            [
-                .. (await output).Split('\n').Select(line => SshPublicKeyParser.Parse(line.Trim(), out var key) is null ? key : "")
-                    .Where(key => key.Length > 0).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
-                    .Select(key => new ScannedHostKey(key, InventoryHost.ComputeKeyFingerprint(key))),
-            ];
-        }
-        finally
-        {
-            if (!process.HasExited) process.Kill();
-        }
     }
 
     private static EditResult<HostKeyScan> FailWithNoKey(InventoryHost host) => Fail(
