@@ -80,6 +80,19 @@ public sealed class TestScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task SlowTier_WithRetry_RecordsTheFirstClassTimesCostliestFirst()
+    {
+        const string logTimes = @"first && printf '[Class Time] %s\t1.0\t%s\n' 9.5 Short 10.5 Long";
+
+        var (code, output) = await RunTestScriptAsync("--slow", $"{logTimes}; {FailsOnce}");
+
+        code.ShouldBe(0, output);
+        output.ShouldMatch(@"10\.5 .* Long\n +9\.5 .* Short\n");
+        var table = await File.ReadAllLinesAsync(Path.Combine(_home, "artifacts/test-results/slow/class-times.tsv"));
+        table[1..].ShouldBe(["10.5\t1.0\tLong", "9.5\t1.0\tShort"]);
+    }
+
+    [Fact]
     public async Task TestScript_AllOption_RunsBothTiersAndSumsCounts()
     {
         var (code, output) = await RunTestScriptAsync("--all", "report Passed");
