@@ -4,18 +4,25 @@ on:
   push:
     branches: [main]
   pull_request:
+  # The nightly run. Starting the workflow by hand runs it too.
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  # A push to main must not cancel the nightly run.
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 360 || 90 }}
+    env:
+      CAVRA_NIGHTLY: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '1' || '0' }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -32,9 +39,9 @@ jobs:
       - name: Build, test and lint
         run: |
           sudo chown -R root: .
-          sudo env "PATH=$PATH" .ci/run
+          sudo env "PATH=$PATH" "CAVRA_NIGHTLY=$CAVRA_NIGHTLY" .ci/run
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: ${{ !cancelled() }}
         with:
           name: test-results
           path: artifacts/test-results
