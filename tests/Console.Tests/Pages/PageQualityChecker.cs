@@ -6,10 +6,19 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 
 /// <summary>
 /// Checks an open page for accessibility violations in both themes (axe-core, WCAG 2.2 AA: names, roles and contrast) and for layout
-/// problems on three screen sizes. It also saves screenshots for manual review.
+/// problems on three screen sizes. It can also save screenshots for manual review.
 /// </summary>
 internal static class PageQualityChecker
 {
+    // The page reacts to a new size in the first frame, and shows the result in the second.
+    private const string WaitForLayoutScript = """
+        async () => {
+          await document.fonts.ready
+          await new Promise(requestAnimationFrame)
+          await new Promise(requestAnimationFrame)
+        }
+        """;
+
     private static readonly string AxeScript = File.ReadAllText(
         Path.Combine(GeneratedDocument.Root, "src", "Console", "node_modules", "axe-core", "axe.min.js")
     );
@@ -23,6 +32,7 @@ internal static class PageQualityChecker
         foreach (var (width, height) in Screens)
         {
             await page.SetViewportSizeAsync(width, height);
+            await page.EvaluateAsync(WaitForLayoutScript).WaitAsync(BrowserUser.WaitTimeout);
             if (width != Screens[1].Width) await SaveScreenshotAsync(page, width == Screens[0].Width ? name : name + "-narrow");
             problems.AddRange((await PageLayoutChecker.FindProblemsAsync(page)).Select(p => $"{name}, {width} wide: {p}"));
         }
@@ -39,7 +49,7 @@ internal static class PageQualityChecker
     public static async Task<IEnumerable<string>> FindAccessibilityViolationsAsync(IPage page, string scope, string name)
     {
         // The script is evaluated through the debugger, so the page's Content Security Policy does not apply.
-        await page.EvaluateAsync($"if (!window.axe) {{ {AxeScript} }}");
+        if (!await page.EvaluateAsync<bool>("'axe' in window")) await page.EvaluateAsync($"{{ {AxeScript} }}");
         var result = await page.EvaluateAsync<JsonElement>($$"""
             async () => {
               const theme = document.documentElement.dataset
@@ -60,10 +70,11 @@ internal static class PageQualityChecker
             );
     }
 
-    /// <summary>Saves a screenshot for manual review after the test run.</summary>
+    /// <summary>Saves a screenshot for manual review, if <c>CAVRA_PICTURES</c> names a folder.</summary>
     public static async Task SaveScreenshotAsync(IPage page, string name)
     {
-        var path = Path.Combine(GeneratedDocument.Root, "artifacts/console/pictures", name + ".png");
+        if (Environment.GetEnvironmentVariable("CAVRA_PICTURES") is not { Length: > 0 } folder) return;
+        var path = Path.Combine(GeneratedDocument.Root, folder, name + ".png");
         await page.ScreenshotAsync(new() { Path = path, Animations = ScreenshotAnimations.Disabled, Caret = ScreenshotCaret.Hide });
     }
 }
