@@ -1,20 +1,14 @@
-using System.Diagnostics;
 using System.Net.Http.Json;
 using Cavra.Actors.ConsoleTests.Browser;
 using Cavra.Actors.ConsoleTests.Pages;
-using Cavra.Actors.Testing;
 using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Databases;
 
 /// <summary>Tests queries, SQL blocks and row diffs against the demo database.</summary>
 [Collection(ConsoleCollection.Name)]
-public sealed class DatabasePageTests(ConsoleFixture fixture) : IAsyncLifetime
+public sealed class DatabasePageTests(ConsoleFixture fixture) : IClassFixture<DemoDatabaseFixture>
 {
-    public ValueTask InitializeAsync() => RunCliAsync("demo", "db");
-
-    public ValueTask DisposeAsync() => RunCliAsync("demo", "db", "--remove");
-
     [Fact]
     public async Task Query_InCommandBoxAndNotebook_ShowsRowsOnlyToPermittedUsers()
     {
@@ -114,21 +108,5 @@ public sealed class DatabasePageTests(ConsoleFixture fixture) : IAsyncLifetime
         await page.GetByLabel("Command or query").FillAsync(sql);
         await page.Locator(".command-box [type=submit]").ClickAsync();
         return (await page.Locator(".block-output a").GetAttributeAsync("href"))!;
-    }
-
-    private async ValueTask RunCliAsync(params string[] arguments)
-    {
-        var program = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
-        using var cli = Process.Start(new ProcessStartInfo("dotnet", [program, .. arguments])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { ["CAVRA_DATA"] = fixture.Installation.Data.Root },
-        })!;
-        using var timeout = new CancellationTokenSource(BrowserUser.WaitTimeout);
-        var errors = await cli.StandardError.ReadToEndAsync(timeout.Token);
-        await cli.WaitForExitAsync(timeout.Token);
-        cli.ExitCode.ShouldBe(0, errors);
     }
 }

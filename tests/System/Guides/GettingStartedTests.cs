@@ -6,21 +6,14 @@ namespace Cavra.Actors.SystemTests.Guides;
 
 /// <summary>Runs the commands of the README and the tutorial unchanged, in bash and through the <c>./cavra</c> script.</summary>
 [Trait("Tier", "Slow")]
-public sealed partial class GettingStartedTests : IAsyncLifetime
+public sealed partial class GettingStartedTests(TutorialInstallationFixture fixture) : IClassFixture<TutorialInstallationFixture>, IDisposable
 {
-    /// <summary>The test starts its own instance, and other tests cover the sample data.</summary>
+    /// <summary>The fixture starts the instance, and other tests cover the sample data.</summary>
     private static readonly string[] SkippedCommands = ["./cavra up", "./cavra test", "./cavra demo history"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-tutorial-").FullName;
-    private RunningInstallation _installation = null!;
-    private RetryingSessionClient _client = null!;
-
-    public async ValueTask InitializeAsync()
-    {
-        // rb-host-health needs the host access that `./cavra up` gives its worker.
-        _installation = await RunningInstallation.StartAsync(workerCount: 1, environment: null, "--host-access", "read");
-        _client = new RetryingSessionClient(_installation);
-    }
+    private readonly RunningInstallation _installation = fixture.Installation;
+    private readonly RetryingSessionClient _client = new(fixture.Installation);
 
     [Fact]
     public async Task Readme_CommandsInOrder_CompleteOneRunAndRollBackAnother()
@@ -62,10 +55,9 @@ public sealed partial class GettingStartedTests : IAsyncLifetime
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
         _client.Dispose();
-        await _installation.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 
