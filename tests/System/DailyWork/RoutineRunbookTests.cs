@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 
@@ -64,6 +65,13 @@ public sealed class RoutineRunbookTests
         var machines = await DemoHostManager.StartAsync(installation.Data, CancellationToken.None);
         using var api = new ApiClient(new ApiConnectionSettings(new Uri(installation.Dev.Api), installation.Dev.Tokens["admin"]));
         await new DemoInventoryClient(api.Client).RegisterHostsAsync(machines, environment, CancellationToken.None);
+        // OpenSSH's default key exchange takes most of a login's CPU time, so each runbook uses it in only one environment.
+        if (environment == "dev") return;
+        foreach (var machine in machines)
+        {
+            await SystemTestCliRunner.RunSuccessfulCommandAsync(
+                installation, installation.Data.Root, "host", "edit", machine.Name, "--key-exchange", "curve25519-sha256");
+        }
     }
 
     /// <summary>
