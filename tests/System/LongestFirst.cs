@@ -2,8 +2,10 @@ using Cavra.Actors.SystemTests;
 using Cavra.Actors.SystemTests.Chaos;
 using Cavra.Actors.SystemTests.Cluster;
 using Cavra.Actors.SystemTests.DailyWork;
+using Cavra.Actors.SystemTests.Databases;
 using Cavra.Actors.SystemTests.Faults;
 using Cavra.Actors.SystemTests.Guides;
+using Cavra.Actors.SystemTests.Hosts;
 using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.SystemTests.Up;
 using Xunit.Sdk;
@@ -22,8 +24,8 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly string[] SlowestCollections =
     [
         ClusterCollection.Name, DefaultInstallationCollection.Name, nameof(RoutineRunbookTests), FaultCollection.Name,
-        nameof(ClusterServerLossTests), nameof(GettingStartedTests), nameof(SupervisorTests), nameof(KilledProcessesTests),
-        nameof(InterruptedStartTests),
+        nameof(ClusterServerLossTests), DatabaseInstallationFixture.Name, nameof(HostRollbackSystemTests), nameof(GettingStartedTests),
+        nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
     ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
