@@ -30,6 +30,7 @@ public sealed class ConsolePathPrefixTests(ChromiumFixture browser)
         issuer.Roles = ["operator", "admin"];
         await using var installation = await RunningInstallation.StartAsync(workerCount: 0, new Dictionary<string, string>
         {
+            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
             ["CAVRA_JWKS"] = issuer.Address + "/jwks",
             ["CAVRA_ISSUER"] = issuer.Address,
             ["CAVRA_CONSOLE__CLIENT_ID"] = "cavra-console",

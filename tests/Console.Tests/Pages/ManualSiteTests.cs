@@ -12,8 +12,12 @@ public sealed partial class ManualSiteTests(ChromiumFixture browser)
     [Fact]
     public async Task Manual_BelowPathPrefix_NavigatesAndSearchesWithoutOtherHosts()
     {
-        await using var installation = await RunningInstallation.StartAsync(
-            workerCount: 0, new Dictionary<string, string> { ["CAVRA_PUBLIC_URL"] = "https://tools.example/cavra" });
+        var settings = new Dictionary<string, string>
+        {
+            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
+            ["CAVRA_PUBLIC_URL"] = "https://tools.example/cavra",
+        };
+        await using var installation = await RunningInstallation.StartAsync(workerCount: 0, settings);
         var site = new Uri(new Uri(installation.Dev.Api), "/cavra/docs/");
         await using var person = await browser.OpenContextAsync(site);
         var page = person.Page;

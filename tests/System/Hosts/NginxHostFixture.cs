@@ -50,7 +50,8 @@ public sealed class NginxHostFixture : IAsyncLifetime
             return;
         Hosts = await SshHostFixture.StartAsync([.. "web-1 app-1 app-2 mixed".Split().Select(
             name => new SshHostOptions(name) { HasWebServer = name != "web-1", Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" })]);
-        Installation = await RunningInstallation.StartAsync(workerCount: 1, new Dictionary<string, string>(), "--policy", "team");
+        var settings = new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
+        Installation = await RunningInstallation.StartAsync(workerCount: 1, settings, "--policy", "team");
         Client = new(Installation);
         await RunCliAsync("policy", "preset", "team");
         var authority = (await RunCliAsync("host", "ca")).Split('\n').First(line => line.Contains(" AAAA", StringComparison.Ordinal)).Trim();

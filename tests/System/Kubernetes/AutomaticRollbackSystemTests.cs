@@ -14,9 +14,14 @@ public sealed class AutomaticRollbackSystemTests
     public async Task Step_WorkerKilled_AnotherWorkerRestoresObjectsAfterConflictIsAccepted()
     {
         var starting = RealKubernetesFixture.GetSharedAsync();
+        var settings = new Dictionary<string, string>
+        {
+            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
+            ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.0/8",
+            ["PATH"] = $"{KubernetesPrograms.Folder}:/usr/bin:/bin",
+        };
         await using var installation = await RunningInstallation.StartAsync(
-            Directory.CreateTempSubdirectory("cavra-").FullName, workerCount: 2, startedWorkerCount: 1,
-            new Dictionary<string, string> { ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.0/8", ["PATH"] = $"{KubernetesPrograms.Folder}:/usr/bin:/bin" });
+            Directory.CreateTempSubdirectory("cavra-").FullName, workerCount: 2, startedWorkerCount: 1, settings);
         using var client = new RetryingSessionClient(installation);
         var cluster = await starting;
         var name = await cluster.CreateNamespaceAsync();

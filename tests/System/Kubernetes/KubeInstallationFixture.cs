@@ -32,6 +32,7 @@ public sealed class KubeInstallationFixture : IAsyncLifetime
         await File.WriteAllTextAsync(policy, $"{PolicyData.Default.Text}\n{MistakenDeclaration}\n");
         Processes = await RunningInstallation.StartAsync(folder, workerCount: 1, startedWorkerCount: 1, new Dictionary<string, string>
         {
+            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
             ["CAVRA_POLICY__DATA"] = policy,
             ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
             ["PATH"] = $"{KubernetesPrograms.Folder}:{Environment.GetEnvironmentVariable("PATH")}",

@@ -18,8 +18,13 @@ public sealed class KubernetesProxySystemTests
     public async Task Run_ApproverSeesTheDiff_AndEvidenceListsRequestsEvenIfTheWorkerIsKilled()
     {
         var starting = RealKubernetesFixture.GetSharedAsync();
-        await using var installation = await RunningInstallation.StartAsync(
-            1, new Dictionary<string, string> { ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1", ["PATH"] = $"{KubernetesPrograms.Folder}:/usr/bin:/bin" });
+        var settings = new Dictionary<string, string>
+        {
+            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
+            ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
+            ["PATH"] = $"{KubernetesPrograms.Folder}:/usr/bin:/bin",
+        };
+        await using var installation = await RunningInstallation.StartAsync(1, settings);
         using var client = new RetryingSessionClient(installation);
         var cluster = await starting;
         var name = await cluster.CreateNamespaceAsync();

@@ -19,6 +19,7 @@ public sealed class TeamPresetSystemTests
         await File.WriteAllTextAsync(policy, "preset: team\n", TestContext.Current.CancellationToken);
         var settings = new Dictionary<string, string>
         {
+            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
             ["CAVRA_POLICY__DATA"] = policy,
             ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
             ["PATH"] = $"{KubernetesPrograms.Folder}:/usr/bin:/bin",

@@ -14,8 +14,9 @@ public sealed class WaitingRunTests
     public async Task I9_ProdRun_HostMovedThenFrozenThenTwoApproversRequired_ChangesHostOnlyWhenAllowed()
     {
         await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("waiting"));
+        var settings = new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
         await using var installation = await RunningInstallation.StartAsync(
-            Directory.CreateTempSubdirectory("cavra-").FullName, workerCount: 1, startedWorkerCount: 1);
+            Directory.CreateTempSubdirectory("cavra-").FullName, workerCount: 1, startedWorkerCount: 1, settings);
         using var client = new RetryingSessionClient(installation);
         var machine = hosts["waiting"];
         var marker = machine.Root + "/tmp/changed";
