@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Workers;
@@ -12,6 +13,7 @@ namespace Cavra.Actors.ApiHost.Tests.Agents;
 public sealed class FrameSchemaProviderTests(ApiFixture fixture)
 {
     private const string Secret = "hunter2-hunter2";
+    private static readonly ConcurrentDictionary<string, JsonSchema> SchemasByType = new();
 
     [Fact]
     public async Task GetSchema_AnonymousRequest_ServesEveryFrameKind()
@@ -92,7 +94,7 @@ public sealed class FrameSchemaProviderTests(ApiFixture fixture)
 
     private static string? GetSchemaErrors(JsonObject frame)
     {
-        var schema = JsonSchema.FromText(GetFrameSchema(frame).ToJsonString());
+        var schema = SchemasByType.GetOrAdd($"{frame["type"]}", _ => JsonSchema.FromText(GetFrameSchema(frame).ToJsonString()));
         var result = schema.Evaluate(JsonSerializer.SerializeToElement(frame), new EvaluationOptions { OutputFormat = OutputFormat.List });
         var errors = (result.Details ?? [])
             .Where(d => d.Errors is { Count: > 0 })
