@@ -386,6 +386,8 @@ public sealed class RunbookSourceFixture : IAsyncLifetime
     {
         _git = await GitServer.StartAsync();
         Environment.SetEnvironmentVariable("GIT_SSL_CAINFO", _git.CertificatePath);
+        // Loading the machine's CA certificates would take most of each connection's CPU time.
+        Environment.SetEnvironmentVariable("GIT_SSL_CAPATH", Directory.CreateDirectory(_git.GetPath("no-authorities")).FullName);
         _host = await TestApiServer.StartAsync(new()
         {
             ["CONNECTORS:ALLOW_PRIVATE"] = _git.AllowedTargets,
@@ -396,6 +398,7 @@ public sealed class RunbookSourceFixture : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         Environment.SetEnvironmentVariable("GIT_SSL_CAINFO", null);
+        Environment.SetEnvironmentVariable("GIT_SSL_CAPATH", null);
         await _host!.DisposeAsync();
         await _git!.DisposeAsync();
     }
