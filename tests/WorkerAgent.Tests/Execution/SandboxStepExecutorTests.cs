@@ -76,13 +76,14 @@ public sealed class SandboxStepExecutorTests(SandboxFixture sandbox) : IClassFix
     }
 
     [Theory]
-    [InlineData("nohup sleep 301 >/dev/null 2>&1 & echo started", "sleep")]
-    [InlineData("(sleep 302 & sleep 303 &) >/dev/null 2>&1; exit 4", "sleep, sleep")]
-    [InlineData("sleep 304 & exec sleep 0.01", "sleep")]
+    [InlineData("nohup sleep 301 >/dev/null 2>&1 & settle; echo started", "sleep")]
+    [InlineData("(sleep 302 & settle; sleep 303 & settle) >/dev/null 2>&1; exit 4", "sleep, sleep")]
+    [InlineData("sleep 304 & settle; exec sleep 0.01", "sleep")]
     public async Task RunStep_BackgroundProcessesRemain_ReportsTheirTermination(string script, string names)
     {
         var observer = new RecordingStepObserver();
-        await RunStepAsync(CreateStep(script), observer);
+        // A background process has its parent's name until it has started its program.
+        await RunStepAsync(CreateStep("settle() { until grep -qx sleep /proc/$!/comm; do :; done; }; " + script), observer);
         observer.GetText("status").ShouldMention($"terminated ... {names}.");
     }
 
