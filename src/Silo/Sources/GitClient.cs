@@ -65,7 +65,7 @@ internal sealed class GitClient(string homeDirectory)
         {
             WorkingDirectory = homeDirectory,
             // Git inherits only the search path and this machine's CA certificate locations.
-            ShouldInherit = name => name is "PATH" or "SSL_CERT_FILE" or "SSL_CERT_DIR" or "GIT_SSL_CAINFO",
+            ShouldInherit = name => name is "PATH" or "SSL_CERT_FILE" or "SSL_CERT_DIR" or "GIT_SSL_CAINFO" or "GIT_SSL_CAPATH",
             Variables = CreateVariables(access),
             MaxOutputBytes = MaxOutputBytes,
             MaxErrorBytes = MaxStderrBytes,
