@@ -137,7 +137,7 @@ internal sealed class ScheduleEndpoints(
         if (body is null) return;
         var now = clock.Time.GetUtcNow();
         var schedule = ReadPreviewRequest(body);
-        schedule = await ScheduleProfileSelector.SelectAsync(grains, actor, schedule, ReadEnvironment(body, schedule));
+        schedule = await ScheduleProfileSelector.SelectAsync(grains, format, actor, schedule, ReadEnvironment(body, schedule));
         if (schedule.RunbookId.Length > 0 && await RejectIfOutOfScopeAsync(context, schedule)) return;
         // Reuse the saved anchor if the interval is unchanged, so that the run times stay the same.
         var stored = await reader.FindByNameAsync(actor.Tenant, schedule.Name, context.RequestAborted);
@@ -183,7 +183,7 @@ internal sealed class ScheduleEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var (schedule, version) = ReadPutRequest(GetScheduleName(context), body);
-        schedule = await ScheduleProfileSelector.SelectAsync(grains, actor, schedule, ReadEnvironment(body, schedule));
+        schedule = await ScheduleProfileSelector.SelectAsync(grains, format, actor, schedule, ReadEnvironment(body, schedule));
         schedule = ScheduleRules.ApplyCronDaysDefault(schedule, await reader.FindByNameAsync(actor.Tenant, schedule.Name, context.RequestAborted));
         ScheduleRules.ValidateSchedule(actor.Tenant, schedule with { Anchor = clock.Time.GetUtcNow() }, clock.Time.GetUtcNow(), body.Fail);
         await SchedulePlanValidator.ValidatePlanAsync(grains, actor, schedule, body);
