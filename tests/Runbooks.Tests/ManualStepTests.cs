@@ -95,7 +95,8 @@ public sealed class ManualStepTests
         (question.Text, question.By, question.TimeoutSeconds).ShouldBe(("Open `V7` by steps.close.turns turns.", "plant", 3600));
         // The person who could not complete the step decides how the session continues.
         step.OnFailure.ShouldBe(profile == EnvironmentProfile.DevFlex ? OnFailure.Fail : OnFailure.Pause);
-        ApprovalStep.FromPlannedStep(step, default).Rollback!.Command.Argv.ShouldBe(["ask", "Open `V7` by steps.close.turns turns."]);
+        ApprovalStep.FromPlannedStep(step, default, new(default, default, default, []))
+            .Rollback!.Command.Argv.ShouldBe(["ask", "Open `V7` by steps.close.turns turns."]);
     }
 
     [Theory]

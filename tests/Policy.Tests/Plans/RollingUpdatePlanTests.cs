@@ -172,7 +172,8 @@ public sealed class RollingUpdatePlanTests
         merged[2].Step.Hosts.Length.ShouldBe(1000);
         merged[2].Step.Rollout.ShouldBe(new Rollout(maxAtOnce, 1, atOnce.Contains("canary", StringComparison.Ordinal) ? 1 : 0));
         merged[2].Fields.IsDefaultOrEmpty.ShouldBeTrue();
-        merged.Sum(s => JsonSerializer.SerializeToUtf8Bytes(ApprovalStep.FromPlannedStep(s.Step, s.Fields), WireJson.Options).Length)
+        merged.Select(s => ApprovalStep.FromPlannedStep(s.Step, s.Fields, StepEffectAnalyzer.Describe(s.Step, PreviewCoverage.None)))
+            .Sum(step => JsonSerializer.SerializeToUtf8Bytes(step, WireJson.Options).Length)
             .ShouldBeLessThan(100_000);
     }
 

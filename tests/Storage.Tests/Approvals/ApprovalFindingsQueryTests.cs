@@ -105,7 +105,7 @@ public sealed class ApprovalFindingsQueryTests(StorageFixture fixture) : IClassF
         await fixture.Storage.Journal.AppendCommitAsync(
             CreateNextCommit(create, [.. chunks]) with { Steps = [CreateStepRow(1, StepState.Succeeded, 0) with { Attempt = attempt }] });
         var approval = CreatePendingApproval(create.Session, 1, tenant);
-        var step = ApprovalStep.FromPlannedStep(create.Steps[1].Planned!, [new("preview", "auto")]);
+        var step = ApprovalStep.FromPlannedStep(create.Steps[1].Planned!, [new("preview", "auto")], new(default, default, default, []));
         await fixture.Storage.Approvals.SaveApprovalAsync(
             approval with { Request = approval.Request with { StepNumbers = [2], Steps = [step] } }, [], []);
 
