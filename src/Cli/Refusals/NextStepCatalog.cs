@@ -150,7 +150,7 @@ internal static class NextStepCatalog
         r.Retry($"To use {environment}", ["--env", environment], ["--environment", "--profile"]);
 
     private static NextStep[] ChooseEnvironment(RefusedCommand r) => r.FindOption("--environment") is not null
-        && r.Cause.Environments is [_, ..] choices
+        && (RefusedCommand.NullIfEmpty(r.Problem.Environments)?.Split(", ") ?? [.. r.Cause.Environments]) is [_, ..] choices
         ? [.. choices.Select(environment => UseEnvironment(r, environment))]
         : [ShowRunbook(r)];
 

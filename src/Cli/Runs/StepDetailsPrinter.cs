@@ -15,7 +15,8 @@ internal static class StepDetailsPrinter
     /// </summary>
     internal static void PrintStepDetails(CliOutputPrinter printer, PreviewStep step)
     {
-        PrintField(printer, "effect", IsManualStep(step) ? "" : step.ReadEffect().ToSummary());
+        var effect = step.ReadEffect();
+        if (!IsManualStep(step)) PrintField(printer, "effect", effect.Action == Sessions.EffectAction.Unknown ? "unknown" : effect.ToSummary());
         PrintField(printer, "rollback", step.Irreversible ? "none (irreversible)" : step.Rollback.Command.ToCommandText() + FormatRollbackUser(step));
         PrintField(printer, "skipped", step.Omitted);
         PrintField(printer, "when", step.When);

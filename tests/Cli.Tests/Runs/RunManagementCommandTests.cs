@@ -94,7 +94,7 @@ public sealed class RunManagementCommandTests
             {"items":[{"approval_id":"appr-7-1","session_id":7,"ticket_id":"INC-1","runbook_id":"rb-x","title":"Clean","step_numbers":[2,3],"commands":["set -eu\nrm -f /work/one\u001b[8m","df -h"],
              "digest":"d","blast_radius":"medium","environment":"dev","quorum":"1 of sre","votes":[],"seconds_left":125,"state":"notified","eligible":false,"ineligible_reason":"self_approval",
              "requested_by":"account:triage","origin":{"source":"agent","name":"triage","reason":"the disk is full\nsince 3:00"},"requester_problem":"The account triage is disabled: leaked","rules":[{"id":"gate.critical","reason":"Step 2 is critical."}],
-             "steps":[{"step_number":2,"rollback":{"command":["cp","a b","c"]},"writable":["/srv/one"],"network":["db-1:5432"],"targets":["host:db-1"],"credentials":["cred-db"]},{"step_number":3,"irreversible":true}]}],"next_cursor":null}
+             "steps":[{"step_number":2,"rollback":{"command":["cp","a b","c"]},"writable":["/srv/one"],"network":["db-1:5432"],"targets":["host:db-1"],"credentials":["cred-db"]},{"step_number":3,"irreversible":true,"effect":{"action":"change","reversal":"none","preview":"none","users":[]}}]}],"next_cursor":null}
             """);
         using var cli = new CliTestHarness(api);
 
@@ -112,6 +112,7 @@ public sealed class RunManagementCommandTests
               step 2 runs:
                 set -eu
                 rm -f /work/one\x1b[8m
+                effect   unknown
                 rollback cp 'a b' c
                 where    in a sandbox on the worker
                 acts on  host:db-1
@@ -120,6 +121,7 @@ public sealed class RunManagementCommandTests
                 gets     cred-db
               step 3 runs:
                 df -h
+                effect   cannot be undone
                 rollback none (irreversible)
                 where    in a sandbox on the worker
               {CliExecutable.Name} approve 7 --step 2 --approval-id appr-7-1

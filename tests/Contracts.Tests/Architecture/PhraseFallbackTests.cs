@@ -10,7 +10,7 @@ public sealed class PhraseFallbackTests
     private static readonly string[] ForeignMessageReaders =
     [
         "TransientErrorDetector", "UsageErrorFormatter", "YamlErrorFormatter", "JsonTreeReader", "PlaybookFailureAnalyzer", "VaultHttpHandler",
-        "GitClone", "SandboxFixCatalog", "KubernetesPreviewRecorder.Creation",
+        "GitClone", "SandboxFixCatalog", "KubernetesPreviewRecorder.Creation", "StartupErrorFormatter",
     ];
 
     [Theory]

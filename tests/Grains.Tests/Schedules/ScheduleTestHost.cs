@@ -154,7 +154,7 @@ internal sealed class ThrowingAccountDirectory : IAccountDirectory
     public Task RefreshAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 }
 
-internal sealed class CatalogStandIn(CatalogPlanScript script) : Grain, IRunbookCatalog
+internal sealed class CatalogStandIn(CatalogPlanScript script) : Grain, IRunbookCatalog, ISessionPlanner
 {
     public Task<PlanReply> PlanSessionAsync(PlanRequest request)
     {

@@ -95,7 +95,7 @@ internal sealed class TokenClaimsValidator(
             "aud", $"is {FormatClaimValue(claims, "aud")}, but the server expects '{string.Join("' or '", audiences)}' (CAVRA_AUDIENCE)"),
         SecurityTokenInvalidLifetimeException { Expires: null } => CreateClaimFailure("exp", InvalidExpiryMessage),
         SecurityTokenInvalidLifetimeException { Expires: { } expires } when expires <= time.GetUtcNow().UtcDateTime =>
-            new(null, default, TokenValidationError.ForExpiry(DateTime.SpecifyKind(expires, DateTimeKind.Utc))),
+            new(null, default, TokenValidationError.ForExpiry(new DateTimeOffset(expires.Ticks, TimeSpan.Zero))),
         SecurityTokenInvalidLifetimeException { NotBefore: { } start } => CreateClaimFailure(
             "nbf", $"is {start:u}, but the server's time is {time.GetUtcNow():u}. Synchronize the clocks of the server and the identity provider"),
         SecurityTokenInvalidLifetimeException => CreateClaimFailure("nbf", InvalidNotBeforeMessage),

@@ -158,7 +158,8 @@ internal static class StepHostFold
         var explainsFailure = before is { State: StepState.Failed, RollbackFailed: false };
         return reported.State switch
         {
-            StepState.Succeeded => before with { State = StepState.RolledBack, RollbackFailed = false, Detail = explainsFailure ? before.Detail : null },
+            StepState.Succeeded =>
+                before with { State = StepState.RolledBack, RollbackFailed = false, Detail = explainsFailure ? before.Detail : null },
             StepState.Failed => before with { RollbackFailed = true, Detail = $"{PhraseFallback.RollbackFailed} {reported.Detail ?? "see its output"}" },
             _ => before,
         };

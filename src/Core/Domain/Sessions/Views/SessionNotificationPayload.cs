@@ -87,7 +87,8 @@ internal static class SessionNotificationPayload
             // A colon in the step's name does not start a quote.
             var label = denial?.Step is { } number ? $"step {number} ({session.Plan.Steps[number - 1].Name})" : "";
             var start = detail.StartsWith(label, StringComparison.Ordinal) ? label.Length : 0;
-            detail = detail[..start] + DenialSummarizer.RemoveQuotes(detail[start..], start > 0 || denial is { IsRollback: true } ? denial!.Rules : []);
+            detail = detail[..start]
+                + DenialSummarizer.RemoveQuotes(detail[start..], start > 0 || denial is { IsRollback: true } ? denial!.Rules : []);
         }
 
         json.WriteString("detail", detail.Length <= MaxDetailLength ? detail : string.Concat(detail.EnumerateRunes().Take(MaxDetailLength)));

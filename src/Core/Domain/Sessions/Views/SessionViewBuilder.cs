@@ -110,7 +110,8 @@ internal static class SessionViewBuilder
     {
         var planned = session.Plan.Steps[number - 1];
         var step = session.Steps[number - 1];
-        var view = StepViewBuilder.BuildStepView(planned, SessionRowBuilder.BuildStepRow(step), RunChangeAnalyzer.GetPreviewCoverage(session, planned));
+        var preview = RunChangeAnalyzer.GetPreviewCoverage(session, planned);
+        var view = StepViewBuilder.BuildStepView(planned, SessionRowBuilder.BuildStepRow(step), preview);
         return view with
         {
             Detail = step.Detail,
