@@ -112,7 +112,7 @@ public sealed class RunManagementCommandTests
               step 2 runs:
                 set -eu
                 rm -f /work/one\x1b[8m
-                effect   unknown
+                effect   can be rolled back
                 rollback cp 'a b' c
                 where    in a sandbox on the worker
                 acts on  host:db-1
