@@ -63,6 +63,12 @@ public sealed class StepEffectTests
     public void ReadAsRoot_Requirement_AppliesUnlessItIsAFreeze(string requirement, bool applies) =>
         Plan(Read, requirement).Decision.Rules.Any(rule => rule.Id == "requirement.r").ShouldBe(applies);
 
+    [Theory]
+    [InlineData("sudo -i cat /a")]
+    [InlineData("sudo -u $(cat /who) cat /a")]
+    public void Users_SudoCannotBeFollowed_AreNotTheLoginUser(string command) =>
+        Describe(Plan("command: " + command, Freeze)).Users.ShouldBe(["an unknown user"]);
+
     [Fact]
     public void ReadAsRoot_WithDeclaredTarget_LocksOnlyThatButPolicySeesTheHost()
     {

@@ -66,9 +66,13 @@ public static class StepEffectAnalyzer
         FactsByCommand.GetValue(connector.ToPolicyCommand(step, step.Command), static command =>
         {
             var analysis = CommandAnalyzer.Analyze(command, isOnHosts: true);
-            var users = analysis.Commands.Select(started => started.BecomeUser).OfType<string>().Distinct(StringComparer.Ordinal);
+            var users = analysis.Commands.Select(FindSudoUser).OfType<string>().Distinct(StringComparer.Ordinal);
             return new(ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), [.. users]);
         });
+
+    // Policy does not follow options such as `sudo -i`. Naming the login user then would understate the command's rights.
+    private static string? FindSudoUser(AnalyzedCommand command) =>
+        command.BecomeUser ?? (BecomeInvocation.IsSudoOrDoas(command.Program) ? "an unknown user" : null);
 
     private sealed record CommandFacts(bool AppearsReadOnly, ImmutableArray<string> SudoUsers);
 }
