@@ -25,6 +25,9 @@ public sealed class DefaultInstallationFixture : IAsyncLifetime
         Processes = await RunningInstallation.StartAsync(Directory.CreateTempSubdirectory("cavra-").FullName, workerCount: 2, startedWorkerCount: 1);
         Client = new RetryingSessionClient(Processes);
         MarkerDirectory = FaultInstallationFixture.CreateMarkerDirectory(Processes);
+
+        var poller = new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100));
+        await poller.ReadUntilAsync(() => Client.GetWorkerAsync("local-1"), worker => worker["transport"] is not null);
     }
 
     public async ValueTask DisposeAsync()
