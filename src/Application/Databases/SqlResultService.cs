@@ -18,16 +18,16 @@ namespace Cavra.Actors.Application.Databases;
 /// Keeps the rows and messages that databases return. They are never part of a run's events or output, from which every other view is built,
 /// so <see cref="ReadPageAsync"/> is the only way to see them.
 /// </summary>
-/// <param name="databases">Null on a server that only runs a worker, and therefore only stores pages.</param>
 public sealed class SqlResultService(
-    ISqlResultStore store, IApprovalReader approvals, SealedValueService values, IAuditLog audit, TimeProvider time,
-    IRegistryDirectory<InventoryDatabase> databases)
+    ISqlResultStore store, IApprovalReader approvals, SealedValueService values, IAuditLog audit, TimeProvider time)
 {
     private readonly SavedObjectCipher _cipher = new(values, "sql-results");
 
     /// <summary>Returns a page of the step's latest attempt or rollback, if the reader is allowed to see it. Every request is audited.</summary>
+    /// <param name="databases">The current inventory. A server that only runs a worker has none, and only stores pages.</param>
     public async Task<EditResult<SqlResultPage>> ReadPageAsync(
-        ChangeAuthor reader, SessionId run, StepView step, int page, bool isRollback, CancellationToken cancellationToken)
+        IRegistryDirectory<InventoryDatabase> databases, ChangeAuthor reader, SessionId run, StepView step, int page, bool isRollback,
+        CancellationToken cancellationToken)
     {
         if (step.Database is not { } database)
             return EditResult<SqlResultPage>.FromRefusal(ApiError.NoResult, $"Step {step.StepNumber} does not use a database.");

@@ -5,12 +5,13 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Registries;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Databases;
 
 /// <summary>The only endpoint that returns values from a database.</summary>
-internal sealed class SqlResultEndpoints(RequestSessionResolver sessions, SqlResultService results)
+internal sealed class SqlResultEndpoints(RequestSessionResolver sessions, SqlResultService results, IRegistryDirectory<InventoryDatabase> databases)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapTypedGet("/api/v1/executions/{id}/steps/{step}/result", GetPageAsync, new RouteDoc(
@@ -33,7 +34,7 @@ internal sealed class SqlResultEndpoints(RequestSessionResolver sessions, SqlRes
             || await sessions.GetStepOrWriteProblemAsync(context, position) is not { } step)
             return ApiResult<SqlResultPage>.ProblemWritten;
         var reader = NamedResourceHelper.GetAuthor(context);
-        var result = await results.ReadPageAsync(reader, position.Session, step, page, isRollback, context.RequestAborted);
+        var result = await results.ReadPageAsync(databases, reader, position.Session, step, page, isRollback, context.RequestAborted);
         context.Response.Headers.CacheControl = "no-store";
         return new() { Body = result.Item, Refusal = result.Refusal };
     }
