@@ -13,7 +13,8 @@ namespace Cavra.Actors.Redaction;
 public sealed record HardcodedSecretFinding(int Line, int Column, string Kind)
 {
     // These rules are disabled because their matches are as often a placeholder, a name or a path as a secret.
-    private static readonly string[] NoisyRuleIds = ["keyword", "authorization", "cookie", "jwt", "password_hash", "pgpass"];
+    private static readonly string[] NoisyRuleIds =
+        ["keyword", "authorization", "cookie", "jwt", "password_hash", "pgpass", SettingRedactionRules.Id];
 
     private static readonly RedactionRules Rules = RedactionRules.BuiltIn.ReplaceRules(HardcodedSecretRules.CreateRules(), NoisyRuleIds);
 

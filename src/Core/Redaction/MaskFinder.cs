@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Redaction.Rules;
 
 namespace Cavra.Actors.Redaction;
 
@@ -7,6 +8,8 @@ public static partial class MaskFinder
 {
     // Long enough for every rule that recognizes a secret by its context.
     private const string SampleSecret = "qZwkRvTbNpLmHsGdJfYcXaQeUiOzWkVr";
+
+    private static readonly Lazy<RedactionRules> SettingRules = new(() => new([.. SettingRedactionRules.CreateRules()]));
 
     /// <summary>Returns whether a part of an output in which something was masked may contain a mask.</summary>
     public static bool MayContainMask(string text) => MaskRegex().IsMatch(RemoveBanners(text));
@@ -20,7 +23,8 @@ public static partial class MaskFinder
         if (MaskedValueRegex().Match(text) is { Success: true } value)
             return GetLineNumber(text, value.Index);
         var filled = MaskRegex().Replace(text, SampleSecret);
-        foreach (var (start, end) in CommandSecretFinding.FindSecretRanges(filled, rules))
+        using var settings = new Redactor(SettingRules.Value);
+        foreach (var (start, end) in CommandSecretFinding.FindSecretRanges(filled, rules).Concat(settings.FindSecretRanges(filled)))
         {
             if (filled.AsSpan(start..end).Contains(SampleSecret, StringComparison.Ordinal))
                 return GetLineNumber(filled, start);

@@ -12,7 +12,7 @@ public sealed class RedactionRules
 
     private const int MaxIdLength = 64;
 
-    private RedactionRules(ImmutableArray<RedactionRule> rules) => Table = new RuleAnchorAutomaton(rules);
+    internal RedactionRules(ImmutableArray<RedactionRule> rules) => Table = new RuleAnchorAutomaton(rules);
 
     /// <summary>The built-in rules, without any custom patterns.</summary>
     public static RedactionRules BuiltIn { get; } = new(BuiltInRedactionRules.All);

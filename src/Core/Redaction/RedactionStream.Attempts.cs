@@ -38,6 +38,12 @@ public sealed partial class RedactionStream
     private void StartRuleMatch(int rule, int length, int end)
     {
         var definition = _rules.Rules[rule];
+        if (definition.Scanner is { } scanner)
+        {
+            AddLineAnchor(scanner, end);
+            return;
+        }
+
         var start = end - length;
         var text = _text.Span;
         // The automaton ignores case, so verify the anchor of a case-sensitive rule.
@@ -143,9 +149,10 @@ public sealed partial class RedactionStream
             && _text.Span[(int)(attempt.Start - _bufferOffset)..(int)(position - _bufferOffset)].IndexOf(requiredText) < 0
         )
             return false;
-        if (IsUndecided(attempt, rule) && NeedsMoreText(attempt, rule))
+        var isReference = rule.MayBePlain && IsUndecided(attempt, rule) && PlainValueDetector.IsReferenceStart(GetCandidateValue(attempt));
+        if (!isReference && IsUndecided(attempt, rule) && NeedsMoreText(attempt, rule))
             return true;
-        if (!attempt.IsMatch && rule.CheckValue?.Invoke(GetCandidateValue(attempt), 0) == false)
+        if (isReference || (!attempt.IsMatch && rule.CheckValue?.Invoke(GetCandidateValue(attempt), 0) == false))
         {
             attempt.MaskStart = long.MaxValue;
             return false;
@@ -157,16 +164,23 @@ public sealed partial class RedactionStream
 
     /// <summary>Returns whether the attempt has started reading a value that is not yet known to be a secret.</summary>
     private static bool IsUndecided(in RuleMatchAttempt attempt, RedactionRule rule) =>
-        (rule.MayBeMessage || rule.CheckValue is not null) && !attempt.IsMatch && attempt.MaskStart < long.MaxValue;
+        (rule.MayBeMessage || rule.MayBePlain || rule.CheckValue is not null) && !attempt.IsMatch && attempt.MaskStart < long.MaxValue;
 
-    private bool NeedsMoreText(in RuleMatchAttempt attempt, RedactionRule rule) =>
-        rule.CheckValue is null
-            ? MessageWordDetector.MayBecomeMessageWord(GetTextBeforeValue(attempt), GetCandidateValue(attempt))
-            : GetCandidateValue(attempt).Length < RedactionRule.MaxCheckedValueLength;
+    private bool NeedsMoreText(in RuleMatchAttempt attempt, RedactionRule rule)
+    {
+        var value = GetCandidateValue(attempt);
+        if (rule.CheckValue is not null) return value.Length < RedactionRule.MaxCheckedValueLength;
+        if (rule.MayBePlain && PlainValueDetector.MayBecomePlain(value)) return true;
+        return rule.MayBeMessage && MessageWordDetector.MayBecomeMessageWord(GetTextBeforeValue(attempt), value);
+    }
 
-    private bool IsSecret(in RuleMatchAttempt attempt, RedactionRule rule, byte next) =>
-        rule.CheckValue?.Invoke(GetCandidateValue(attempt), next)
-            ?? !MessageWordDetector.IsMessageWord(GetTextBeforeValue(attempt), GetCandidateValue(attempt), next);
+    private bool IsSecret(in RuleMatchAttempt attempt, RedactionRule rule, byte next)
+    {
+        var value = GetCandidateValue(attempt);
+        if (rule.CheckValue is not null) return rule.CheckValue(value, next);
+        if (rule.MayBePlain && PlainValueDetector.IsSwitch(value)) return false;
+        return !rule.MayBeMessage || !MessageWordDetector.IsMessageWord(GetTextBeforeValue(attempt), value, next);
+    }
 
     private ReadOnlySpan<byte> GetTextBeforeValue(in RuleMatchAttempt attempt) => _text.Span[..(int)(attempt.MaskStart - _bufferOffset)];
 

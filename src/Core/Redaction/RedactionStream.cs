@@ -1,6 +1,7 @@
 using System.Buffers;
 using Cavra.Actors.Redaction.Rules;
 using Cavra.Actors.Redaction.Secrets;
+using Cavra.Actors.Redaction.Settings;
 
 namespace Cavra.Actors.Redaction;
 
@@ -10,7 +11,7 @@ namespace Cavra.Actors.Redaction;
 /// </summary>
 public sealed partial class RedactionStream : IDisposable
 {
-    /// <summary>The number of emitted bytes that are retained, to check the text before a word and the length of a line.</summary>
+    /// <summary>The number of earlier bytes that rules use to check the text before a word and the length of a line.</summary>
     internal const int ContextLength = 96;
 
     /// <summary>If the stream ends with at least this many leading bytes of a secret, they are masked.</summary>
@@ -61,7 +62,7 @@ public sealed partial class RedactionStream : IDisposable
     public bool HasMasked => _maskedTo >= 0;
 
     /// <summary>Whether the input so far ends inside a possible rule match, so that a new stream could miss the rest of a secret.</summary>
-    public bool HasPendingMatch => _attempts.Count > 0 || _programGroups != 0;
+    public bool HasPendingMatch => _attempts.Count > 0 || _programGroups != 0 || _scanners.Values.Any(scanner => scanner.IsPending);
 
     private long Length => _bufferOffset + _text.Length;
 
@@ -105,6 +106,7 @@ public sealed partial class RedactionStream : IDisposable
             PrepareForInput();
             MatchPartialTokens();
             ResolveUndecidedAttempts();
+            InspectPartialLine(shouldMask: true);
             return EmitMaskedOutput(Length);
         }
     }
@@ -163,6 +165,7 @@ public sealed partial class RedactionStream : IDisposable
         _output.ResetWrittenCount();
         _masks.Clear();
         _attempts.Clear();
+        _scanners.Clear();
         _decoded.Deactivate();
         FirstFoundCredentialId = null;
         _programGroups = 0;
@@ -172,6 +175,7 @@ public sealed partial class RedactionStream : IDisposable
     private void MaskTrailingSecrets()
     {
         ResolveUndecidedAttempts();
+        ScanLines(_text.Length, isComplete: true);
         foreach (var node in (ReadOnlySpan<int>)[_secretNode, _unwrappedNode])
             if (node > 0 && _secrets!.GetNodeDepth(node) >= MinSecretPrefixLength)
                 AddMaskedRange(_bufferOffset + _secrets.FindMatchStart(node, _text.Span, _text.Length), Length);
@@ -182,7 +186,7 @@ public sealed partial class RedactionStream : IDisposable
     private void PrepareForInput()
     {
         _output.ResetWrittenCount();
-        var discardCount = (int)(_emittedTo - _bufferOffset) - ContextLength;
+        var discardCount = (int)(Math.Min(_emittedTo, FindPendingLinePosition()) - _bufferOffset) - LineScanner.MaxLookBehind;
         if (discardCount > 0)
         {
             _text.RemoveFromStart(discardCount);
@@ -213,6 +217,7 @@ public sealed partial class RedactionStream : IDisposable
                     : holdWeakPrefixes ? attempt.Start : attempt.AnchorEnd);
         if (holdWeakPrefixes)
             holdFrom = Math.Min(holdFrom, Length - _rules.GetHoldLength(_ruleRow));
+        holdFrom = Math.Min(holdFrom, holdWeakPrefixes ? FindPendingLinePosition() : InspectPartialLine(shouldMask: false));
         return Math.Max(holdFrom, _emittedTo);
     }
 
@@ -242,26 +247,28 @@ public sealed partial class RedactionStream : IDisposable
             return plain;
         }
 
+        var finished = 0;
         while (_emittedTo < upTo)
         {
-            if (_masks.Count == 0 || _masks[0].Start > _emittedTo)
+            if (finished == _masks.Count || _masks[finished].Start > _emittedTo)
             {
-                var next = _masks.Count == 0 ? upTo : Math.Min(upTo, _masks[0].Start);
+                var next = finished == _masks.Count ? upTo : Math.Min(upTo, _masks[finished].Start);
                 _output.Write(_text.Span[(int)(_emittedTo - _bufferOffset)..(int)(next - _bufferOffset)]);
                 _emittedTo = next;
                 continue;
             }
 
-            var (start, end) = _masks[0];
+            var (start, end) = _masks[finished];
             // Adjacent ranges share a single mask.
             if (start > _maskedTo)
                 _output.Write(Redactor.MaskBytes);
             _maskedTo = Math.Max(_maskedTo, end);
             _emittedTo = Math.Max(_emittedTo, Math.Min(end, upTo));
             if (end <= _emittedTo)
-                _masks.RemoveAt(0);
+                finished++;
         }
 
+        _masks.RemoveRange(0, finished);
         return _output.WrittenSpan;
     }
 }

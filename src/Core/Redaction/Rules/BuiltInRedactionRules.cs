@@ -37,7 +37,7 @@ internal static class BuiltInRedactionRules
         ("keyword", @"(?i)(?:_pass|dbpass|userpass)[""']{0,1}[ \t]{0,4}[:=][ \t]{0,4}[""']{0,1}([^\s""'&]+)"),
         // Require a quoted value, because a number or bare word after `"pass":` is a test result.
         ("keyword", @"(?i)(?:""pass"":""|""pass"": "")([^""\r\n]+)"),
-        ("keyword", @"(?i)(?:<password>|<passwd>|<secret>)([^<\r\n]+)"),
+        ("keyword", @"(?i)(?:<password>|<passwd>|<secret>)([^<\s][^<\r\n]*)"),
         ("keyword", @"(?:sshpass -p)[ ]{0,1}[""']{0,1}([^\s""']+)"),
         ("keyword", @"(?i)(?:password|identified by)[ \t]{1,8}'([^'\r\n]+)"),
         ("keyword", $@"(?i)(?:{PasswordOptions})[""'],[ \t]{{0,8}}[""']([^\s""'-][^\s""']*)"),
@@ -91,10 +91,16 @@ internal static class BuiltInRedactionRules
     {
         var rules = ImmutableArray.CreateBuilder<RedactionRule>();
         foreach (var pattern in AmbiguousPatterns)
-            rules.Add(RedactionPatternParser.Parse("keyword", pattern) with { MayBeMessage = true });
+            rules.Add(RedactionPatternParser.Parse("keyword", pattern) with { MayBeMessage = true, MayBePlain = true });
         foreach (var (id, pattern) in Patterns)
-            rules.Add(RedactionPatternParser.Parse(id, pattern));
+        {
+            var rule = RedactionPatternParser.Parse(id, pattern);
+            // A value of several parts can be incomplete when it ends, and would then be judged although it has not matched.
+            rules.Add(rule with { MayBePlain = id == "keyword" && rule.MaskTo == rule.MaskFrom + 1 });
+        }
+
         rules.AddRange(PasswordArgumentRules.CreateRules());
+        rules.AddRange(SettingRedactionRules.CreateRules());
         rules.AddRange(CredentialFileRedactionRules.CreateRules());
         rules.Add(RedactionPatternParser.Parse(
             PrivateKey, "-----BEGIN [A-Z0-9 ]{0,64}-{5}") with

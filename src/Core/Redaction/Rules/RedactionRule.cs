@@ -21,6 +21,12 @@ internal delegate bool RuleContextPredicate(ReadOnlySpan<byte> before);
 /// <param name="next">The byte that ended the value, or 0 if the value continues.</param>
 internal delegate bool SecretValuePredicate(ReadOnlySpan<byte> value, byte next);
 
+internal enum LineScannerKind
+{
+    Settings,
+    CredentialLines,
+}
+
 /// <summary>A parsed redaction pattern: literal anchors to search for, followed by a sequence of parts.</summary>
 internal sealed record RedactionRule
 {
@@ -58,6 +64,12 @@ internal sealed record RedactionRule
 
     /// <summary>Whether the matched value may be an ordinary word in a message. See <see cref="MessageWordDetector"/>.</summary>
     internal bool MayBeMessage { get; init; }
+
+    /// <summary>Whether the matched value may be a switch or a path. See <see cref="PlainValueDetector"/>.</summary>
+    internal bool MayBePlain { get; init; }
+
+    /// <summary>If set, the rule has no parts, and this scanner inspects the line around each anchor.</summary>
+    internal LineScannerKind? Scanner { get; init; }
 
     /// <summary>An optional check of the preceding text. The rule applies only if the check returns true.</summary>
     internal RuleContextPredicate? CheckContext { get; init; }

@@ -29,6 +29,7 @@ internal static class SecretFalsePositiveFilter
         "private_key" => HardcodedSecretFinding.IsQuotedPemHeaderOnly(text, match.Start),
         // Names such as `npm_config_loglevel` merely share a prefix with a token.
         "api_token" => !RandomTextDetector.HasAlphanumericRun(Encoding.Latin1.GetBytes(text[match.Start..match.End]), MinTokenRun),
+        SettingRedactionRules.Id => true,
         _ => false,
     };
 
