@@ -70,6 +70,28 @@ public sealed class SensitiveReadTests
     [InlineData("docker inspect -f '{{.Id}}' -f '{{json $}}' web")]
     [InlineData("docker exec web env")]
     [InlineData("docker compose exec web /usr/bin/printenv DATABASE_URL")]
+    [InlineData("ps -auxwwe")]
+    [InlineData("ps --no-headers eww")]
+    [InlineData("ps -e -x")]
+    [InlineData("ps axeo pid,args")]
+    [InlineData("o=auxe; ps \"$o\"")]
+    [InlineData("docker exec web ps -axe")]
+    [InlineData("docker image inspect shop")]
+    [InlineData("podman image inspect -f '{{json .History}}' shop")]
+    [InlineData("docker history --no-trunc shop")]
+    [InlineData("crictl inspecti shop")]
+    [InlineData("systemctl show shop")]
+    [InlineData("systemctl show -p MainPID,Environment shop")]
+    [InlineData("systemd-analyze dump")]
+    [InlineData("oc get oauthclients")]
+    [InlineData("kubectl describe OAuthClient.oauth.openshift.io/console")]
+    [InlineData("hubble observe --output=jsonpb")]
+    [InlineData("tcpdump -nvi any port 80")]
+    [InlineData("tcpdump -c 5 port 6379")]
+    [InlineData("tcpdump -i qbr0 host mysql")]
+    [InlineData("tcpdump not port 22")]
+    [InlineData("tcpdump 'port 53 or (tcp and port 21)'")]
+    [InlineData("tcpdump port 443 and tcp or udp")]
     public void Compile_ReadOfCredentials_NeedsOneApproval(string script)
     {
         var plan = Compile(CreateRequest([FormatScriptStep(script)]));
@@ -104,6 +126,13 @@ public sealed class SensitiveReadTests
     [InlineData("cat /etc/sha\"$(printf dow)\"")]
     [InlineData("cat /etc/ssl/*/*")]
     [InlineData("sh -c 'cat /etc/shadow'")]
+    [InlineData("tcpdump -qA port 443")]
+    [InlineData("tshark -V")]
+    [InlineData("ngrep -q .")]
+    [InlineData("tcpflow -c")]
+    [InlineData("docker compose config")]
+    [InlineData("docker exec web sh -c env")]
+    [InlineData("systemctl show-environment")]
     public void Compile_IndirectReadOfCredentials_IsNeverAutomatic(string script) =>
         PlanCompiler.Compile(CreateRequest([FormatScriptStep(script)])).Plan!.Gates.ShouldAllBe(gate => !gate.Automatic);
 
@@ -136,6 +165,11 @@ public sealed class SensitiveReadTests
     [InlineData("df /dev/sda1; journalctl -u nginx -n 50")]
     [InlineData("docker inspect -f '{{.State.Status}} {{.Config.Image}}' web; docker network inspect bridge")]
     [InlineData("docker inspect --format='{{json .State.Health}}' web; docker exec web grep env /app/README")]
+    [InlineData("ps -eo pid,user,etime --sort -rss; ps -eLf; ps -eT; ps -aux; ps -ejH; ps -fu deploy; ps --user steve; ps -C sleep; ps -ef --forest")]
+    [InlineData("docker image inspect -f '{{.Id}}' shop; docker history --format '{{.Size}}' shop; oc get pods")]
+    [InlineData("systemctl show -p MainPID --value shop; systemctl show shop --property=EnvironmentFiles; systemctl status shop")]
+    [InlineData("tcpdump -qn host db; tcpdump -nn -c 9 port 80 or 443; tcpdump -vv 'host db and (port 53 or icmp)'; tcpdump -D")]
+    [InlineData("tcpdump -n 'tcp[tcpflags] & (tcp-syn|tcp-rst) != 0'")]
     public void Compile_OrdinaryRead_NeedsNoApproval(string script)
     {
         var plan = Compile(CreateRequest([FormatScriptStep(script)]));

@@ -14,19 +14,29 @@ internal static partial class ContainerSecretDetector
     public static bool ReadsKubernetesSecret(AnalyzedCommand command) => command.Program is "kubectl" or "oc"
         && command.Arguments.SkipWhile(word => word.Text is not ("get" or "describe" or "extract")).Any(KubectlArguments.NamesSecrets);
 
+    /// <summary>A format without an action, such as <c>json</c>, prints everything.</summary>
+    public static bool SelectsEnvironment(string? format) =>
+        format?.Contains("{{", StringComparison.Ordinal) != true || EnvironmentFieldRegex().IsMatch(format);
+
+    public static string[] SkipGlobalOptions(string[] words)
+    {
+        var index = 0;
+        while (words.ElementAtOrDefault(index) is ['-', ..] option)
+            index += option is "-c" or "--context" or "-H" or "--host" or "--config" or "--log-level" ? 2 : 1;
+        return [.. words.Skip(index)];
+    }
+
     private static bool IsEnvironmentPrinter(AnalyzedCommand inner, AnalyzedCommand client) =>
         inner.Program is "env" or "printenv" && client.Arguments.Any(word => word.Text == inner.Path);
 
     private static bool InspectsEnvironment(IReadOnlyList<ShellWord> arguments)
     {
-        if (arguments.Select(word => word.Text).Where(text => text is not ['-', ..]).ToList()
-            is not (["inspect", ..] or ["container" or "service", "inspect", ..]))
+        if (SkipGlobalOptions([.. arguments.Select(word => word.Text)]).Where(text => text is not ['-', ..]).ToList()
+            is not (["inspect", ..] or ["container" or "image" or "service", "inspect", ..]))
             return false;
         var formats = arguments.TakeWhile(word => word.Text != "--")
             .Select((word, index) => FindFormat(word, arguments.ElementAtOrDefault(index + 1))).OfType<ShellWord>().ToList();
-        // A format without an action, such as `json`, prints everything.
-        return formats.Count == 0 || formats.Exists(format =>
-            format.Dynamic || format.Text?.Contains("{{", StringComparison.Ordinal) != true || EnvironmentFieldRegex().IsMatch(format.Text));
+        return formats.Count == 0 || formats.Exists(format => format.Dynamic || SelectsEnvironment(format.Text));
     }
 
     private static ShellWord? FindFormat(ShellWord word, ShellWord next) => word.Text switch
@@ -38,6 +48,7 @@ internal static partial class ContainerSecretDetector
 
     /// <summary>Matches the environment, an object that contains it, and the whole document, which is <c>.</c> or <c>$</c>.</summary>
     [GeneratedRegex(
-        @"Env|CreateCommand|\.(Config|\w*Spec|TaskTemplate)\b(?!\.\w)|(?<!\w)\.(?!\w)|\$(?![\w.])", RegexOptions.ExplicitCapture, 1000)]
+        @"Env|History|CreatedBy|CreateCommand|\.((Container)?Config|\w*Spec|TaskTemplate)\b(?!\.\w)|(?<!\w)\.(?!\w)|\$(?![\w.])",
+        RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex EnvironmentFieldRegex();
 }

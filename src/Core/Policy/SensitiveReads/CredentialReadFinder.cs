@@ -47,8 +47,8 @@ internal sealed class CredentialReadFinder
     {
         if (command.Program == "getent" && command.Arguments.Any(word => word.Text is "shadow" or "gshadow"))
             return "the shadow database";
-        if (ShowsEnvironments(GetPsArguments(command)))
-            return "the environment of processes";
+        if (RuntimeSecretDetector.FindRead(command.Program, command.Arguments.SelectMany(_paths.ListTexts)) is { } read)
+            return read;
         if (ContainerSecretDetector.ShowsEnvironment(command, _facts))
             return "the environment of a container";
         if (!FileOperandCatalog.CanPrint(command))
@@ -93,20 +93,4 @@ internal sealed class CredentialReadFinder
             return null;
         return string.Concat(text.Take(MaxPathLength).Select(c => char.IsControl(c) ? '?' : c));
     }
-
-    /// <summary><c>docker top</c> passes the words after the container to ps.</summary>
-    private static IReadOnlyList<ShellWord> GetPsArguments(AnalyzedCommand command) => command switch
-    {
-        { Program: "ps" } => command.Arguments,
-        { Program: "docker" or "podman", Arguments: [{ Text: "top" }, ..] or [{ Text: "container" }, { Text: "top" }, ..] } =>
-            [.. command.Arguments.SkipWhile(word => word.Text != "top").Skip(2)],
-        _ => [],
-    };
-
-    /// <summary>Returns whether BSD-style options, as in <c>ps auxe</c>, include <c>e</c>. A word after an option such as -C is its value.</summary>
-    private static bool ShowsEnvironments(IReadOnlyList<ShellWord> arguments) => arguments.Index().Any(argument =>
-        argument.Item.Text.Contains("environ", StringComparison.Ordinal)
-        || (argument.Item.Text.All(char.IsAsciiLetter) && argument.Item.Text.Contains('e', StringComparison.Ordinal)
-        && (argument.Index == 0 || arguments[argument.Index - 1].Text is not (['-', '-', ..] or [.., 'C' or 'G' or 'O' or 'U' or 'g' or 'k' or 'o']
-            or ['-', .., 'u']))));
 }

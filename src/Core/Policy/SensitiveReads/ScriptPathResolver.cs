@@ -97,7 +97,7 @@ internal sealed partial class ScriptPathResolver
     }
 
     /// <summary>Returns the texts that a word can have, with the known values of its variables.</summary>
-    private IEnumerable<string> ListTexts(ShellWord word) => ExpandVariables(word).Select(text => !word.Dynamic ? text
+    public IEnumerable<string> ListTexts(ShellWord word) => ExpandVariables(word).Select(text => !word.Dynamic ? text
         : _placeholders.Aggregate(text, (result, placeholder) => result.Replace(placeholder, $"{Unknown}", StringComparison.Ordinal)));
 
     private List<string> ExpandVariables(ShellWord word)
