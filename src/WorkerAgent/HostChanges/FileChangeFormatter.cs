@@ -88,15 +88,24 @@ internal static class FileChangeFormatter
             return "  content not shown: the file is private, or larger than 256 KiB\n";
         if (!IsText(oldBytes) || !IsText(newBytes))
             return $"  binary content: {oldBytes.Length} bytes before, {newBytes.Length} after{(isFile ? ", SHA-256 " + after.Digest : "")}\n";
+        if (RevealsWholeFile(before, after))
+            return "  content not shown: not everyone can read the file or its source\n";
         var oldText = Encoding.UTF8.GetString(oldBytes);
         var newText = Encoding.UTF8.GetString(newBytes);
         var oldMasked = mask(oldText);
         var newMasked = mask(newText);
-        var hunks = UnifiedDiff.FormatHunks(oldMasked, newMasked);
+        var hunks = UnifiedDiff.FormatHunks(oldMasked, newMasked, hasContext: before.Privacy == ContentPrivacy.Public);
         var hidesChanges = (oldMasked != oldText || newMasked != newText)
             && UnifiedDiff.ListChangedLines(oldText, newText).Count > UnifiedDiff.ListChangedLines(oldMasked, newMasked).Count;
         return (hidesChanges ? "  a masked value changes\n" : "")
             + (hunks.Length == 0 ? "" : $"--- {(wasFile ? path : "/dev/null")}\n+++ {(isFile ? path : "/dev/null")}\n{hunks}");
+    }
+
+    /// <summary>Restricted content is only compared with another version of itself. Copying or deleting it would show every line.</summary>
+    private static bool RevealsWholeFile(HostFile before, HostFile after)
+    {
+        var wasRestricted = before is { Privacy: ContentPrivacy.Restricted, Content.Length: > 0 };
+        return wasRestricted ? GetContent(after) is [] : after.Privacy == ContentPrivacy.Restricted;
     }
 
     private static bool IsText(byte[] content) => Utf8.IsValid(content) && !content.Contains((byte)0);

@@ -26,6 +26,17 @@ internal enum FileExtras
     UserAttributes = 4,
 }
 
+/// <summary>Who can read some content, from the most users to the fewest.</summary>
+internal enum ContentPrivacy
+{
+    Public,
+
+    /// <summary>The mode of the file or of a parent directory excludes some users.</summary>
+    Restricted,
+
+    Private,
+}
+
 /// <summary>A user or group on a host.</summary>
 internal readonly record struct HostIdentity(long Id, string Name);
 
@@ -45,6 +56,9 @@ internal sealed record HostFile(HostFileKind Kind)
 
     /// <summary>Null if the file is private or too large to show.</summary>
     internal byte[]? Content { get; init; }
+
+    /// <summary>Who could read the content before the step. It follows the content into copies.</summary>
+    internal ContentPrivacy Privacy { get; init; }
 
     /// <summary>Whether a service keeps writing to the file, so that its content would change before an approval.</summary>
     internal bool IsBusy { get; init; }
@@ -74,8 +88,10 @@ internal sealed record HostFile(HostFileKind Kind)
 
     internal bool Exists => Kind is not (HostFileKind.Absent or HostFileKind.Blocked);
 
-    /// <summary>Whether only the file's owner can read it. It may hold a secret that masking does not recognize.</summary>
-    internal bool IsPrivate => Kind == HostFileKind.File && (Mode & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) == UnixFileMode.None;
+    /// <summary>Whether only one user can read the file or its source. It may hold a secret that masking does not recognize.</summary>
+    internal bool IsPrivate => Privacy == ContentPrivacy.Private || IsOwnerOnly;
+
+    internal bool IsOwnerOnly => Kind == HostFileKind.File && (Mode & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) == UnixFileMode.None;
 
     internal string OwnerText => $"{User.Name}:{Group.Name}";
 

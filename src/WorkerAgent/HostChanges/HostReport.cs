@@ -60,6 +60,7 @@ internal sealed partial class HostReport
             User = ReadIdentity(fields[3], names[0]),
             Group = ReadIdentity(fields[4], names[^1]),
             Content = file.Kind == HostFileKind.File ? _contents.GetValueOrDefault(fields[5]) : null,
+            Privacy = file.Kind == HostFileKind.File && fields[11] != "yes" ? ContentPrivacy.Restricted : ContentPrivacy.Public,
             IsBusy = _lines["busy"].Any(line => line[0] == fields[0]),
             Attributes = fields[6],
             Stamp = fields[7],

@@ -10,12 +10,13 @@ internal static class UnifiedDiff
     internal static List<string> ListChangedLines(string before, string after) =>
         [.. Align(before, after).Where(line => line.Sign != ' ').Select(line => line.Sign + line.Entry)];
 
-    internal static string FormatHunks(string before, string after)
+    internal static string FormatHunks(string before, string after, bool hasContext)
     {
+        var context = hasContext ? ContextLines : 0;
         var lines = Align(before, after).ToList();
         var isShown = new bool[lines.Count];
         foreach (var (index, _) in lines.Index().Where(line => line.Item.Sign != ' '))
-            isShown.AsSpan(Math.Max(0, index - ContextLines)..Math.Min(lines.Count, index + ContextLines + 1)).Fill(true);
+            isShown.AsSpan(Math.Max(0, index - context)..Math.Min(lines.Count, index + context + 1)).Fill(true);
         var text = new StringBuilder();
         for (int start = 0, oldPosition = 0, newPosition = 0; start < lines.Count;)
         {

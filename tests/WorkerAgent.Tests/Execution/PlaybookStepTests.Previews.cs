@@ -31,6 +31,28 @@ public sealed partial class PlaybookStepTests
     }
 
     [SshHostsFact]
+    public async Task Preview_FileThatNotEveryoneCanRead_HasNoContextLines()
+    {
+        const string Play = """
+            - hosts: all
+              gather_facts: false
+              vars: {names: [open, group, closed/file]}
+              tasks:
+                - {lineinfile: {path: "/tmp/context/{{ item }}", regexp: ^port, line: port 2}, loop: "{{ names }}"}
+                - {copy: {dest: "/tmp/context/{{ item }}", content: "beside {{ item }}\nport 2\n"}, loop: "{{ names }}"}
+            """;
+        await hostFixture.Hosts.RunCommandAsync("web-1", """
+            umask 022; mkdir -p /tmp/context/closed; cd /tmp/context
+            for f in open group closed/file; do printf 'beside %s\nport 1\n' $f >$f; done; chmod o= group closed
+            """);
+
+        var lines = (await RunPreviewAsync(Play, CreateFolder())).Output.Split('\n', StringSplitOptions.TrimEntries);
+
+        lines.Count(line => line == "+port 2").ShouldBe(6);
+        lines.Where(line => line.Contains("beside", StringComparison.Ordinal)).ShouldBe(["beside open", "beside open"]);
+    }
+
+    [SshHostsFact]
     public async Task Preview_HiddenContentChanges_ChangesDigest()
     {
         const string Play = """

@@ -22,7 +22,7 @@ public sealed class UnifiedDiffTests : IDisposable
             var after = expected[$"f{index}"] = string.Join('\n', lines) + (random.Next(3) == 0 ? "" : "\n");
             File.WriteAllText(Path.Combine(_folder, $"f{index}"), before);
             UnifiedDiff.ListChangedLines(before, after).Count.ShouldBeLessThanOrEqualTo(6);
-            patch += $"--- a/f{index}\n+++ b/f{index}\n{UnifiedDiff.FormatHunks(before, after)}";
+            patch += $"--- a/f{index}\n+++ b/f{index}\n{UnifiedDiff.FormatHunks(before, after, hasContext: true)}";
         }
 
         File.WriteAllText(Path.Combine(_folder, "patch"), patch);

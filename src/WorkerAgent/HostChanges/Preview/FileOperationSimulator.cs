@@ -94,6 +94,7 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         {
             Content = content is { Length: <= PreviewContentReader.MaxShownBytes } ? content : null,
             Digest = content is null ? source?.Digest : HostFile.ComputeDigest(content),
+            Privacy = source?.Privacy ?? ContentPrivacy.Public,
             Size = content?.Length ?? source?.Size ?? file.Size,
             Extras = file.Extras & ~FileExtras.Capabilities,
             Mode = _user.IsRoot ? file.Mode : FileModes.DropPrivileges(file.Mode),
@@ -134,9 +135,21 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         if (!operation.Has("a"))
             SetContent(path, []);
         var added = await ProduceAsync(operation.Content, cancellationToken);
-        if (added is not [])
-            SetContent(path, added is not null && tree[path].Content is { } start ? [.. start, .. added] : null);
+        if (added is [])
+            return;
+        var privacy = CombinePrivacy((operation.Content?.Files ?? []).Select(source => ReadSource(source)).Append(tree[path]));
+        SetContent(path, added is not null && tree[path].Content is { } start ? [.. start, .. added] : null);
+        tree.Update(path, tree[path] with { Privacy = privacy });
     }
+
+    /// <summary>Several restricted parts are private together, because a comparison with one of them would show all of the others.</summary>
+    private static ContentPrivacy CombinePrivacy(IEnumerable<HostFile> parts) =>
+        parts.Where(part => part.Privacy != ContentPrivacy.Public && part.Content is not []).ToList() switch
+        {
+            [] => ContentPrivacy.Public,
+            [var only] => only.Privacy,
+            _ => ContentPrivacy.Private,
+        };
 
     private async Task EditAsync(HostOperation operation, CancellationToken cancellationToken)
     {

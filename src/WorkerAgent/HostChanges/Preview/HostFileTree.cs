@@ -24,6 +24,8 @@ internal sealed class HostFileTree
                     _inspectedDirectories.Add(path);
             }
         }
+
+        UpdatePrivacy();
     }
 
     internal IEnumerable<string> ChangedPaths => _changedPaths;
@@ -46,6 +48,7 @@ internal sealed class HostFileTree
     {
         foreach (var inode in _changedPaths.Select(path => _inodes[path]).Where(inode => inode.File.Kind == HostFileKind.File))
             inode.File = login.CanRead(inode.File) ? inode.File : inode.File with { Content = null, Digest = null };
+        UpdatePrivacy();
         _changedPaths.Clear();
         _placedByStep = new(StringComparer.Ordinal);
     }
@@ -107,6 +110,30 @@ internal sealed class HostFileTree
                         + $"{HostPaths.GetParent(child)}. Run the step as a user who owns the files");
             }
         }
+    }
+
+    /// <summary>Sets what a new inspection would find, except that private content stays private until an approved step has published it.</summary>
+    private void UpdatePrivacy()
+    {
+        foreach (var names in _inodes.Where(entry => entry.Value.File.Kind == HostFileKind.File).GroupBy(entry => entry.Value, entry => entry.Key))
+        {
+            var file = names.Key.File;
+            var privacy = names.All(CanEveryoneRead) ? ContentPrivacy.Public : ContentPrivacy.Restricted;
+            names.Key.File = file with { Privacy = file.IsPrivate ? ContentPrivacy.Private : privacy };
+        }
+    }
+
+    private bool CanEveryoneRead(string path)
+    {
+        var needed = UnixFileMode.OtherRead;
+        for (; path != "/"; path = HostPaths.GetParent(path))
+        {
+            if ((_inodes.GetValueOrDefault(path)?.File.Mode & needed) == UnixFileMode.None)
+                return false;
+            needed = UnixFileMode.OtherExecute;
+        }
+
+        return true;
     }
 
     private void Link(string path, Inode inode)

@@ -155,12 +155,12 @@ find_conflicts() {
   token=${token%% *}
 }
 
-# Everyone who can view the run sees this content, so private files are left out.
+# Everyone who can view the run sees this content, so private files and their copies are left out.
 say_public_content() {
   local IFS="$tab"
   # shellcheck disable=SC2086
   set -- "$1" $2 $3
-  if [ "$2" = file ] && [ "${11}" = yes ]; then say_content "$1" "$9"; fi
+  if [ "$2" = file ] && [ "${11}" = yes ] && ! is_private_copy "$path"; then say_content "$1" "$9"; fi
 }
 
 # Succeeds for the two paths of a rename whose content is no part of the restore. It may grow until the undo is approved.

@@ -6,6 +6,8 @@ saved='' made='' relinked=''
 # Whether the step writes into any file, and whether it changes a file again after giving it another name.
 writes='' is_chained=''
 count=0
+# The files whose content the step may put into others.
+sources=''
 
 visit() {
   if contains "$relinked" "$1"; then
@@ -137,7 +139,8 @@ item() {
   hint=${hint:-c}
   case $1 in
     write | chmod) resolve "$2" follow; save_path "$resolved" "$1" ;;
-    replace | copy | symlink) save_placement "$@" ;;
+    replace | copy | symlink) save_placement "$@"; sources=$sources${4:+$newline$4} ;;
+    read) sources=$sources$newline$2 ;;
     edit) resolve "$2" follow; save_path "$resolved" replace ;;
     mkdir) save_directory "$2" ;;
     listed) save_listed "$2" ;;

@@ -33,6 +33,10 @@ read_step() {
   { read -r entry_step count <"$entry/step" || read -r entry_step count <"$entry/step.uncopied"; } 2>/dev/null
 }
 
+is_private_copy() {
+  [ -e "$run/private" ] && contains "$(cat -- "$run/private")" "$1"
+}
+
 # for_each_record FUNCTION: calls it for each `record` of the entry, last first, so that children come before their parents.
 for_each_record() {
   local number record

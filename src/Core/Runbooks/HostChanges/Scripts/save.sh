@@ -106,6 +106,29 @@ save_record() {
   say before "$1" "$state" "$stamp" "$details"
 }
 
+is_private_source() {
+  local path bits needed=4
+  [ -f "$1" ] || return 1
+  path=$(readlink -f -- "$1") || return 0
+  if is_private_copy "$path"; then return 0; fi
+  set --
+  while [ -n "$path" ]; do
+    set -- "$@" "$path"
+    path=${path%/*}
+  done
+  for bits in $(stat -c %a -- "$@"); do
+    [ $((0$bits & needed)) != 0 ] || return 0
+    needed=1
+  done
+  return 1
+}
+
+# If not everyone can read a source, any file that the step changes may be a copy of it. A step that only edits the source copies nothing.
+note_private_copies() {
+  if [ "$saved" = "$newline$1" ] || ! is_private_source "$1"; then return; fi
+  printf '%s\n' "$saved" >>"$run/private" || fail "too little space in $base"
+}
+
 remove_expired_runs() {
   local other expires minute
   if read -r minute 2>/dev/null <"$base/.swept" && [ "$minute" = $((now / 60)) ]; then return; fi
@@ -133,6 +156,7 @@ save() {
   list_items
   number=0
   for_each save_record "$saved"
+  for_each note_private_copies "$sources"
   # Recording needs space even if the step fills the disk.
   printf "%$((32768 + count * 12288))s" '' 2>/dev/null >"$entry/reserve" || mark reserve
   [ "$automatic" = yes ] || mark manual

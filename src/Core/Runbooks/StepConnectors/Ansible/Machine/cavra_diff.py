@@ -10,8 +10,11 @@ from typing import Any
 from cavra_vault import MASK, masker
 
 CHECKSUMS = "cavra_checksums"
+RESTRICTED = "cavra_restricted"
 SKIPPED_KEYS = ("dst_binary", "src_binary", "dst_larger", "src_larger")
 FIRST_WORD = re.compile(r"[\w.-]+")
+# The worker recognizes some secrets only by these lines around them.
+SECRET_LABEL = re.compile(r"""\s+(-----(BEGIN|END) [A-Z ]+-----|(- )?"?name"?: ["']?[A-Z_]+["']?,?|<name>[\w.-]+</name>|[\w.-]+: [|>]-?)\s*""")
 
 
 def render_diff(diff: dict[str, Any], format_diff: Callable[[Any], str]) -> str:
@@ -31,6 +34,8 @@ def render_diff(diff: dict[str, Any], format_diff: Callable[[Any], str]) -> str:
     else:
         shown = mask_replaced_values(body, mask_lines(body)) if header else masker.mask("\n".join(body)).split("\n")
         hidden = [line for line, masked in zip(body, shown) if line != masked]
+        if header and diff.get(RESTRICTED):
+            shown = [line for line in shown if not line.startswith(" ") or SECRET_LABEL.fullmatch(line)]
     shown = [masker.mask(line) for line in header] + shown
     hidden += [line for line, masked in zip(header, shown) if line != masked]
     return "\n".join([*shown, describe_masked("\n".join(hidden))] if hidden else shown)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import os
+import shlex
 import sys
 from pathlib import Path
 from typing import Any
@@ -18,7 +19,7 @@ from ansible.utils.hashing import checksum
 sys.path.append(os.path.dirname(os.path.realpath(__file__)))
 
 from cavra_checks import install_checks  # noqa: E402
-from cavra_diff import CHECKSUMS, SKIPPED_KEYS  # noqa: E402
+from cavra_diff import CHECKSUMS, RESTRICTED, SKIPPED_KEYS  # noqa: E402
 from cavra_fetch import fetched_files  # noqa: E402
 from cavra_inventory import install_inventory  # noqa: E402
 from cavra_vault import masker  # noqa: E402
@@ -33,6 +34,11 @@ description: Used by the worker that runs the playbook.
 # Ansible wraps messages at this width, and could otherwise split a secret before it is masked.
 DISPLAY_COLUMNS = 100_000
 POLL_INTERVAL_SECONDS = 0.005
+# Succeeds if all users can read the file $1.
+PUBLIC_FILE_TEST = (
+    'p=$(readlink -f -- "$1") || exit; bit=4; '
+    'while [ -n "$p" ]; do [ $((0$(stat -c %a -- "$p") & bit)) != 0 ] || exit; bit=1 p=${p%/*}; done'
+)
 
 
 class InventoryModule(BaseInventoryPlugin):
@@ -48,6 +54,7 @@ class InventoryModule(BaseInventoryPlugin):
         masker.install(loader._vault, Path.cwd())
         mask_messages()
         add_details_to_diffs()
+        mark_module_diffs()
         accept_sudo_rs_prompt()
         waves.install()
         install_inventory()
@@ -86,9 +93,34 @@ def add_details_to_diffs() -> None:
         if any(key in diff for key in SKIPPED_KEYS):
             current = self._execute_remote_stat(destination, all_vars=task_vars, follow=True, checksum=True)
             diff[CHECKSUMS] = f"{destination} {current.get('checksum')} {checksum(source)}"
+        mark_if_restricted(self, diff, destination)
         return diff
 
     ActionBase._get_diff_data = get_diff_data
+
+
+def mark_module_diffs() -> None:
+    """Covers the modules that create their diffs on the host, such as lineinfile."""
+    original = ActionBase._execute_module
+
+    def execute_module(self: Any, *args: Any, **kwargs: Any) -> Any:
+        result = original(self, *args, **kwargs)
+        path = next((self._task.args[name] for name in ("path", "dest", "destfile") if self._task.args.get(name)), None)
+        diffs = result.get("diff") if path and result.get("changed") else []
+        for diff in diffs if isinstance(diffs, list) else [diffs]:
+            mark_if_restricted(self, diff, str(path))
+        return result
+
+    ActionBase._execute_module = execute_module
+
+
+def mark_if_restricted(action: Any, diff: Any, path: str) -> None:
+    """The diff of a file that not everyone can read is shown without context lines."""
+    before = diff.get("before") if isinstance(diff, dict) else None
+    if not before or not isinstance(before, (str, bytes)):
+        return
+    if action._low_level_execute_command(shlex.join(["sh", "-c", PUBLIC_FILE_TEST, "sh", path]))["rc"] != 0:
+        diff[RESTRICTED] = True
 
 
 def accept_sudo_rs_prompt() -> None:
