@@ -49,12 +49,17 @@ public record WorkerIdentity(WorkerId Worker, ImmutableArray<TenantId> Tenants, 
     }
 
     /// <summary>Replaces the fields of a registration that a worker must not choose itself.</summary>
-    public AgentRegistration ApplyToRegistration(AgentRegistration registration) => registration with
+    public AgentRegistration ApplyToRegistration(AgentRegistration registration)
     {
-        WorkerId = Worker.Value,
-        CertificateKey = WorkerVolumeProof.FindProvenKey(registration.Labels, CertificateKey) ?? CertificateKey,
-        Labels = registration.Labels.RemoveRange([WorkerVolumeProof.KeyLabel, WorkerVolumeProof.SignatureLabel]),
-        Tenants = Tenants,
-        InProcess = false,
-    };
+        var volumeKey = WorkerVolumeProof.FindProvenKey(registration.Labels, CertificateKey);
+        return registration with
+        {
+            WorkerId = Worker.Value,
+            CertificateKey = volumeKey ?? CertificateKey,
+            PresentedKey = volumeKey is null ? null : CertificateKey,
+            Labels = registration.Labels.RemoveRange([WorkerVolumeProof.KeyLabel, WorkerVolumeProof.SignatureLabel]),
+            Tenants = Tenants,
+            InProcess = false,
+        };
+    }
 }

@@ -18,15 +18,14 @@ internal static class WorkerCommands
         {
             CreateListCommand(context),
             CreateShowCommand(context),
-            CreateWorkerActionCommand(context, "drain", "Stop assigning runs to a worker and let its active runs finish",
-                (worker, reason, token) => worker.Drain.PostAsync(reason, token)),
+            CreateDrainCommand(context),
             CreateWorkerActionCommand(context, "undrain", "Resume assigning runs to a drained worker",
-                (worker, reason, token) => worker.Undrain.PostAsync(reason, token)),
+                (worker, reason, call) => worker.Undrain.PostAsync(reason, call.CancellationToken)),
             CreateWorkerActionCommand(
                 context,
                 "unregister",
-                "Unregister a worker so that its ID can be reused\nStop the worker first, or it will register again.",
-                (worker, reason, token) => worker.Unregister.PostAsync(reason, token),
+                "Remove a worker so that its ID can be reused\nIt stays out until it joins with a new token.",
+                (worker, reason, call) => worker.Unregister.PostAsync(reason, call.CancellationToken),
                 requiresReason: false
             ),
             new WorkerTokenCommand(context).Create(),
@@ -87,8 +86,19 @@ internal static class WorkerCommands
         });
     }
 
+    private static Command CreateDrainCommand(CliContext context)
+    {
+        var keep = new Option<bool>("--keep") { Description = "Keep the worker drained across restarts, until you undrain it" };
+        var command = CreateWorkerActionCommand(context, "drain", "Stop assigning runs to a worker and let its active runs finish",
+            (worker, reason, call) => call.GetValue(keep)
+                ? worker.Drain.Keep.PostAsync(reason, call.CancellationToken)
+                : worker.Drain.PostAsync(reason, call.CancellationToken));
+        command.Add(keep);
+        return command;
+    }
+
     private static Command CreateWorkerActionCommand(
-        CliContext context, string verb, string description, Func<WorkersItemResource, WorkerReason, CancellationToken, Task<WorkerView>> send,
+        CliContext context, string verb, string description, Func<WorkersItemResource, WorkerReason, ApiCommandContext, Task<WorkerView>> send,
         bool requiresReason = true)
     {
         var id = CreateIdArgument();
@@ -101,7 +111,7 @@ internal static class WorkerCommands
         var command = new Command(verb, description) { id, reason };
         return command.WithApiHandler(context, "admin", async call =>
         {
-            var worker = await send(call.Client.Workers[call.GetValue(id)], new() { Reason = call.GetValue(reason) }, call.CancellationToken);
+            var worker = await send(call.Client.Workers[call.GetValue(id)], new() { Reason = call.GetValue(reason) }, call);
             return call.Printer.PrintResponse(worker, () => PrintWorker(call.Printer, worker));
         });
     }

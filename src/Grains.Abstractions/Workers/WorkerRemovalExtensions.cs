@@ -15,10 +15,7 @@ public static class WorkerRemovalExtensions
     public static (Actor Actor, string Reason)? CurrentRequest =>
         RequestContext.Get(ActorKey) is Actor actor ? (actor, RequestContext.Get(ReasonKey) as string ?? "") : null;
 
-    /// <summary>
-    /// Removes the worker. Refused with <c>worker_has_sessions</c> while it holds sessions. A worker that is still running will register
-    /// again.
-    /// </summary>
+    /// <summary>Removes the worker and retires its keys. Refused with <c>worker_has_sessions</c> while it holds sessions.</summary>
     public static async Task<WorkerReply> RemoveWorkerAsync(this IAgentWorker worker, Actor actor, string reason)
     {
         RequestContext.Set(ActorKey, actor);

@@ -20,7 +20,7 @@ namespace Cavra.Actors.Grains.Workers;
 [GrainType("agentworker")]
 [Reentrant]
 internal sealed class AgentWorkerGrain(
-    IWorkerStore store, TimeProvider time, WorkerTimingOptions timing, ILogger<AgentWorkerGrain> log,
+    IWorkerStore store, IWorkerKeyStore keys, TimeProvider time, WorkerTimingOptions timing, ILogger<AgentWorkerGrain> log,
     LocalWorkerChannelRegistry? localChannels = null, PolicyDataProvider? policy = null, SharedLoginAuthorizer? sharedLogins = null)
     : Grain, IAgentWorker, IAgentPort, IRemindable, IDisposable
 {
@@ -33,6 +33,7 @@ internal sealed class AgentWorkerGrain(
     private WorkerDirectoryReporter _directory = null!;
     private WorkerReminder _reminder = null!;
     private WorkerStatusTracker _tracker = null!;
+    private WorkerAdmission _admission = null!;
 
     /// <summary>The number of the last reservation. It increases monotonically, even across activations.</summary>
     private long _lastReservationNumber;
@@ -52,6 +53,7 @@ internal sealed class AgentWorkerGrain(
         _reminder = new WorkerReminder(this, _services);
         var effects = new WorkerEventEffects(_services, _connection, _verifier, _dispatchers, _reclaimer);
         _tracker = new WorkerStatusTracker(this, _services, store, effects, _directory, YieldToNextActivation);
+        _admission = new WorkerAdmission(_services.Id, Writer, keys);
         if (await Writer.LoadStatusAsync() is { } stored) _tracker.Restore(stored);
     }
 
@@ -67,8 +69,7 @@ internal sealed class AgentWorkerGrain(
     public async Task<WorkerReply> RegisterWorkerAsync(AgentRegistration registration)
     {
         var previous = Status;
-        var refusal = await Writer.ExecuteCommandAsync(
-            now => new WorkerCommand.Register(registration, now), Writer.CreateWorkerActor(registration), "worker.register");
+        var refusal = await _admission.RegisterAsync(registration);
         if (refusal is not null && refusal.Code == ApiError.WorkerMismatch)
             log.LogCertificateMismatch(_services.Id);
         if (refusal is null && previous.Registration?.CertificateKey != registration.CertificateKey)
@@ -241,8 +242,9 @@ internal sealed class AgentWorkerGrain(
     public async Task<WorkerReply> DrainAsync(Actor actor, string reason)
     {
         var isSelfDrain = actor.Subject == Actor.ForWorker(_services.Id, actor.Tenant).Subject;
+        var isKept = WorkerDrainExtensions.IsKeptDrainRequested;
         return CreateReply(await Writer.ExecuteCommandAsync(
-            now => new WorkerCommand.Drain(isSelfDrain ? WorkerMachine.SelfDrainReason : reason, now), actor, "worker.drain", reason));
+            now => new WorkerCommand.Drain(isSelfDrain ? WorkerMachine.SelfDrainReason : reason, now, isKept), actor, "worker.drain", reason));
     }
 
     public async Task<WorkerReply> StopDrainingAsync(Actor actor, string reason) =>
@@ -251,14 +253,17 @@ internal sealed class AgentWorkerGrain(
     public async Task<WorkerReply> UnregisterAsync()
     {
         if (WorkerRemovalExtensions.CurrentRequest is var (remover, reason))
-            return CreateReply(
-                await Writer.ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, IsRemoval: true), remover, "worker.unregister", reason));
+            return CreateReply(await _admission.RemoveAsync(remover, reason));
         var released = await _reclaimer.ReleaseSessionsForShutdownAsync(Status);
         var actor = Writer.CreateWorkerActor(Status.Registration);
         return CreateReply(await Writer.ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, released), actor, "worker.unregister"));
     }
 
-    public void Dispose() => _tracker?.Dispose();
+    public void Dispose()
+    {
+        _tracker?.Dispose();
+        _admission?.Dispose();
+    }
 
     private DateTimeOffset AdvanceToCurrentTime() => _tracker.AdvanceToCurrentTime();
 

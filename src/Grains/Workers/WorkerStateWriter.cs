@@ -148,6 +148,7 @@ internal sealed class WorkerStateWriter(WorkerGrainServices services, IWorkerSto
             && row.Version == u.Row.Version
             && row.State == u.Row.State
             && row.Reason == u.Row.Reason
+            && row.IsDrainKept == u.Row.IsDrainKept
             && row.Registered == u.Row.Registered
                 ? u.Events
                 : [];

@@ -93,17 +93,34 @@ public sealed class WorkerJoinTests(ApiFixture fixture)
     }
 
     [Fact]
-    public async Task Renew_AfterAdminUnregistered_IsRefusedEvenIfTheWorkerReturns()
+    public async Task RegisterAndRenew_AfterAdminUnregistered_AreRefused()
     {
         var enrolled = Enroll();
         await RegisterAsync(enrolled, "dev");
         await WorkerCertificateClient.RenewAsync(fixture.Host.WorkerAddress, enrolled, Stop);
 
         (await _tenant.Admin.PostAsync($"/api/v1/workers/{WorkerId}/unregister", new { reason = "retired" })).Status.ShouldBe(200);
-        (await RegisterAsync(enrolled, "dev")).Status.ShouldBe(200);
+        (await RegisterAsync(enrolled, "dev")).ShouldBeProblem(403, "worker_mismatch");
 
         (await Should.ThrowAsync<WorkerCertificateException>(() => WorkerCertificateClient.RenewAsync(fixture.Host.WorkerAddress, enrolled, Stop)))
             .Code.ShouldBe("worker_mismatch");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Register_AfterRemoval_NeedsANewTokenWhateverTheVolume(bool hadVolume)
+    {
+        using var volume = CreateKey();
+        using var otherVolume = CreateKey();
+        var removed = Enroll();
+        (await RegisterAsync(removed, "dev", hadVolume ? Prove(volume, removed) : [])).Status.ShouldBe(200);
+
+        (await _tenant.Admin.PostAsync($"/api/v1/workers/{WorkerId}/unregister", new { })).Status.ShouldBe(200);
+
+        foreach (var labels in new[] { [], Prove(volume, removed), Prove(otherVolume, removed) })
+            (await RegisterAsync(removed, "dev", labels)).ShouldBeProblem(403, "worker_mismatch");
+        (await RegisterAsync(await JoinAsync(await IssueTokenAsync()), "staging")).Status.ShouldBe(200);
     }
 
     [Fact]

@@ -70,6 +70,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/workers"] = null,
         ["GET /api/v1/workers/{id}"] = null,
         ["POST /api/v1/workers/{id}/drain"] = """{"reason":"r"}""",
+        ["POST /api/v1/workers/{id}/drain/keep"] = """{"reason":"r"}""",
         ["POST /api/v1/workers/{id}/undrain"] = """{"reason":"r"}""",
         ["POST /api/v1/workers/{id}/unregister"] = """{"reason":"r"}""",
         ["GET /api/v1/runbooks"] = null,

@@ -73,6 +73,22 @@ public sealed class WorkerEndpointsTests(ApiFixture fixture)
         (await tenant.Admin.PostAsync($"{WorkersPath}/{worker.Id}/drain", new { }))["reason"].GetString().ShouldBe("drained by ada");
     }
 
+    [Theory]
+    [InlineData("drain", "idle")]
+    [InlineData("drain/keep", "draining")]
+    public async Task DrainWorker_WorkerRestarts_ContinuesOnlyIfKept(string route, string state)
+    {
+        var tenant = fixture.CreateTenant();
+        await using var worker = await tenant.ConnectWorkerAsync();
+        (await tenant.Admin.PostAsync($"{WorkersPath}/{worker.Id}/{route}", new { reason = "disk" })).Status.ShouldBe(200);
+
+        (await worker.Http.DeleteAsync($"/api/v1/agent/{worker.Id}")).Status.ShouldBe(200);
+        (await worker.Http.PostAsync("/api/v1/agent/register", TestWorker.CreateRegistration())).Status.ShouldBe(200);
+
+        (await tenant.Viewer.GetAsync($"{WorkersPath}/{worker.Id}"))["state"].GetString().ShouldBe(state);
+        (await tenant.Admin.PostAsync($"{WorkersPath}/{worker.Id}/undrain", new { }))["state"].GetString().ShouldBe("idle");
+    }
+
     [Fact]
     public async Task UnregisterWorker_NoActiveSessions_FreesNameForNewKey()
     {

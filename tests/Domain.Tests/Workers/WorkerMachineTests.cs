@@ -58,6 +58,19 @@ public class WorkerMachineTests
         status.State.ShouldBe(WorkerState.Offline);
     }
 
+    [Theory]
+    [InlineData(false, WorkerState.Draining)]
+    [InlineData(true, WorkerState.Idle)]
+    public void KeptDrain_WorkerAndServerRestart_EndsOnlyWithARemoval(bool isRemoval, WorkerState expected)
+    {
+        var stopped = CreateConnectedWorker()
+            .AfterCommands(new WorkerCommand.Drain("disk", T0, IsKept: true), new WorkerCommand.Unregister(T0, IsRemoval: isRemoval));
+
+        var restored = WorkerProjection.RestoreStatus(WorkerProjection.ToRecord(new("w"), stopped, 1, T0), [], new(), T0);
+
+        restored.AfterCommands(new WorkerCommand.Register(CreateRegistration(), T0)).State.ShouldBe(expected);
+    }
+
     [Fact]
     public void Undrain_UnregisterPending_KeepsWorkerRegistered()
     {

@@ -3,7 +3,9 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Simulation;
@@ -14,6 +16,7 @@ internal static class SafeguardStandIns
     public static IServiceCollection AddSafeguardStandIns(this IServiceCollection services) => services
         .AddSingleton<IStepCheckSource>(new NoStepChecks())
         .AddSingleton<IClusterFormat>(new NewestFormat())
+        .AddSingleton<IWorkerKeyStore>(new NoRetiredKeys())
         .AddSingleton(new ShellStateProtector(values: null!));
 
     private sealed class NoStepChecks : IStepCheckSource
@@ -29,5 +32,19 @@ internal static class SafeguardStandIns
 
         public Task<ImmutableArray<FormatMember>> GetMembersAsync(CancellationToken cancellationToken) =>
             Task.FromResult(ImmutableArray<FormatMember>.Empty);
+    }
+
+    private sealed class NoRetiredKeys : IWorkerKeyStore
+    {
+        public Task<bool> IsKeyRetiredAsync(string workerId, string key, CancellationToken cancellationToken) => Task.FromResult(false);
+
+        public Task RetireKeysAsync(string workerId, string tenant, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task<string?> FindRegisteredKeyAsync(string workerId, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task RecordTokenAsync(string tokenId, AuditEntry audit, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task<string?> UseTokenAsync(string tokenId, string key, AuditEntry audit, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
     }
 }

@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
@@ -19,7 +20,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 /// </summary>
 internal sealed class WorkerEndpoints(
     IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, ISessionReader sessions,
-    PolicyDataProvider policy, IWorkerKeyStore keys)
+    PolicyDataProvider policy, IWorkerKeyStore keys, IClusterFormat format)
 {
     private const int MaxReasonLength = 2000;
     private static readonly RequestBodyDoc ReasonBodyDoc = new("WorkerReason", static body => ReadReason(body));
@@ -29,6 +30,7 @@ internal sealed class WorkerEndpoints(
         var group = routes.MapGroup("/api/v1/workers").RequireAuthorization(AccessPolicies.Read);
         MapQueryEndpoints(group);
         MapCommandEndpoints(group);
+        MapKeptDrainEndpoint(group);
     }
 
     private void MapQueryEndpoints(IEndpointRouteBuilder group)
@@ -82,7 +84,7 @@ internal sealed class WorkerEndpoints(
             .MapPost(
                 "/{id}/unregister",
                 UnregisterWorkerAsync,
-                new RouteDoc("Remove a worker so that its name can be reused with a different key. A worker that is still running will register itself again")
+                new RouteDoc("Remove a worker and refuse its key from now on. Its name can be reused with a new key")
                 {
                     ResponseType = typeof(WorkerView),
                     Body = ReasonBodyDoc,
@@ -93,6 +95,21 @@ internal sealed class WorkerEndpoints(
             )
             .RequireAuthorization(AccessPolicies.Admin);
     }
+
+    private void MapKeptDrainEndpoint(IEndpointRouteBuilder group) => group
+        .MapPost(
+            "/{id}/drain/keep",
+            KeepWorkerDrainedAsync,
+            new RouteDoc("Drain a worker, and keep it drained across restarts until it is undrained")
+            {
+                ResponseType = typeof(WorkerView),
+                Body = ReasonBodyDoc,
+                BodyExample = """{"reason":"faulty disk"}""",
+                SupportsIdempotencyKey = true,
+                ErrorCodes = [ApiError.ClusterUpgrading],
+            }
+        )
+        .RequireAuthorization(AccessPolicies.Admin);
 
     private async Task ListWorkersAsync(HttpContext context)
     {
@@ -127,8 +144,14 @@ internal sealed class WorkerEndpoints(
     }
 
     private Task DrainWorkerAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(
-            context, static (worker, actor, reason) => worker.DrainAsync(actor, reason.Length > 0 ? reason : $"drained by {actor.Subject}"));
+        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.DrainAsync(actor, DescribeDrain(actor, reason)));
+
+    private Task KeepWorkerDrainedAsync(HttpContext context) => ApplyWorkerChangeAsync(context, async (worker, actor, reason) =>
+        format.Level < FormatLevel.Ninth
+            ? new(null, Refusal.Create(ApiError.ClusterUpgrading, "A drain cannot be kept until all servers and workers are upgraded."))
+            : await worker.KeepDrainedAsync(actor, DescribeDrain(actor, reason)));
+
+    private static string DescribeDrain(Actor actor, string reason) => reason.Length > 0 ? reason : $"drained by {actor.Subject}";
 
     private Task UndrainWorkerAsync(HttpContext context) =>
         ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.StopDrainingAsync(actor, reason));
@@ -137,7 +160,9 @@ internal sealed class WorkerEndpoints(
         ApplyWorkerChangeAsync(context, async (worker, actor, reason) =>
         {
             var reply = await worker.RemoveWorkerAsync(actor, reason);
-            if (reply.Refusal is null) await keys.RetireKeysAsync(worker.GetPrimaryKeyString(), actor.Tenant.Value, CancellationToken.None);
+            // A server of an earlier release leaves this to its caller.
+            if (reply.Refusal is null && format.Level < FormatLevel.Ninth)
+                await keys.RetireKeysAsync(worker.GetPrimaryKeyString(), actor.Tenant.Value, CancellationToken.None);
             return reply;
         });
 

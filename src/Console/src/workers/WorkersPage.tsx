@@ -182,7 +182,7 @@ function Unregister({ worker }: { worker: Worker }) {
     await post('/api/v1/workers/{id}/unregister', { params: { path: { id: worker.worker_id } }, body: { reason } })
     await queries.invalidateQueries({ queryKey: ['workers'] })
   }
-  const effect = 'The worker is removed, and its name can be reused with another key. If the worker is still running, it will register again.'
+  const effect = 'The worker is removed, and its name can be reused with another key. It stays out until it joins with a new token.'
   return (
     <button type="button" className="button small" onClick={() => confirm({ title: `Unregister ${worker.worker_id}?`, effect, verb: 'Unregister', run })}>
       Unregister

@@ -27,6 +27,9 @@ public sealed record AgentRegistration
     /// <summary>Whether the worker is the server's in-process engine. Set by the server.</summary>
     [Id(10), JsonIgnore] public bool InProcess { get; init; }
 
+    /// <summary>The certificate's own key, if <see cref="CertificateKey"/> is that of the worker's volume. Set by the server.</summary>
+    [Id(11), JsonIgnore] public string? PresentedKey { get; init; }
+
     /// <summary>
     /// The label in which a worker reports how many sessions it can hold while they wait for a person, in addition to
     /// <see cref="MaxConcurrency"/>. A label is used because every release accepts labels.

@@ -2,7 +2,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Workers;
 
-/// <summary>Stores which key used each join token, and which keys are no longer renewed. A key is the SHA-256 of a public key, in hex.</summary>
+/// <summary>Stores which key used each join token, and which keys are refused. A key is the SHA-256 of a public key, in hex.</summary>
 public interface IWorkerKeyStore
 {
     /// <summary>Records a token together with its audit entry. Does nothing if the token is already recorded.</summary>
@@ -14,7 +14,7 @@ public interface IWorkerKeyStore
     /// <summary>Returns the key of the worker's latest registration, or null if it never registered.</summary>
     Task<string?> FindRegisteredKeyAsync(string workerId, CancellationToken cancellationToken);
 
-    /// <summary>Ends the renewals of the worker's latest registered key, and of the keys that joined under its name in the tenant.</summary>
+    /// <summary>Retires the keys of the worker's latest registration, and those that joined under its name in the tenant.</summary>
     Task RetireKeysAsync(string workerId, string tenant, CancellationToken cancellationToken);
 
     Task<bool> IsKeyRetiredAsync(string workerId, string key, CancellationToken cancellationToken);

@@ -75,6 +75,9 @@ public sealed record WorkerRecord
 
     /// <summary>False after the worker has unregistered.</summary>
     public bool Registered { get; init; } = true;
+
+    /// <summary>Whether the drain continues after the worker has unregistered and returned.</summary>
+    public bool IsDrainKept { get; init; }
 }
 
 /// <summary>An assignment that still occupies a worker slot.</summary>

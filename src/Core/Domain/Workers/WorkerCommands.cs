@@ -38,7 +38,7 @@ internal abstract record WorkerCommand(DateTimeOffset Now)
 
     public sealed record MarkWaiting(AssignmentId Assignment, bool Waiting, DateTimeOffset Now, bool HasFiles = false) : WorkerCommand(Now);
 
-    public sealed record Drain(string Reason, DateTimeOffset Now) : WorkerCommand(Now);
+    public sealed record Drain(string Reason, DateTimeOffset Now, bool IsKept = false) : WorkerCommand(Now);
 
     public sealed record Undrain(DateTimeOffset Now) : WorkerCommand(Now);
 

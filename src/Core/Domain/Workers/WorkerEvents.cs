@@ -68,7 +68,7 @@ internal abstract record WorkerEvent
 
     public sealed record WaitingChanged(AssignmentId Assignment, bool Waiting, bool HasFiles = false) : WorkerEvent;
 
-    public sealed record DrainStarted(string Reason) : WorkerEvent
+    public sealed record DrainStarted(string Reason, bool IsKept = false) : WorkerEvent
     {
         public override bool RequiresSaveBeforeApply => true;
     }

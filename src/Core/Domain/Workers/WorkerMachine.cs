@@ -93,21 +93,25 @@ internal static partial class WorkerMachine
 
     private static WorkerDecision HandleDrain(WorkerStatus status, WorkerCommand.Drain command)
     {
+        if (command.IsKept && status.Registration is not null)
+            return status.IsDrainKept ? WorkerDecision.NoOp : WorkerDecision.FromEvents(new WorkerEvent.DrainStarted(command.Reason, IsKept: true));
         if (!status.Registered) return RefuseAsNotRegistered();
         return status.IsDraining ? WorkerDecision.NoOp : WorkerDecision.FromEvents(new WorkerEvent.DrainStarted(command.Reason));
     }
 
     private static WorkerDecision HandleUndrain(WorkerStatus status)
     {
-        if (!status.Registered) return RefuseAsNotRegistered();
+        if (!status.Registered && !status.IsDrainKept) return RefuseAsNotRegistered();
         return status.IsDraining ? WorkerDecision.FromEvents(new WorkerEvent.DrainEnded()) : WorkerDecision.NoOp;
     }
 
     private static WorkerDecision HandleUnregister(WorkerStatus status, WorkerCommand.Unregister command)
     {
-        if (!status.Registered) return WorkerDecision.NoOp;
+        // The next worker with this name must not inherit the drain.
+        ImmutableArray<WorkerEvent> undrain = command.IsRemoval && status.IsDrainKept ? [new WorkerEvent.DrainEnded()] : [];
+        if (!status.Registered) return undrain.IsEmpty ? WorkerDecision.NoOp : new(undrain, null);
         if (status.Slots.Keys.All(a => command.IdleAssignments?.Contains(a) == true))
-            return WorkerDecision.FromEvents(new WorkerEvent.Unregistered(command.Now));
+            return new(undrain.Add(new WorkerEvent.Unregistered(command.Now)), null);
         var refusal = Refusal.Create(ApiError.WorkerHasSessions,
             $"The worker has {status.Slots.Count} active run(s). Drain it and wait for them to finish.");
         return new(status is { IsDraining: true, IsUnregisterPending: false } && !command.IsRemoval

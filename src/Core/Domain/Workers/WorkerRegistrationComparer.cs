@@ -7,6 +7,7 @@ internal static class WorkerRegistrationComparer
 {
     public static bool AreEquivalent(AgentRegistration a, AgentRegistration b) =>
         a.CertificateKey == b.CertificateKey
+        && a.PresentedKey == b.PresentedKey
         && a.NetworkSegment == b.NetworkSegment
         && a.MaxConcurrency == b.MaxConcurrency
         && a.Version == b.Version

@@ -15,6 +15,7 @@ internal sealed record WorkerStatus
     public bool Registered { get; init; }
     public DateTimeOffset? RegisteredAt { get; init; }
     public string? DrainReason { get; init; }
+    public bool IsDrainKept { get; init; }
     public bool IsSilent { get; init; }
     public bool IsFaulted { get; init; }
 

@@ -26,6 +26,7 @@ internal sealed class WorkerKeyStore(DatabaseExecutor database) : IWorkerKeyStor
     private const string RetireSql = """
         INSERT INTO retired_worker_keys (worker_id, certificate_key)
         SELECT worker_id, certificate_key FROM agent_workers WHERE worker_id = $1
+        UNION SELECT worker_id, presented_key FROM agent_workers WHERE worker_id = $1 AND presented_key IS NOT NULL
         UNION SELECT worker_id, certificate_key FROM worker_join_tokens WHERE worker_id = $1 AND tenant_id = $2 AND certificate_key IS NOT NULL
         ON CONFLICT DO NOTHING
         """;

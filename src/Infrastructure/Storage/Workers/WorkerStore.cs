@@ -14,20 +14,21 @@ namespace Cavra.Actors.Storage.Workers;
 internal sealed class WorkerStore(DatabaseExecutor database) : IWorkerStore
 {
     private const string SelectSql = """
-        SELECT worker_id, version, registration, certificate_key, tenants, in_process, state, reason, registered, registered_at, updated_at, last_bad_at
+        SELECT worker_id, version, registration, certificate_key, tenants, in_process, state, reason, registered, registered_at, updated_at,
+            last_bad_at, presented_key, drain_kept
         FROM agent_workers
         """;
 
     private const string InsertSql = """
         INSERT INTO agent_workers (worker_id, version, registration, certificate_key, tenants, in_process, state, reason, registered, registered_at,
-            updated_at, last_bad_at)
-        VALUES ($1, $2, $3::json, $4, $5, $6, $7, $8::text, $9, $10, $11, $12::timestamptz)
+            updated_at, last_bad_at, presented_key, drain_kept)
+        VALUES ($1, $2, $3::json, $4, $5, $6, $7, $8::text, $9, $10, $11, $12::timestamptz, $13::text, $14)
         ON CONFLICT DO NOTHING RETURNING 1
         """;
 
     private const string UpdateSql = """
         UPDATE agent_workers SET version = $2, registration = $3::json, certificate_key = $4, tenants = $5, in_process = $6, state = $7, reason = $8::text,
-            registered = $9, registered_at = $10, updated_at = $11, last_bad_at = $12::timestamptz
+            registered = $9, registered_at = $10, updated_at = $11, last_bad_at = $12::timestamptz, presented_key = $13::text, drain_kept = $14
         WHERE worker_id = $1 AND version = $2 - 1
         RETURNING 1
         """;
@@ -63,6 +64,7 @@ internal sealed class WorkerStore(DatabaseExecutor database) : IWorkerStore
                 registration.Tenants.Select(t => t.Value).ToArray(), registration.InProcess, WireNames<WorkerState>.GetName(record.State),
                 record.Reason,
                 record.Registered, record.RegisteredAt.UtcDateTime, record.UpdatedAt.UtcDateTime, record.LastUnhealthyAt?.UtcDateTime,
+                registration.PresentedKey, record.IsDrainKept,
             ],
             audit);
     }
@@ -76,6 +78,7 @@ internal sealed class WorkerStore(DatabaseExecutor database) : IWorkerStore
         Registration = JsonSerializer.Deserialize<AgentRegistration>(row.GetString(2), WireJson.Options)! with
         {
             CertificateKey = row.GetString(3),
+            PresentedKey = row.GetStringOrNull(12),
             Tenants = [.. ((string[])row.GetValue(4)).Select(t => new TenantId(t))],
             InProcess = row.GetBoolean(5),
         },
@@ -85,5 +88,6 @@ internal sealed class WorkerStore(DatabaseExecutor database) : IWorkerStore
         RegisteredAt = new(row.GetDateTime(9)),
         UpdatedAt = new(row.GetDateTime(10)),
         LastUnhealthyAt = row.GetTimestampOrNull(11),
+        IsDrainKept = row.GetBoolean(13),
     };
 }

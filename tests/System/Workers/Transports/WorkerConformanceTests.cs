@@ -149,13 +149,21 @@ public abstract class WorkerConformanceTests(TransportWorkerFixture worker)
     }
 
     [Fact]
-    public async Task Unregister_WorkerStillRunning_WorkerRegistersAgain()
+    public async Task Unregister_WorkerStillRunning_StaysOutUntilItHasANewKey()
     {
-        var before = await worker.WaitForWorkerAsync(w => w["state"]!.ToString() == "idle");
+        await worker.WaitForWorkerAsync(w => w["state"]!.ToString() == "idle");
+        var log = worker.Cluster.ReadLog(worker.Name);
 
         await Client.SendAsAdminAsync(HttpMethod.Post, $"/api/v1/workers/{worker.Name}/unregister", new() { ["reason"] = "conformance test" });
 
-        await worker.WaitForWorkerAsync(w => w["transport"] is not null && w["registered_at"]!.ToString() != before["registered_at"]!.ToString());
+        await worker.Cluster.WaitForLogAsync(worker.Name, "An admin removed", log);
+        (await Client.GetWorkerAsync(worker.Name))["state"]!.ToString().ShouldBe("offline");
+
+        RunningInstallation.SendSignal(worker.Process, "TERM");
+        await worker.Process.WaitForExitAsync().WaitAsync(TransportWorkerFixture.WaitTimeout);
+        foreach (var name in new[] { "worker.key", "worker.crt", "ca.crt" }) File.Delete(Path.Combine(worker.Folder, name));
+        await worker.EnrollWorkerAsync(worker.Folder);
+        await worker.StartWorkerAsync();
     }
 
     [Fact]
