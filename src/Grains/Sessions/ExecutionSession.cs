@@ -82,7 +82,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         var approvals = new SessionApprovalCoordinator(_context, _stored, _targets);
         var changeCheck = new SessionChangeLookupRunner(_context, _stored, _targets, changeRecords);
         _effects = new(_stored, _context, _deadlines, _dispatch, _worker, _targets, approvals, new(_stored, secondEvaluator), changeCheck);
-        _commands = new(_context, _stored, _effects, _dispatch, _targets, auditLog);
+        _commands = new(_context, _stored, _effects, _dispatch, _targets, auditLog, changeCheck);
         _voting = new(_context, _stored, _effects, _deadlines, _targets, approvals, _commands);
         _followers = new(e => SessionLog.LogFollowerRemoved(log, e, _context.Id));
         _overview = overviews is null || serializer is null ? null : new(_context, _stored, overviews, serializer);

@@ -3,6 +3,7 @@ using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grains.Runbooks;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Grains.Sessions;
@@ -37,6 +38,17 @@ internal sealed class SessionChangeLookupRunner(
         // Schedule a retry: the policy may have changed during the lookup, and a session in this state has no deadline to trigger one.
         context.IsRetryDue = true;
         return false;
+    }
+
+    /// <summary>Creates the context in which a command is decided. Returns null if a lookup that it needs has failed.</summary>
+    public async ValueTask<DecisionContext?> CreateCommandContextAsync(SessionCommand command)
+    {
+        var decisionContext = stored.CreateDecisionContext(command.Actor.Subject);
+        if (stored.Current is not { } session || !RunControlRules.NeedsLookup(session, command, decisionContext)) return decisionContext;
+
+        ChangeLookup? lookup = null;
+        if (!await context.TryApplyEffectAsync(async () => lookup = await LookUpAsync(session))) return null;
+        return stored.CreateDecisionContext(command.Actor.Subject) with { ChangeLookup = lookup };
     }
 
     private async Task<ChangeLookup> LookUpAsync(Session session)

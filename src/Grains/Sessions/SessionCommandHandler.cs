@@ -16,7 +16,8 @@ internal sealed class SessionCommandHandler(
     SessionEffectRunner effects,
     SessionDispatchClient dispatch,
     SessionTargetLocks targets,
-    IAuditLog auditLog
+    IAuditLog auditLog,
+    SessionChangeLookupRunner lookups
 )
 {
     /// <summary>Whether the current command asked for the brief form. Commands do not interleave, so one value is enough.</summary>
@@ -52,8 +53,9 @@ internal sealed class SessionCommandHandler(
 
     /// <summary>Executes any command other than creating the session.</summary>
     public async Task<SessionReply> ExecuteCommandAsync(SessionCommand command) =>
-        await CommitDecisionAsync(command,
-            await targets.DecideWithLocksAsync(new SessionInput.CommandReceived(command), stored.CreateDecisionContext(command.Actor.Subject)));
+        await lookups.CreateCommandContextAsync(command) is { } decisionContext
+            ? await CommitDecisionAsync(command, await targets.DecideWithLocksAsync(new SessionInput.CommandReceived(command), decisionContext))
+            : CreateUnavailableReply();
 
     /// <summary>Commits a decision and returns the reply for the caller.</summary>
     public async Task<SessionReply> CommitDecisionAsync(SessionCommand command, SessionDecision decision)

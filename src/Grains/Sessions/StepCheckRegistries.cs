@@ -33,7 +33,7 @@ internal sealed class StepCheckRegistries(
         var isNeeded = isShared && command switch
         {
             CreateSession create => CanBeNewerThanCaches(create.Plan, command.Actor.Tenant),
-            DecideStep { Approved: true } or AnswerStep or GiveDirective { Directive: not DirectiveKind.Cancel } => true,
+            DecideStep { Approved: true } or AnswerStep or GiveDirective or RollBackSession or CancelSession { Backout: false } => true,
             _ => false,
         };
         if (!isNeeded) return true;

@@ -19,6 +19,7 @@ public sealed class PolicyRequirementApiTests : IAsyncLifetime
           - {id: freeze, when: "ticket.startsWith('FREEZE')", deny: Nothing changes before the audit, except: break_glass}
           - {id: purpose, when: "ticket.startsWith('CHG') && purpose.security_effect == ''", deny: Say what it means for security}
           - {id: team, when: "'payments' in requester.groups", approval: 2 of approver, reason: Payments never works alone}
+          - {id: guests, when: "'guests' in requester.groups", deny: Guests change nothing, except: break_glass}
         """;
 
     private readonly string _policyFile = Path.GetTempFileName();
@@ -54,6 +55,20 @@ public sealed class PolicyRequirementApiTests : IAsyncLifetime
 
         (await PostSessionRequestAsync(_tenant.Operator, "", "FREEZE-1")).Status.ShouldBe(201);
         (await PostSessionRequestAsync(_tenant.Operator, "", "FREEZE-2")).ShouldBeProblem(422, "policy_denied");
+    }
+
+    [Fact]
+    public async Task Cancel_CallerIsBarredByRequirement_IsRefusedUntilBreakGlassIsConfirmed()
+    {
+        var started = await PostSessionRequestAsync(_tenant.CreateClient("paula", "operator", "payments"), "", "INC-7");
+        var guest = _tenant.CreateClient("gus", "operator", "guests");
+        var path = $"/api/v1/executions/{started["session_id"]}/cancel";
+        (await guest.PostAsync(path, new { reason = "r" })).ShouldBeProblem(422, "policy_denied");
+
+        var breakGlass = await _tenant.Admin.PostAsync("/api/v1/break-glass", new { ticket_id = "INC-7", reason = "the shop is down" });
+        await _tenant.CreateClient("adam", "admin").PostAsync($"/api/v1/break-glass/{breakGlass["break_glass_id"].GetString()}/confirm", new { });
+
+        (await guest.PostAsync(path, new { reason = "r" }))["state"].GetString().ShouldBe("cancelled");
     }
 
     [Fact]

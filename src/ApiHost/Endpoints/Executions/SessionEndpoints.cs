@@ -125,7 +125,7 @@ internal sealed class SessionEndpoints(
         MapCommand(group, "directive", SessionCommandRequestHandler.ReadDirectiveCommand, new("Resume, retry, roll back or cancel a paused run")
         {
             BodyExample = """{"directive":"retry","reason":"the volume is mounted again"}""",
-            ErrorCodes = [ApiError.NotPaused, ApiError.AlreadyEnded, ApiError.StepRejected, ApiError.TargetLocked],
+            ErrorCodes = [ApiError.NotPaused, ApiError.AlreadyEnded, ApiError.StepRejected, ApiError.TargetLocked, ApiError.PolicyDenied],
         }).RequireAuthorization(AccessPolicies.Operator);
         MapCommand(group, "answer", SessionCommandRequestHandler.ReadAnswerCommand, new("Submit the answer for a manual step, or mark the step as failed")
         {
@@ -140,14 +140,17 @@ internal sealed class SessionEndpoints(
             .RequireAuthorization(AccessPolicies.Operator);
         MapCommand(
             group, "cancel", SessionCommandRequestHandler.ReadCancelCommand,
-            CreateRouteDocWithReason("Cancel a run. Any running processes are killed"))
+            CreateRouteDocWithReason("Cancel a run. Any running processes are killed") with
+            {
+                ErrorCodes = [ApiError.AlreadyEnded, ApiError.PolicyDenied],
+            })
             .RequireAuthorization(AccessPolicies.Operator);
         // Responds with 202 because the rollback commands run after the response is sent.
         MapCommand(group, "rollback", SessionCommandRequestHandler.ReadRollbackCommand,
             CreateRouteDocWithReason("Roll back one step, or all executed steps in reverse order") with
             {
                 Status = 202,
-                ErrorCodes = [ApiError.AlreadyEnded, ApiError.NoSuchConflict, ApiError.TargetLocked],
+                ErrorCodes = [ApiError.AlreadyEnded, ApiError.NoSuchConflict, ApiError.TargetLocked, ApiError.PolicyDenied],
             })
             .RequireAuthorization(AccessPolicies.Operator);
         MapCommand(group, "takeover", SessionCommandRequestHandler.ReadTakeoverCommand,

@@ -108,7 +108,7 @@ internal sealed class PeopleEndpoints(ISubjectDirectory directory, ApiSettings s
     {
         _ when obstacle == ApiError.Forbidden => "the approver role",
         _ when obstacle == ApiError.SelfApproval && ApprovalEligibilityEvaluator.HasSuppliedValue(approval, person) =>
-            "a different person (users cannot approve a step that depends on their own answer or value)",
+            "a different person (users cannot approve a step that depends on their own answer or value, or that they revived)",
         _ when obstacle == ApiError.SelfApproval => "a different person (requesters cannot approve their own runs)",
         _ when obstacle == ApiError.AlreadyVoted => "not possible (this user has already voted)",
         _ => $"one of the required roles or groups: {approval.Quorum}",

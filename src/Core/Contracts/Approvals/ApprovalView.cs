@@ -140,7 +140,7 @@ public sealed record ApprovalItem : ApprovalView, IApproval
     /// <summary>The total number of covered steps, set in lists that collapse steps repeated per host (additive).</summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? StepCount { get; init; }
 
-    /// <summary>Users who cannot approve because a step depends on their answer or value; absent if there are none (additive).</summary>
+    /// <summary>Users who cannot approve because they supplied a value or revived a rejected step; absent if there are none (additive).</summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> ValuesSuppliedBy { get; init; }
 
     public ApprovalItem() { }

@@ -23,7 +23,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
     private ChangeRequest PlannedChange => field ??= request.BuildChange();
 
     /// <summary>The run's facts with the current labels. A removed host keeps the labels that it was planned with.</summary>
-    private ChangeRequest CurrentChange => field ??= request.Inventory is not { Hosts: var hosts } ? PlannedChange : PlannedChange with
+    public ChangeRequest CurrentChange => field ??= request.Inventory is not { Hosts: var hosts } ? PlannedChange : PlannedChange with
     {
         HostLabels = PlannedChange.HostLabels.RemoveRange(PlannedChange.HostLabels.Keys.Where(hosts.ContainsKey)),
         Inventory = hosts,
@@ -87,7 +87,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
 
     private static bool EndsAtFirstChange(RequirementCondition condition) => condition.DependsOnTime || condition.DependsOnChangeRecord;
 
-    private static bool ReadsLookedUpFacts(RequirementCondition condition) =>
+    public static bool ReadsLookedUpFacts(RequirementCondition condition) =>
         condition.DependsOnChangeRecord || condition.Facts.Any(fact => fact is ("runbook", "owner" or null));
 
     private static bool ReadsLabels(RequirementCondition condition) =>
@@ -109,7 +109,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
     private RelabeledTarget? FindNewLabels(PlannedStep step) =>
         request.Inventory is { } inventory ? StepTarget.ForStep(step).FindNewLabels(inventory) : null;
 
-    private PlannedStep WithCurrentLabels(PlannedStep step) => FindNewLabels(step)?.Step ?? step;
+    public PlannedStep WithCurrentLabels(PlannedStep step) => FindNewLabels(step)?.Step ?? step;
 
     private string DescribeLabelChange(PlannedStep step) =>
         FindNewLabels(step) is { } target ? $"The labels of {target.Subject} changed after this run was planned." : HostLabelChange;

@@ -113,6 +113,10 @@ internal sealed record SessionDirective : SessionEvent
     /// <summary>The reason that the operator gave.</summary>
     public required string Reason { get; init; }
 
+    /// <summary>The owner of the service account that retried or resumed the run.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Owner { get; init; }
+
     /// <summary>The number of the step to roll back, if the operator chose a single step.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? RollbackStep { get; init; }

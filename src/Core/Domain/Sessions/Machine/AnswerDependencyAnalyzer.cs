@@ -6,13 +6,15 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
 /// Traces answers to manual steps through a plan, so that the person who answered cannot also approve a command that depends on the answer.
-/// The same rule applies to a person who chose a value in a notebook.
+/// The same rule applies to a person who chose a value in a notebook, or revived a rejected step.
 /// </summary>
 internal static class AnswerDependencyAnalyzer
 {
-    /// <summary>Returns why a person cannot approve <paramref name="steps"/> because of a value that they supplied, or null.</summary>
+    /// <summary>Returns why a person cannot approve <paramref name="steps"/> that they have influenced, or null.</summary>
     public static string? DescribeConflict(Session session, string person, ImmutableArray<int> steps)
     {
+        if (steps.FirstOrDefault(number => session.Steps[number - 1].RevivedBy == person) is > 0 and var revived)
+            return $"you revived step {revived} after it was rejected, so another person must approve it";
         if (FindDependentStep(session, person, steps) is var (derived, question))
             return $"step {derived} depends on your answer to step {question}, so another person must approve it";
         return session.Plan.GetValueSuppliers(steps).FirstOrDefault(s => s.Person == person) is { } supplier
@@ -30,14 +32,15 @@ internal static class AnswerDependencyAnalyzer
         return answered.Count == 0 ? null : FindDependentStep(session.Plan, answered, steps);
     }
 
-    /// <summary>Returns the people whose values any of <paramref name="steps"/> depends on, or a default array if there are none.</summary>
+    /// <summary>Returns the people who have influenced any of <paramref name="steps"/>, or a default array if there are none.</summary>
     public static ImmutableArray<string> FindRespondents(Session session, ImmutableArray<int> steps)
     {
         ImmutableArray<string> people =
         [
             .. session.Steps.SelectMany(s => s.AnsweredBy).Distinct(StringComparer.Ordinal)
                 .Where(person => person != "system" && FindDependentStep(session, person, steps) is not null)
-                .Union(session.Plan.GetValueSuppliers(steps).Select(s => s.Person), StringComparer.Ordinal),
+                .Union(session.Plan.GetValueSuppliers(steps).Select(s => s.Person), StringComparer.Ordinal)
+                .Union(steps.Select(number => session.Steps[number - 1].RevivedBy).OfType<string>(), StringComparer.Ordinal),
         ];
         return people.IsEmpty ? default : people;
     }

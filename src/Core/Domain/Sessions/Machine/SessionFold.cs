@@ -76,6 +76,7 @@ internal static partial class SessionFold
         SessionDirective { Directive: SessionDirective.TakeOver } e => LockTakeoverRules.ApplyRequested(session, e),
         SessionDirective { Directive: SessionDirective.Yield } e => LockTakeoverRules.ApplyYielded(session, e),
         SessionDirective { Directive: SessionDirective.Reacquire } => LockTakeoverRules.ApplyReacquired(session),
+        SessionDirective { Directive: "retry" or "resume" } e => RunControlRules.ApplyContinued(session, e),
         SessionDirective e => ApplyDirective(session, e),
         SessionCompleted or SessionFailed or SessionCancelled => ApplySessionEnded(session, sessionEvent),
         ApprovalRequested e => ApplyApprovalRequested(ClearTargetWait(MarkPlacementHeld(session, e.OccurredAt)), e),

@@ -75,7 +75,7 @@ internal static partial class SessionMachine
                 return SessionTurn.CreateRefusal(ApiError.StepRejected,
                     "resuming would skip a rejected step: retry the step to request approval again, or skip it explicitly");
             default:
-                turn.EmitEvent(new SessionDirective { Directive = "resume", Reason = command.Reason });
+                turn.EmitEvent(new SessionDirective { Directive = "resume", Reason = command.Reason, Owner = command.Actor.Owner });
                 ResumeAtStep(turn, GetResumeCursor(session), command.Reason);
                 return turn.ToAcceptedDecision();
         }
@@ -93,7 +93,7 @@ internal static partial class SessionMachine
         if (retrySteps.IsEmpty)
             return SessionTurn.CreateRefusal(ApiError.NothingToRetry,
                 "there is no failed, rejected or rolled-back step to retry; resume the run to continue");
-        turn.EmitEvent(new SessionDirective { Directive = "retry", Reason = command.Reason });
+        turn.EmitEvent(new SessionDirective { Directive = "retry", Reason = command.Reason, Owner = command.Actor.Owner });
         foreach (var number in retrySteps.Reverse())
         {
             var progress = turn.Session.Steps[number - 1];

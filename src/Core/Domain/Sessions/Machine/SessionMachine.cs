@@ -27,6 +27,8 @@ internal static partial class SessionMachine
 
     private static SessionDecision RouteInput(SessionTurn turn, Session session, SessionInput input) => input switch
     {
+        CommandReceived(var command) when RunControlRules.FindRefusal(session, command, turn.DecisionContext) is { } refusal =>
+            new SessionDecision.Refused(refusal),
         CommandReceived(var command) when LockTakeoverRules.MustReacquire(session, command) => ReacquireAndRouteCommand(turn, input),
         CommandReceived => RouteCommand(turn, session, input),
         FrameReceived => RouteFrame(turn, session, input),

@@ -77,6 +77,9 @@ internal sealed record StepProgress
     /// <summary>The users who answered this manual step in any attempt. Data derived from an earlier answer may still be in use.</summary>
     public ImmutableArray<string> AnsweredBy { get; init; } = [];
 
+    /// <summary>The person who asked for approval again after the last rejection, unless that was the requester.</summary>
+    public string? RevivedBy { get; init; }
+
     /// <summary>Whether the values from earlier steps have been substituted.</summary>
     public bool IsFilled { get; init; }
 
