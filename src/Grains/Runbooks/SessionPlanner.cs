@@ -51,7 +51,7 @@ internal sealed class SessionPlanner(
     IRegistryDirectory<KubernetesCluster> kubeClusters,
     IRegistryDirectory<InventoryDatabase> databases,
     SessionOptions options,
-    IExternalPolicyEngine? secondEvaluator = null)
+    IExternalPolicyEngine secondEvaluator)
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
         ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.DatabaseInvalid];
@@ -202,7 +202,7 @@ internal sealed class SessionPlanner(
             CanDeferReadChecks: format.Level >= FormatLevel.Seventh
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
-        var canCachePlan = secondEvaluator is null
+        var canCachePlan = !secondEvaluator.IsConfigured
             && request is { Shadow: false, Draft: null, Command: null, Undo: null, Emergency: null, OnlyReads: false };
         // Policy requirements depend on the current time and the requester, so those replies are not cached.
         var canCacheReply = canCachePlan && CanSaveOnHosts && request.InputsJson.IsEmpty && !policyData.HasRequirements;
@@ -223,7 +223,7 @@ internal sealed class SessionPlanner(
     {
         var compiled = await (cache?.GetOrCompileAsync(compileRequest, RunCompilerAsync) ?? RunCompilerAsync(compileRequest));
         if (request.Shadow || compiled.Plan is null || compiled.Problems.Any(p => p.Code == ApiError.ConditionTooCostly)) return compiled;
-        if (secondEvaluator is not null)
+        if (secondEvaluator.IsConfigured)
         {
             compileRequest = compileRequest with
             {

@@ -62,10 +62,10 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         IStepCheckSource stepChecks,
         IClusterFormat format,
         ShellStateProtector protector,
+        IExternalPolicyEngine secondEvaluator,
+        IChangeRecordReader changeRecords,
         SessionTelemetry? telemetry = null,
-        IExternalPolicyEngine? secondEvaluator = null,
         WallClock? wallClock = null,
-        IChangeRecordReader? changeRecords = null,
         IEventPublisher? publisher = null,
         ISessionOverviewStore? overviews = null,
         Serializer? serializer = null
@@ -73,7 +73,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     {
         (_format, _publisher, _stepChecks) = (format, publisher, stepChecks);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
-        _stored = new(_context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator is not null, format, protector, stepChecks);
+        _stored = new(_context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, format, protector, stepChecks);
         _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);

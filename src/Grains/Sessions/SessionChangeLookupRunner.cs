@@ -10,7 +10,7 @@ namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>Loads the facts that the check before a step asks for, such as the ticket's change record, and lets the session continue.</summary>
 internal sealed class SessionChangeLookupRunner(
-    SessionContext context, StoredSession stored, SessionTargetLocks targets, IChangeRecordReader? records)
+    SessionContext context, StoredSession stored, SessionTargetLocks targets, IChangeRecordReader records)
 {
     /// <summary>
     /// Returns whether the session is waiting for a lookup, or was waiting for one under a policy that has since been
@@ -58,7 +58,6 @@ internal sealed class SessionChangeLookupRunner(
         var owner = document is null ? "" : CatalogEntry.FromDocument(document, out _) is { } entry ? entry.Runbook.Owner ?? "" : null;
         var breakGlassId = await context.Grains.GetGrain<IBreakGlass>(tenant.Value).FindActiveGrantIdAsync(session.TicketId);
         var record = stored.CreateDecisionContext("system").Policy is { ReadsChangeRecords: false } ? null
-            : records is null ? new ChangeRecordLookupResult(null, "no connector has `changes` enabled for looking up change records")
             : await records.FindFreshAsync(session.TicketId);
         return new(record, owner, breakGlassId);
     }

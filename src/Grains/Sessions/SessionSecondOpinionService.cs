@@ -10,14 +10,14 @@ namespace Cavra.Actors.Grains.Sessions;
 /// Consults the external policy evaluator again once the values from earlier steps are known, because at planning time it saw only
 /// placeholders. This happens before any approval is requested.
 /// </summary>
-internal sealed class SessionSecondOpinionService(StoredSession stored, IExternalPolicyEngine? secondEvaluator)
+internal sealed class SessionSecondOpinionService(StoredSession stored, IExternalPolicyEngine secondEvaluator)
 {
     /// <summary>Evaluates the step that is waiting for a second opinion. Returns true if the result was committed to the session.</summary>
     public async ValueTask<bool> EvaluatePendingStepAsync(Session session)
     {
         var progress = session.Steps.FirstOrDefault(s => s is { AwaitsOpinion: true, IsAhead: true });
         if (progress is null) return false;
-        var opinion = secondEvaluator is null
+        var opinion = !secondEvaluator.IsConfigured
             ? null
             : await GetStrictestDecisionAsync(secondEvaluator, session, session.Plan.Steps[progress.Number - 1]);
         var input = new SessionInput.ExternalPolicyEvaluated(progress.Number, progress.Attempt, opinion);

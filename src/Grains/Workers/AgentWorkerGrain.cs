@@ -21,7 +21,7 @@ namespace Cavra.Actors.Grains.Workers;
 [Reentrant]
 internal sealed class AgentWorkerGrain(
     IWorkerStore store, IWorkerKeyStore keys, TimeProvider time, WorkerTimingOptions timing, ILogger<AgentWorkerGrain> log,
-    LocalWorkerChannelRegistry? localChannels = null, PolicyDataProvider? policy = null, SharedLoginAuthorizer? sharedLogins = null)
+    PolicyDataProvider policy, SharedLoginAuthorizer sharedLogins, LocalWorkerChannelRegistry? localChannels = null)
     : Grain, IAgentWorker, IAgentPort, IRemindable, IDisposable
 {
     // Created on activation, when the worker's ID is known.
@@ -100,7 +100,7 @@ internal sealed class AgentWorkerGrain(
     }
 
     private async Task<HeartbeatReply> ConfirmSharedLoginsAsync(AgentHeartbeat heartbeat, HeartbeatReply reply) =>
-        sharedLogins is null || Status.Registration is not { } registration
+        Status.Registration is not { } registration
             ? reply
             : reply with { ConfirmedLogins = await sharedLogins.ConfirmLoginsAsync(heartbeat.SharedLogins, registration.Tenants) };
 

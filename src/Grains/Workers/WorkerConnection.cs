@@ -9,7 +9,7 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>Holds the channel to the worker, sends frames through it, and tells sessions when the worker is lost or back.</summary>
-internal sealed class WorkerConnection(WorkerGrainServices services, LocalWorkerChannelRegistry? localChannels, PolicyDataProvider? policy)
+internal sealed class WorkerConnection(WorkerGrainServices services, LocalWorkerChannelRegistry? localChannels, PolicyDataProvider policy)
 {
     /// <summary>Whether the last channel closed while the worker still answered pings, as it does when the worker's process dies.</summary>
     private bool _hasDisconnected;
@@ -57,8 +57,10 @@ internal sealed class WorkerConnection(WorkerGrainServices services, LocalWorker
     /// <summary>Adds the tenant's active policy to an assignment if the worker follows it and it is not the default policy.</summary>
     private SessionFrame AttachPolicy(SessionFrame frame, WorkerStatus status)
     {
-        if (frame is not AssignFrame assignment || status.Registration is not { } registration
-            || policy?.GetForTenant(assignment.TenantId) is not { } active || active.Revision == PolicyData.Default.Revision)
+        if (frame is not AssignFrame assignment || status.Registration is not { } registration)
+            return frame;
+        var active = policy.GetForTenant(assignment.TenantId);
+        if (active.Revision == PolicyData.Default.Revision)
             return frame;
         var label = registration.Labels.GetValueOrDefault(WorkerPolicyLabel.Name);
         return label == WorkerPolicyLabel.Accepted || WorkerPresetRules.FollowsPreset(label, registration.Capabilities, active)

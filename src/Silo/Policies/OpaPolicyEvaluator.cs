@@ -30,6 +30,9 @@ internal sealed partial class OpaPolicyEvaluator : IExternalPolicyEngine, IDispo
 
     public long FailureCount => Interlocked.Read(ref _failures);
 
+    /// <inheritdoc/>
+    public bool IsConfigured => true;
+
     /// <summary>Registers the HTTP client, which is named after this class.</summary>
     public static void AddHttpClient(IServiceCollection services, OpaSettings settings) => services
         .AddHttpClient(nameof(OpaPolicyEvaluator), client =>

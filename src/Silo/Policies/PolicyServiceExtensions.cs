@@ -17,7 +17,7 @@ internal static class PolicyServiceExtensions
             PolicyReloadLogger.CreateReloadCallback(s.GetRequiredService<ILoggerFactory>()),
             data => PolicyReloadLogger.LogWarnings(s.GetRequiredService<ILoggerFactory>().CreateLogger("Policy"), data, data.Source)));
         if (settings.Opa is not { } opa)
-            return services;
+            return services.AddSingleton<IExternalPolicyEngine, NoExternalPolicyEngine>();
         OpaPolicyEvaluator.AddHttpClient(services, opa);
         return services.AddSingleton<IExternalPolicyEngine>(
             s => ActivatorUtilities.CreateInstance<OpaPolicyEvaluator>(s, s.CreateHttpClient(nameof(OpaPolicyEvaluator)), opa));

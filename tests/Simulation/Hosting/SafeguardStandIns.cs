@@ -1,8 +1,11 @@
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
@@ -10,13 +13,17 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Simulation;
 
-/// <summary>Stand-ins for the grains' required safeguards, for tests whose plans are written by hand and have no shell state.</summary>
+/// <summary>Stand-ins for the grains' required safeguards, for tests with handwritten plans and no shell state or shared logins.</summary>
 internal static class SafeguardStandIns
 {
     public static IServiceCollection AddSafeguardStandIns(this IServiceCollection services) => services
         .AddSingleton<IStepCheckSource>(new NoStepChecks())
         .AddSingleton<IClusterFormat>(new NewestFormat())
         .AddSingleton<IWorkerKeyStore>(new NoRetiredKeys())
+        .AddSingleton<IExternalPolicyEngine>(new NoExternalPolicyEngine())
+        .AddSingleton<IChangeRecordReader>(new NoChangeRecords())
+        .AddSingleton(s => PolicyDataProvider.Open(null, s.GetRequiredService<TimeProvider>()))
+        .AddSingleton(new SharedLoginAuthorizer(investigations: null!, hosts: null!, credentials: null!, time: null!))
         .AddSingleton(new ShellStateProtector(values: null!));
 
     private sealed class NoStepChecks : IStepCheckSource
@@ -24,6 +31,14 @@ internal static class SafeguardStandIns
         public DecisionContext AddToContext(DecisionContext context, TenantId tenant) => context;
 
         public ValueTask<bool> TryCatchUpAsync(SessionCommand command) => new(true);
+    }
+
+    private sealed class NoChangeRecords : IChangeRecordReader
+    {
+        public Task<ChangeRecordLookupResult> FindByTicketAsync(string ticket) =>
+            Task.FromResult(new ChangeRecordLookupResult(null, "no connector is configured"));
+
+        public Task<ChangeRecordLookupResult> FindFreshAsync(string ticket) => FindByTicketAsync(ticket);
     }
 
     private sealed class NewestFormat : IClusterFormat

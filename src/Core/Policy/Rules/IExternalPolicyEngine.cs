@@ -9,6 +9,9 @@ namespace Cavra.Actors.Policy.Rules;
 /// </summary>
 public interface IExternalPolicyEngine
 {
+    /// <summary>False if only the built-in evaluator decides. The engine must then not be asked.</summary>
+    bool IsConfigured { get; }
+
     /// <summary>The number of times since process start that the engine returned no usable response.</summary>
     long FailureCount { get; }
 
