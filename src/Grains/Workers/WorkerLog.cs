@@ -7,7 +7,7 @@ namespace Cavra.Actors.Grains.Workers;
 
 internal static partial class WorkerLog
 {
-    [LoggerMessage(2001, LogLevel.Warning, "Worker {WorkerId}: rejected a registration with a different certificate")]
+    [LoggerMessage(2001, LogLevel.Warning, "Worker {WorkerId}: rejected a registration with a different or removed key")]
     public static partial void LogCertificateMismatch(this ILogger logger, WorkerId workerId);
 
     [LoggerMessage(2002, LogLevel.Information, "Worker {WorkerId} disconnected ({Reason}) with {Sessions} active run(s)")]

@@ -42,7 +42,8 @@ internal sealed class LocalInstanceSupervisor(CliContext context, LocalInstallat
             PrintStatus("steps with network access can connect to loopback addresses (CAVRA_SANDBOX__NETWORK_ALLOW=127.0.0.0/8,::1)");
         if (!await InstanceReadinessWaiter.WaitForWorkersAsync(
             _context, devFile, _installation.Settings.WorkerCount, WorkerJoinTimeout, cancellationToken))
-            PrintStatus($"not all workers have joined yet; see {_installation.Data.LogsDirectory}");
+            PrintStatus($"not all workers have joined yet; see {_installation.Data.LogsDirectory}. "
+                + $"To bring back an unregistered worker, delete worker.key and worker.crt in {_installation.Data.GetWorkerDirectory("NAME")} and start again");
         await StartupBannerPrinter.PrintAsync(_context, _installation, devFile, cancellationToken);
     }
 }
