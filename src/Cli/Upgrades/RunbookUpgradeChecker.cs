@@ -39,6 +39,7 @@ internal sealed class RunbookUpgradeChecker(
 
         return
         [
+            .. await new InheritedRequirementFinder(client, planner.Policy).FindAsync(runbook, (int)stored.Version, cancellationToken),
             .. found.GroupBy(f => f.Finding, f => f.Profile).Select(g => g.Key with { Detail = $"[{string.Join(", ", g)}] {g.Key.Detail}" }),
             .. isUpgraded ? CompareWithLastRun(runbook, stored, lastRun) : schedules[id].SelectMany(schedule => CheckSchedule(runbook, schedule)),
         ];

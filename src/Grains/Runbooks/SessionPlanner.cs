@@ -4,6 +4,7 @@ using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
@@ -51,6 +52,7 @@ internal sealed class SessionPlanner(
     IRegistryDirectory<KubernetesCluster> kubeClusters,
     IRegistryDirectory<InventoryDatabase> databases,
     SessionOptions options,
+    IRunbookStore runbooks,
     IExternalPolicyEngine secondEvaluator)
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
@@ -66,12 +68,15 @@ internal sealed class SessionPlanner(
     private (long? Hosts, long? KubeClusters, long? Databases) _inventoryVersion;
     private (string? Stamp, Task Loading) _registries = (null, Task.CompletedTask);
 
+    private SourceRunbookLoader SourceRunbooks => field ??= new(tenant, runbooks, threads);
+
     private bool CanSaveOnHosts => format.Level >= FormatLevel.Eighth;
 
     /// <summary>Plans the run that reverses the request's <see cref="PlanRequest.Undo"/>.</summary>
     public async Task<PlanReply> PlanUndoAsync(PlanRequest request, string registryStamp)
     {
-        var runbook = UndoRunbookBuilder.BuildRunbook(request.Undo!, EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment);
+        var undoable = await SourceRunbooks.AddOwnerAsync(request.Undo!);
+        var runbook = UndoRunbookBuilder.BuildRunbook(undoable, EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment);
         var reply = await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, "", time.GetUtcNow())!, registryStamp);
         if (reply.Plan is { } plan && UndoRunbookBuilder.CheckTargets(request.Undo!, plan) is { } moved)
             return new() { Problems = [moved] };
@@ -95,6 +100,7 @@ internal sealed class SessionPlanner(
     {
         if (GeneratedTicket.IsGenerated(request.TicketId) && !request.IsTicketGenerated)
             return new() { Problems = [FieldRefusalFactory.Create("ticket_id", GeneratedTicket.ReservedMessage)] };
+        entry = entry with { Runbook = await SourceRunbooks.MarkUsedStepsAsync(entry) };
         await EnsureRegistriesCurrentAsync(registryStamp);
         var reply = await SelectProfileAndPlanAsync(request, entry);
         if (reply.Problems.Any(p => RegistryProblemCodes.Contains(p.Code)) && await TryFindRegistryChangesAsync())

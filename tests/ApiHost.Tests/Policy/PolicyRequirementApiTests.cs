@@ -19,6 +19,7 @@ public sealed class PolicyRequirementApiTests : IAsyncLifetime
           - {id: freeze, when: "ticket.startsWith('FREEZE')", deny: Nothing changes before the audit, except: break_glass}
           - {id: purpose, when: "ticket.startsWith('CHG') && purpose.security_effect == ''", deny: Say what it means for security}
           - {id: team, when: "'payments' in requester.groups", approval: 2 of approver, reason: Payments never works alone}
+          - {id: owned, when: "runbook.owner == 'dba'", deny: Ask a DBA}
           - {id: guests, when: "'guests' in requester.groups", deny: Guests change nothing, except: break_glass}
         """;
 
@@ -102,6 +103,20 @@ public sealed class PolicyRequirementApiTests : IAsyncLifetime
         var created = (await _tenant.Operator.GetAsync($"/api/v1/executions/{started["session_id"]}/events"))["events"][0].GetProperty("payload");
         created.GetProperty("origin").GetProperty("security_effect").GetString().ShouldBe("none");
         created.GetProperty("origin").GetProperty("expected_outcome").GetString().ShouldBe("a file");
+    }
+
+    [Fact]
+    public async Task DenyRequirement_OnUsedRunbook_DeniesOnlyItsSteps()
+    {
+        const string Step = "  - {command: [/bin/touch, /tmp/x], confidence_score: 0.99}\n";
+        await _tenant.SaveRunbookAsync("rb-inner", Step, "owner: dba\n");
+        await _tenant.SaveRunbookAsync("rb-change", Step + "  - use: rb-inner\n");
+        await _tenant.SaveRunbookAsync("rb-inner", Step + Step, "owner: dba\n");
+
+        var preview = await PostSessionRequestAsync(_tenant.Operator, "preview", "INC-1");
+
+        preview["steps"].EnumerateArray().Select(step => step.GetProperty("verdict").GetString()).ShouldBe(["allow", "deny"]);
+        (await PostSessionRequestAsync(_tenant.Operator, "", "INC-1")).ShouldBeProblem(422, "policy_denied");
     }
 
     private static Task<TestApiResponse> PostSessionRequestAsync(TestApiClient client, string action, string ticket) =>

@@ -45,6 +45,21 @@ public sealed class UpgradeCheckCommandTests
         (await CheckAsync(cli)).ShouldBe("");
     }
 
+    [Theory]
+    [InlineData("dba", "requirement_inherited")]
+    [InlineData("sre", "")]
+    public async Task Check_UsedRunbook_IsListedOnlyIfItHasARequirement(string owner, string expected)
+    {
+        var text = PolicyData.Default.Text + "\nrequirements: [{id: dba, when: \"runbook.owner == 'dba'\", approval: 1 of dba}]\n";
+        var stored = Store(Restart).Replace("\"steps\":", "\"uses\":[{\"runbook_id\":\"rb-b\",\"version\":2}],\"steps\":", StringComparison.Ordinal);
+        await using var api = await StartAsync(
+            stored, FormatPreview("1 of approver"), policy: $$"""{"kept":"accepted","data":"{{JsonEncodedText.Encode(text)}}"}""");
+        api.AddResponse("GET /api/v1/on-call", Empty).AddResponse("GET /api/v1/runbooks/rb-b?version=2", $$"""{"runbook":{"owner":"{{owner}}"} }""");
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+    }
+
     [Fact]
     public async Task Check_UnreadablePolicy_IsReported()
     {

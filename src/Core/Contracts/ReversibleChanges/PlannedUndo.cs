@@ -22,7 +22,11 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
 /// <param name="Parts">One part for each step of the new run, in order.</param>
 /// <param name="RemainingSteps">The steps with a written rollback or none, whose changes stay.</param>
 [GenerateSerializer, Alias("cavra.undoable-changes"), Immutable]
-public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Parts, ImmutableArray<int> RemainingSteps);
+public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Parts, ImmutableArray<int> RemainingSteps)
+{
+    /// <summary>The finished run's runbook, whose owner the planner looks up. Null if a server of an earlier release sent the request.</summary>
+    [Id(3)] public SourceRunbook? Runbook { get; init; }
+}
 
 /// <summary>The changes in one cluster, or those that one user made with the same steps on some hosts.</summary>
 /// <param name="Steps">The steps as they ran, without their hosts, newest first.</param>

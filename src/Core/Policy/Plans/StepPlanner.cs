@@ -176,6 +176,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
                 : null,
             IsDryRun = step.IsDryRun,
             Undo = step.Undo,
+            SourceRunbooks = step.SourceRunbooks.IsEmpty ? default : step.SourceRunbooks,
             ActionBudget = step.ActionBudget,
             Ask = step.Ask,
             SandboxProfile = _profile.Name,

@@ -157,12 +157,15 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
             ("name", change.Requester), ("kind", change.Kind.ToWireName()), ("owner", change.Person),
             ("groups", SelectGroupNames(change.Groups, g => OnCallRole.IsOnCallRole(g) ? null : g)),
             ("on_call", SelectGroupNames(change.Groups, OnCallRole.GetScheduleName))),
-        ["runbook"] = CreateFactMap(("id", plan.RunbookId), ("version", (long)plan.RunbookVersion), ("owner", change.RunbookOwner)),
+        ["runbook"] = BuildRunbookFacts(new(plan.RunbookId, plan.RunbookVersion, change.RunbookOwner)),
         ["purpose"] = CreateFactMap(
             ("reason", NormalizePurposeText(change, change.Origin?.Reason)),
             ("expected_outcome", NormalizePurposeText(change, change.Origin?.ExpectedOutcome)),
             ("security_effect", NormalizePurposeText(change, change.Origin?.SecurityEffect))),
     };
+
+    public static Dictionary<string, object?> BuildRunbookFacts(SourceRunbook runbook) =>
+        CreateFactMap(("id", runbook.RunbookId), ("version", (long)runbook.Version), ("owner", runbook.Owner));
 
     /// <summary>Builds the <c>now</c> fact from the local time in the given time zone.</summary>
     public static Dictionary<string, object?> BuildTimeFacts(DateTimeOffset time, TimeZoneInfo zone)

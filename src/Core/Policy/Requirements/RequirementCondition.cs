@@ -74,7 +74,7 @@ internal sealed partial class RequirementCondition
     {
         if (_expression.Evaluate(facts, budget, out problem) is not { } result)
             return true;
-        if (!DependsOnChangeRecord || TestsPresence || facts["change"] is not Dictionary<string, object?> { Count: 0 })
+        if (!DependsOnChangeRecord || TestsPresence || facts.GetValueOrDefault("change") is not Dictionary<string, object?> { Count: 0 })
             return result;
         // `exists` treats some errors as false. A result without the change record counts only if no record could alter it.
         foreach (var record in ChangeFactsBuilder.PossibleRecords)

@@ -18,6 +18,7 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
     private readonly ChangeFactsBuilder _facts = new(
         plan, change, data.Requirements.SelectMany(r => r.When.Labels).ToHashSet(StringComparer.Ordinal));
     private readonly Dictionary<string, RequirementDemand?> _sessionDemands = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string, SourceRunbook), RequirementDemand?> _inheritedDemands = [];
     private readonly Dictionary<string, DateTimeOffset?> _restrictionEnds = new(StringComparer.Ordinal);
 
     /// <summary>
@@ -35,6 +36,12 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
                 views ??= _facts.BuildStepViews(KnownStepFacts.Apply(step, plan.EnvironmentProfile, data, isReadOnly), isReadOnly);
                 _sessionDemands[requirement.Id] = demand = views.Select(facts => EvaluateRequirement(requirement, facts))
                     .FirstOrDefault(d => d is not null);
+            }
+
+            if (demand is null && !step.SourceRunbooks.IsDefaultOrEmpty && InheritedRequirementRules.ReadsRunbook(requirement.When))
+            {
+                views ??= _facts.BuildStepViews(KnownStepFacts.Apply(step, plan.EnvironmentProfile, data, isReadOnly), isReadOnly);
+                demand = step.SourceRunbooks.Select(source => FindInheritedDemand(requirement, source, views)).FirstOrDefault(d => d is not null);
             }
 
             if (demand is not null && !(requirement.IsFreeze && PassesFreeze(step)))
@@ -70,6 +77,18 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
     /// <summary>The proof is repeated, because the policy's read-only tools may have changed since the step was planned.</summary>
     private bool PassesFreeze(PlannedStep step) =>
         step.IsProvenReadOnly && ReadOnlyStepAnalyzer.IsPrivilegedRead(step, plan.EnvironmentProfile, data);
+
+    private RequirementDemand? FindInheritedDemand(PolicyRequirement requirement, SourceRunbook source, List<Dictionary<string, object?>> views)
+    {
+        if (!requirement.When.DependsOnStep && _inheritedDemands.TryGetValue((requirement.Id, source), out var cached))
+            return cached;
+        var demand = views.Select(view => InheritedRequirementRules.WithRunbook(view, source))
+            .Where(facts => IsConditionMetAt(requirement, facts, change.At, out _))
+            .Where(facts => !InheritedRequirementRules.IsGeneral(requirement.When, facts, plan.RunbookVersion, budget))
+            .Select(facts => EvaluateRequirement(requirement, facts))
+            .FirstOrDefault();
+        return _inheritedDemands[(requirement.Id, source)] = demand;
+    }
 
     private RequirementDemand? EvaluateRequirement(PolicyRequirement requirement, Dictionary<string, object?> facts)
     {

@@ -112,6 +112,12 @@ public static partial class RunbookLoader
         return new RunbookLoadResult(runbook, []) { RequiredFormat = formats.MaxBy(format => format.Level) };
     }
 
+    /// <summary>Reads a stored version's source with its <c>use</c> steps in place. Returns null if it can no longer be parsed.</summary>
+    public static Runbook? ReadAsWritten(RunbookDocument document) =>
+        ParseTree(document.Source, GetFormatForContentType(document.ContentType), new RunbookProblemCollector(), document.RunbookId) is RawMap map
+            ? RunbookBinder.BindRunbook(map)
+            : null;
+
     /// <summary>Returns whether a document is read as Markdown, by its content type or its content.</summary>
     public static bool IsMarkdown(string text, string contentType) =>
         contentType.Contains("markdown", StringComparison.OrdinalIgnoreCase) || MarkdownRunbookParser.IsMarkdownDocument(text.TrimStart('\uFEFF'));

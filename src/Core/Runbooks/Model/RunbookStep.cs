@@ -95,6 +95,9 @@ public sealed record RunbookStep
     /// <summary>The changes of a finished run that the step reverses. Authors cannot set it.</summary>
     internal PlannedUndo? Undo { get; init; }
 
+    /// <summary>See <see cref="PlannedStep.SourceRunbooks"/>. Set before planning, and not stored.</summary>
+    internal ImmutableArray<SourceRunbook> SourceRunbooks { get; init; } = [];
+
     /// <summary>The runbook whose steps replace this step. Always null after loading, when those steps have been included.</summary>
     internal UseStepDeclaration? Use { get; set; }
 }

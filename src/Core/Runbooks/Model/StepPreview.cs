@@ -177,6 +177,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             SourcePath = step.SourcePath,
             Use = step.Use,
             Undo = step.Undo,
+            SourceRunbooks = step.SourceRunbooks,
         };
         return preview.IsAuto ? ChangeKindRegistry.GetForStep(step).RestrictToPreview(previewStep) : previewStep;
     }

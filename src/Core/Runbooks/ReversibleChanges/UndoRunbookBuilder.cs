@@ -16,7 +16,7 @@ public static class UndoRunbookBuilder
         RunbookId = PlannedUndo.RunbookId,
         Title = AdHocRunbookBuilder.FormatStepName($"Undo run {changes.Parts[0].Undo.Run}: {changes.Title}"),
         Environments = [environment],
-        Steps = [.. changes.Parts.Select(part => BuildStep(part, changes.RemainingSteps))],
+        Steps = [.. changes.Parts.Select(part => BuildStep(part, changes.RemainingSteps, changes.Runbook))],
     };
 
     /// <summary>Refuses to restore saved state to a target other than the one that it came from.</summary>
@@ -45,7 +45,7 @@ public static class UndoRunbookBuilder
         return sentences.Count == 0 ? null : string.Join(' ', sentences);
     }
 
-    private static RunbookStep BuildStep(UndoPart part, ImmutableArray<int> remainingSteps)
+    private static RunbookStep BuildStep(UndoPart part, ImmutableArray<int> remainingSteps, SourceRunbook? original)
     {
         var newest = part.Steps[0];
         var quorum = QuorumExpression.CombineQuorums(part.Steps.Select(step => QuorumExpression.Parse(step.Quorum)).Distinct(), out _);
@@ -55,6 +55,7 @@ public static class UndoRunbookBuilder
             Description = DescribeOmissions(part, remainingSteps),
             Command = new() { Argv = ["undo", "run", $"{part.Undo.Run}"] },
             Undo = part.Undo,
+            SourceRunbooks = [.. SourceRunbook.ListForSteps(part.Steps).Prepend(original).OfType<SourceRunbook>()],
             // Approving the preview also accepts the later changes by others that it shows, so a person must see it.
             Critical = true,
             Quorum = (quorum ?? QuorumExpression.Parse(newest.Quorum).WithTwoKeys()).Text,

@@ -24,7 +24,10 @@ internal static class UndoableChangeFinder
             .Select(part => part with { SkippedPreparations = SkippedPreparationFinder.Find(session, part) });
         var remaining = session.Plan.Steps.Where(step => session.Steps[step.Number - 1].MayHaveActed)
             .Where(step => step is { Rollback.Automatic: false } or { Rollback: null, Irreversible: true } or { Rollback: null, Locks: not [] });
-        return new(session.Plan.Title, [.. parts], [.. remaining.Where(step => !step.IsRepeatableCheck).Select(step => step.Number)]);
+        return new(session.Plan.Title, [.. parts], [.. remaining.Where(step => !step.IsRepeatableCheck).Select(step => step.Number)])
+        {
+            Runbook = new(session.Plan.RunbookId, session.Plan.RunbookVersion, Owner: null),
+        };
     }
 
     /// <summary>Groups each target's steps, except those that must keep their place among the steps of other targets.</summary>
