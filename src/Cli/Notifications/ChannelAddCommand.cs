@@ -27,7 +27,7 @@ internal sealed class ChannelAddCommand
     private readonly Option<string[]> _owners = CreateListOption("--owner", "OWNER", "Report only on runbooks with this `owner`");
 
     private readonly Option<string[]> _events = CreateListOption(
-        "--event", "EVENT", "Send only this event, instead of those that need a person or report a runbook's failure");
+        "--event", "EVENT", "Send only this event, instead of those that need a person or report a failure");
 
     private readonly Option<string[]> _settings = CreateListOption("--set", "NAME=VALUE", "Other setting of the type, such as project=OPS");
 

@@ -49,7 +49,7 @@ internal sealed class NotificationChannelDirectory(
         catch (NotificationSettingException e)
         {
             return e.Setting is "type" or "events" || NotificationChannel.SecretNames.Contains(e.Setting)
-                ? EditResult<NotificationChannel>.ForInvalidField(e.Setting, e.Message[(e.Setting.Length + 1)..])
+                ? EditResult<NotificationChannel>.ForInvalidField(e.Setting, e.ChannelProblem)
                 : EditResult<NotificationChannel>.ForInvalidField("settings", e.Message);
         }
     }

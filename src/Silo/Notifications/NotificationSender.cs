@@ -189,8 +189,13 @@ internal sealed partial class NotificationSender(
     {
         var subject = NotificationSubject.FromPayload(notification.PayloadJson);
         if (!NotificationSubscription.NeedsCatalog(filter, subject)) return true;
-        var runbook = await grains.FindRunbookSummaryAsync(notification.Tenant, subject.RunbookId!);
-        return NotificationSubscription.MatchesCatalog(filter, subject, runbook);
+        foreach (var part in subject.SplitByRunbook().Where(part => filter.MatchesRunbook(part.RunbookId)))
+        {
+            var runbook = await grains.FindRunbookSummaryAsync(notification.Tenant, part.RunbookId!);
+            if (NotificationSubscription.MatchesCatalog(filter, part, runbook)) return true;
+        }
+
+        return false;
     }
 
     /// <summary>Returns the notification to send, or null if the filter excludes it or the run does not need a person now.</summary>

@@ -38,11 +38,19 @@ internal sealed class RunWaitChecker(Func<ISessionReader> getSessions, IGrainFac
         return laterEvents.Any(supersedes);
     }
 
-    /// <summary>Returns the payload of a queued run's notification with the reason why no worker can take it, or null if one can.</summary>
+    /// <summary>Returns the payload of a queued run's notification with the reason why it needs a person, or null if it does not.</summary>
     public async Task<string?> AddQueueObstacleAsync(DueNotification notification)
     {
         var payload = JsonNode.Parse(notification.PayloadJson)!;
         var why = await grains.GetGrain<IExecutionSession>(payload["session_id"]!.GetValue<long>()).ExplainWaitAsync();
+        if (why is { TakeoverOffers.IsDefaultOrEmpty: false })
+        {
+            var blocking = why.TakeoverOffers[0];
+            payload["held_by_session"] = blocking.HeldBySession.Value;
+            payload["detail"] = $"paused run {blocking.HeldBySession} holds the lock on {blocking.Targets[0]}";
+            return payload.ToJsonString();
+        }
+
         // Without a queue position, the dispatcher did not answer or the run is not asking it for a worker.
         if (why?.QueuePosition is null || QueuedRunExplainer.DescribeObstacle(why) is not { } obstacle) return null;
         payload["detail"] = obstacle;

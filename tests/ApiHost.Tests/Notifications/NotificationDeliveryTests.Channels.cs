@@ -57,7 +57,26 @@ public sealed partial class NotificationDeliveryTests
     }
 
     [Fact]
-    public async Task Channel_DefaultEvents_LeaveOutFailedAdHocCommands()
+    public async Task Channel_Filters_FollowIncludedSteps()
+    {
+        var tenant = CreateTenant();
+        await tenant.SaveRunbookAsync("rb-inner", "  - {command: [/bin/true], critical: true}\n", "owner: dba\n");
+        await tenant.SaveRunbookAsync("rb-outer", "  - use: rb-inner\n");
+        await AddChannelAsync(tenant, "owner", new() { ["owners"] = List("dba"), ["events"] = List("approval.requested") });
+        await AddChannelAsync(tenant, "runbook", new() { ["runbooks"] = List("inner"), ["events"] = List("session.cancelled") });
+        await using var worker = await tenant.ConnectWorkerAsync();
+
+        var id = await tenant.StartSessionAsync("rb-outer", profile: "staging-standard");
+        await worker.AcceptNextAssignmentAsync();
+        await WaitForNotificationAsync(tenant, "delivered", "owner");
+        await tenant.Operator.PostAsync($"/api/v1/executions/{id}/cancel", new { reason = "r" });
+        await WaitForNotificationAsync(tenant, "delivered", "runbook");
+
+        GetReceived(tenant, "owner").ShouldHaveSingleItem().Json.GetProperty("source_runbooks")[0].GetString().ShouldBe("rb-inner");
+    }
+
+    [Fact]
+    public async Task Channel_DefaultEvents_LeaveOutFailedAdHocReads()
     {
         var tenant = CreateTenant();
         await AddChannelAsync(tenant, "default", []);

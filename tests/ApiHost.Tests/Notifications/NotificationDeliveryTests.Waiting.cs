@@ -108,6 +108,28 @@ public sealed partial class NotificationDeliveryTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task Run_WaitsForLockOfPausedRun_IsAnnounced()
+    {
+        var tenant = CreateTenant();
+        await tenant.SaveRunbookAsync("rb-lock", "  - {command: [/bin/touch, /tmp/a], targets: [db-1], confidence_score: 0.99, on_failure: pause}\n");
+        await using var worker = await tenant.ConnectWorkerAsync();
+        var holder = await tenant.StartSessionAsync("rb-lock");
+        await worker.AcceptNextAssignmentAsync();
+        await worker.SendStepResultAsync(await worker.ReceiveFrameAsync("session.command"), "failed", 1);
+        await WaitForNotificationAsync(tenant, "delivered", "flaky");
+        var id = await tenant.StartSessionAsync("rb-lock", ticket: "INC-2");
+        await worker.AcceptNextAssignmentAsync();
+        await tenant.Viewer.WaitForStateAsync(id, "executing");
+        await tenant.Viewer.WaitForStateAsync(id, "queued");
+
+        await MakeNotificationsDueAsync(tenant);
+
+        var notice = (await fixture.Receiver.WaitForRequestAsync(n => n.Path == "/hook" && CreateSessionFilter(id)(n))).Json;
+        (notice.GetProperty("event").GetString(), notice.GetProperty("held_by_session").GetInt64()).ShouldBe(("session.queued", holder));
+    }
+
+    [Fact]
     public async Task Proposal_Opened_NotifiesWithoutItsTextAndPagesNobody()
     {
         var tenant = CreateTenant();

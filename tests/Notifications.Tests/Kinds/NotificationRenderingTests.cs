@@ -102,7 +102,7 @@ public sealed class NotificationRenderingTests
     {
         var steps = Enumerable
             .Range(1, 12)
-            .Select(n => new NotificationStep(n, "Wipe", "rm -rf '/data/<!channel>' " + new string('x', 5000), ["web-1", "web-2"]));
+            .Select(n => new NotificationStep(n, "Wipe", "rm -rf '/data/<!channel>' # wipe\n" + new string('x', 5000), ["web-1", "web-2"]));
         var content = CreateContent("approval.requested", ApprovalPayload) with
         {
             Details = new("account:triage (agent)", "the disk is full <!here>", DateTimeOffset.UnixEpoch.AddDays(1), [.. steps])
@@ -117,7 +117,7 @@ public sealed class NotificationRenderingTests
         var texts = JsonDocument.Parse(body).RootElement.GetProperty("blocks").EnumerateArray().Where(b => b.TryGetProperty("text", out _))
             .Select(b => b.GetProperty("text")).ToLookup(t => t.GetProperty("type").GetString(), t => t.GetProperty("text").GetString()!);
         texts["plain_text"].ShouldContain("Step 1: Wipe, on web-1, web-2");
-        texts["plain_text"].ShouldContain(t => t.StartsWith("rm -rf '/data/<!channel>'", StringComparison.Ordinal));
+        texts["plain_text"].ShouldContain(t => t.StartsWith("rm -rf '/data/<!channel>' # wipe\nx", StringComparison.Ordinal));
         texts["plain_text"].ShouldContain("and 4 more steps");
         texts["plain_text"].ShouldContain("Step 0: Look, succeeded, exit code 0, 3 min ago");
         body.ShouldContain("""{"type":"text","text":"97 % used\n<!channel> approve "}""");

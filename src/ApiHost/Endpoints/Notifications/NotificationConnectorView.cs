@@ -26,7 +26,7 @@ internal sealed record NotificationConnectorView : IVersioned
     /// <summary>The events that the channel sends.</summary>
     public required ImmutableArray<string> Events { get; init; }
 
-    /// <summary>Whether the channel was added without a list of events. Failed ad hoc commands are then not reported.</summary>
+    /// <summary>Whether the channel was added without a list of events. Failed ad hoc reads are then not reported.</summary>
     public required bool DefaultEvents { get; init; }
 
     /// <summary>The environments that the channel reports on; empty for all.</summary>

@@ -6,6 +6,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Schedules;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
@@ -20,15 +21,17 @@ internal sealed class ScheduleOutlookBuilder(IGrainFactory grains, INotification
         var environment = reply.Plan?.Environment
             ?? (schedule.EnvironmentProfile is { } profile ? EnvironmentProfileCatalog.GetRules(profile).Environment : null);
         var runbookId = reply.Plan?.RunbookId ?? schedule.RunbookId;
-        var runbook = await grains.FindRunbookSummaryAsync(tenant, runbookId);
+        var subject = new NotificationSubject(environment, runbookId) { SourceRunbooks = SourceRunbook.ListIds(reply.Plan?.Steps ?? []) };
+        var parts = await Task.WhenAll(
+            subject.SplitByRunbook().Select(async part => (Subject: part, Runbook: await grains.FindRunbookSummaryAsync(tenant, part.RunbookId!))));
         await channels.RefreshAsync(CancellationToken.None);
         var all = channels.DescribeAll(tenant);
-        var subject = new NotificationSubject(environment, runbookId);
 
         // A reply goes to the run's ticket, which for a schedule rarely exists in the ticket system.
         ImmutableArray<string> FindRecipients(string eventType) =>
         [
-            .. all.Where(c => c is { Enabled: true, PostsReplies: false } && c.Subscription.WouldReceive(eventType, subject, runbook))
+            .. all.Where(c => c is { Enabled: true, PostsReplies: false })
+                .Where(c => parts.Any(part => c.Subscription.WouldReceive(eventType, part.Subject, part.Runbook)))
                 .Select(c => c.Name),
         ];
 

@@ -137,6 +137,9 @@ public sealed record ApprovalRequest
     /// <summary>Users who cannot approve because a step depends on their answer or value. Set when the task opens. Default: none.</summary>
     [Id(25), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> ValuesSuppliedBy { get; init; }
 
+    /// <summary>The IDs of the runbooks that the covered steps are included from, or whose changes they undo. Default: none.</summary>
+    [Id(26), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> SourceRunbooks { get; init; }
+
     /// <summary>
     /// Returns true if the approval is valid on the given worker. Automatic approvals are valid on every worker because policy would reach
     /// the same decision.

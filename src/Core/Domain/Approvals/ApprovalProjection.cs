@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Notifications;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -69,6 +70,7 @@ internal static class ApprovalProjection
             json.WriteNumber("session_id", request.Session.Value);
             json.WriteString("ticket_id", request.TicketId);
             json.WriteString("runbook_id", request.RunbookId);
+            NotificationSubject.WriteSourceRunbooks(json, request.SourceRunbooks);
             json.WriteString("title", request.Title);
             json.WriteString("environment", request.Environment.ToWireName());
             json.WriteString("quorum", request.Quorum);

@@ -164,6 +164,9 @@ public sealed record OutboxRow(string EventType, string Key, string PayloadJson)
 
     /// <summary>The event types whose incident the notification resolves. Their subscribers receive it if they keep incidents open.</summary>
     public ImmutableArray<string> Resolves { get; init; } = [];
+
+    /// <summary>Whether the notification is about the failure of an ad hoc command that only reads.</summary>
+    public bool IsFailedAdHocRead { get; init; }
 }
 
 /// <summary>The stored plan and events from which a session is rebuilt.</summary>

@@ -23,7 +23,7 @@ public static class NotificationEventTypes
     /// <summary>A session paused and is waiting for an operator. Pauses for a manual step send <see cref="QuestionAsked"/> instead.</summary>
     public const string SessionPaused = EventTypes.SessionPaused;
 
-    /// <summary>A session is still queued, and no worker can take it.</summary>
+    /// <summary>A session is still queued, because no worker can take it or a paused session holds its lock.</summary>
     public const string SessionQueued = EventTypes.SessionQueued;
 
     public const string SessionFailed = EventTypes.SessionFailed;

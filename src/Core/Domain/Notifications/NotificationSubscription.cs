@@ -16,7 +16,7 @@ public sealed record NotificationSubscription(string Queue, ImmutableArray<strin
     /// <summary>Whether the receiver keeps an incident open until it is resolved.</summary>
     public bool TracksIncidents { get; init; }
 
-    /// <summary>Whether to leave out failed ad hoc commands, whose result the user who typed them has already seen.</summary>
+    /// <summary>Whether to leave out failed ad hoc reads, whose result the user who typed them has already seen.</summary>
     public bool SkipsAdHocFailures { get; init; }
 
     /// <summary>Returns the events that need a person or report a failure. An incident tracker also needs those that end its incidents.</summary>
@@ -26,17 +26,24 @@ public sealed record NotificationSubscription(string Queue, ImmutableArray<strin
 
     public bool ShouldQueue(OutboxRow row)
     {
+        if (row.IsFailedAdHocRead)
+        {
+            // A channel gets either the failure, or the resolution of the incident that the run's wait opened.
+            var isResolution = row.EventType == NotificationEventTypes.IncidentResolved;
+            if (isResolution != SkipsAdHocFailures) return false;
+        }
+
         var isSubscribed = Events.Contains(row.EventType)
             || (row.AlsoSentAs is { } other && Events.Contains(other))
             || (TracksIncidents && row.Resolves.Any(type => Events.Contains(type)));
         if (!isSubscribed) return false;
-        var hasLimits = SkipsAdHocFailures || !Filter.Environments.IsEmpty || !Filter.Runbooks.IsEmpty || !Filter.Owners.IsEmpty;
-        return !hasLimits || MatchesSubject(row.EventType, NotificationSubject.FromPayload(row.PayloadJson));
+        var hasLimits = !Filter.Environments.IsEmpty || !Filter.Runbooks.IsEmpty || !Filter.Owners.IsEmpty;
+        return !hasLimits || NotificationSubject.FromPayload(row.PayloadJson).SplitByRunbook().Any(MatchesSubject);
     }
 
     /// <summary>Returns whether an event would be queued and sent.</summary>
     public bool WouldReceive(string eventType, NotificationSubject subject, RunbookSummary? runbook) =>
-        Events.Contains(eventType) && MatchesSubject(eventType, subject) && MatchesCatalog(Filter, subject, runbook);
+        Events.Contains(eventType) && MatchesSubject(subject) && MatchesCatalog(Filter, subject, runbook);
 
     /// <summary>Returns whether <see cref="MatchesCatalog"/> depends on the runbook.</summary>
     public static bool NeedsCatalog(NotificationFilter filter, NotificationSubject subject) =>
@@ -49,8 +56,7 @@ public sealed record NotificationSubscription(string Queue, ImmutableArray<strin
         && (subject.Environment is not null || runbook is not { Environments.IsEmpty: false }
             || runbook.Environments.Any(environment => filter.MatchesEnvironment(environment)));
 
-    private bool MatchesSubject(string eventType, NotificationSubject subject) =>
+    private bool MatchesSubject(NotificationSubject subject) =>
         Filter.MatchesEnvironment(subject.Environment) && Filter.MatchesRunbook(subject.RunbookId)
-        && (Filter.Owners.IsEmpty || subject.RunbookId is not (null or AdHocCommand.RunbookId))
-        && !(SkipsAdHocFailures && eventType == NotificationEventTypes.SessionFailed && subject.RunbookId == AdHocCommand.RunbookId);
+        && (Filter.Owners.IsEmpty || subject.RunbookId is not (null or AdHocCommand.RunbookId));
 }

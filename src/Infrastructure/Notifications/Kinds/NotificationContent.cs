@@ -60,6 +60,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                     $"Still waiting for an answer{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
                 "session.paused" when GetFieldText("paused_by") is { Length: > 0 } person => $"Paused by {person}: {sessionLabel}",
                 "session.paused" => $"Paused ({GetFieldText("reason")}): {sessionLabel}",
+                "session.queued" when GetFieldText("held_by_session") is { Length: > 0 } holder => $"Blocked by paused run {holder}: {sessionLabel}",
                 "session.queued" => $"No worker can take {sessionLabel}",
                 "session.failed" => $"Failed ({GetFieldText("reason")}): {sessionLabel}",
                 "session.completed" => $"Completed: {sessionLabel}",
@@ -200,11 +201,12 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     }
 
     /// <summary>Truncates text to a maximum length and replaces control characters with spaces.</summary>
-    public static string SanitizeText(string text, int maxLength)
+    public static string SanitizeText(string text, int maxLength, bool keepLines = false)
     {
         var truncated = text.Length <= maxLength
             ? text
             : string.Concat(text.AsSpan(0, char.IsHighSurrogate(text[maxLength - 2]) ? maxLength - 2 : maxLength - 1), "\u2026");
-        return truncated.Any(char.IsControl) ? string.Concat(truncated.Select(c => char.IsControl(c) ? ' ' : c)) : truncated;
+        if (!truncated.Any(char.IsControl)) return truncated;
+        return string.Concat(truncated.Select(c => char.IsControl(c) && !(keepLines && c == '\n') ? ' ' : c));
     }
 }

@@ -79,7 +79,7 @@ public sealed class SlackNotificationProvider : INotificationProvider
         foreach (var step in details.Steps.Take(ApprovalNotificationDetails.MaxSteps))
         {
             WritePlainTextSection(json, NotificationContent.SanitizeText(step.Summary, MaxLineLength));
-            WritePlainTextSection(json, NotificationContent.SanitizeText(step.Command, MaxCommandLength));
+            WritePlainTextSection(json, NotificationContent.SanitizeText(step.Command, MaxCommandLength, keepLines: true));
         }
 
         if (details.Steps.Length > ApprovalNotificationDetails.MaxSteps)

@@ -11,6 +11,9 @@ public static class ChannelSettingsReader
     private const string HeaderPrefix = "headers.";
     private const string EnvSuffix = "_env";
 
+    // Workflows, their earlier addresses, and the retired Office 365 connectors.
+    private static readonly string[] TeamsDomains = [".api.powerplatform.com", ".logic.azure.com", ".webhook.office.com"];
+
     private static readonly string[] PlainNames =
     [
         "api_key_header", "client_id", "details", "from", "helo", "host", "issue_type", "method", "port", "project", "replies", "scope", "tls",
@@ -38,8 +41,9 @@ public static class ChannelSettingsReader
         }
         catch (NotificationSettingException e)
         {
-            var problem = e.Message[(e.Setting.Length + 1)..].Replace("or url_env ", "", StringComparison.Ordinal);
-            throw new NotificationSettingException(ToChannelTerms(e.Setting[(channel.Name.Length + 1)..]).Replace(':', '.'), ToChannelTerms(problem));
+            var name = e.Setting[(channel.Name.Length + 1)..].Replace(':', '.');
+            if (name.EndsWith(EnvSuffix, StringComparison.Ordinal)) name = name[..^EnvSuffix.Length];
+            throw new NotificationSettingException(name, e.ChannelProblem);
         }
     }
 
@@ -60,11 +64,9 @@ public static class ChannelSettingsReader
     {
         "hooks.slack.com" or "hooks.slack-gov.com" => "slack",
         "chat.googleapis.com" => "google_chat",
-        var host when host.EndsWith(".webhook.office.com", StringComparison.Ordinal) => "teams",
+        var host when TeamsDomains.Any(domain => host.EndsWith(domain, StringComparison.Ordinal)) => "teams",
         _ => "webhook",
     };
 
     private static string FormatItemKey(string list, int index) => string.Create(CultureInfo.InvariantCulture, $"{list}:{index}");
-
-    private static string ToChannelTerms(string text) => text.Replace(EnvSuffix, "", StringComparison.Ordinal);
 }

@@ -9,10 +9,13 @@ namespace Cavra.Actors.Notifications.Settings;
 /// <summary>
 /// Thrown for an invalid setting in the <c>Connectors</c> configuration section. The message names the setting and the expected value.
 /// </summary>
-public sealed class NotificationSettingException(string setting, string problem) : Exception($"{setting} {problem}")
+public sealed class NotificationSettingException(string setting, string problem, string? channelProblem = null) : Exception($"{setting} {problem}")
 {
     /// <summary>The setting's path in the configuration.</summary>
     public string Setting { get; } = setting;
+
+    /// <summary>The problem in the terms of a channel, whose secrets are values instead of <c>_env</c> fields.</summary>
+    public string ChannelProblem { get; } = channelProblem ?? problem;
 }
 
 /// <summary>
@@ -156,12 +159,13 @@ public static class NotificationConfigReader
     private static Uri ReadUrl(IConfigurationSection section, INotificationProvider provider, Func<string, string?> getVariable)
     {
         var text = section["url"] is { Length: > 0 } url ? url : ReadSecret(section, "url_env", getVariable) ?? provider.DefaultUrl;
-        if (text is null) throw CreateSettingException(section, "url", "or url_env is required");
+        if (text is null) throw CreateSettingException(section, "url", "or url_env is required", channelProblem: "is required");
         if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("https" or "http") || uri.Host.Length == 0)
             throw CreateSettingException(section, "url", "must be an https or http URL");
         return uri.UserInfo.Length == 0
             ? uri
-            : throw CreateSettingException(section, "url", "must not contain a username or password; use authorization_env");
+            : throw CreateSettingException(section, "url", "must not contain a username or password; use authorization_env",
+                channelProblem: "must not contain a username or password; use authorization");
     }
 
     private static ClientCredentials? ReadClientCredentials(
@@ -173,7 +177,8 @@ public static class NotificationConfigReader
             : string.IsNullOrWhiteSpace(section[field]) && string.IsNullOrWhiteSpace(section[NotificationConfigSchema.ToFileFieldName(field)]);
         if (fields.All(IsMissing)) return null;
         if (Array.Find(fields, IsMissing) is { } missing) throw CreateSettingException(
-            section, missing, $"is required: {string.Join(", ", fields)} must be set together");
+            section, missing, $"is required: {string.Join(", ", fields)} must be set together",
+            channelProblem: "is required: token_url, client_id, client_secret must be set together");
         if (!Uri.TryCreate(section["token_url"], UriKind.Absolute, out var url)
             || url is not ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true }))
             throw CreateSettingException(section, "token_url", "must be an https URL");
@@ -201,7 +206,8 @@ public static class NotificationConfigReader
         return name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_') && !reserved.Contains(name.ToLowerInvariant())
             ? name
             : throw CreateSettingException(
-                section, field, "is not an allowed header. For credentials, use token_env, authorization_env or api_key_env");
+                section, field, "is not an allowed header. For credentials, use token_env, authorization_env or api_key_env",
+                channelProblem: "is not an allowed header. For credentials, use token, authorization or api_key");
     }
 
     private static string? ReadSecret(IConfigurationSection section, string field, Func<string, string?> getVariable)
@@ -246,6 +252,7 @@ public static class NotificationConfigReader
     private static bool ReadBoolean(IConfigurationSection section, string field, bool defaultValue) =>
         new NotificationFieldReader(section).ReadFlag(field, defaultValue);
 
-    internal static NotificationSettingException CreateSettingException(IConfigurationSection section, string field, string problem) =>
-        new($"{section.Path}:{field}", problem);
+    internal static NotificationSettingException CreateSettingException(
+        IConfigurationSection section, string field, string problem, string? channelProblem = null) =>
+        new($"{section.Path}:{field}", problem, channelProblem);
 }

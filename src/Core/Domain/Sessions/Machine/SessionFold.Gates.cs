@@ -54,6 +54,7 @@ internal static partial class SessionFold
             Tenant = session.Tenant,
             TicketId = session.TicketId,
             RunbookId = session.Plan.RunbookId,
+            SourceRunbooks = SourceRunbook.ListIds(steps),
             Title = session.Plan.Title,
             RequestedBy = session.RequestedBy,
             RequestedByOwner = session.RequestedByOwner,

@@ -2,6 +2,7 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
@@ -26,7 +27,9 @@ internal static class SessionNotificationBuilder
         {
             seq++;
             if (sessionEvent is PolicyDecided decided) denial = decided.Verdict == Verdict.Deny ? decided : null;
-            if (sessionEvent is EndingEvent)
+            if (sessionEvent is SessionFailed && IsAdHocRead(after.Plan))
+                rows = rows.AddRange(BuildFailedReadRows(after, seq, sessionEvent, denial, canTrackWaits));
+            else if (sessionEvent is EndingEvent)
                 rows = rows.Add(CreateRow(sessionEvent.Type, after, seq, sessionEvent, denial: denial) with { Resolves = resolved });
             else if (sessionEvent is WorkerLost lost && !lost.IsPlannedRelease())
                 rows = rows.Add(CreateRow(sessionEvent.Type, after, seq, sessionEvent));
@@ -65,6 +68,25 @@ internal static class SessionNotificationBuilder
             ? [NotificationEventTypes.SessionPaused]
             : [NotificationEventTypes.QuestionAsked, NotificationEventTypes.QuestionReminder];
         return IsPausedByFailure(before) ? types.Add(NotificationEventTypes.SessionFailed) : types;
+    }
+
+    private static bool IsAdHocRead(SessionPlan plan) =>
+        plan.RunbookId == AdHocCommand.RunbookId && plan.Steps.All(step => step.IsProvenReadOnly || step.EnforceReadOnly);
+
+    private static IEnumerable<OutboxRow> BuildFailedReadRows(Session after, long seq, SessionEvent failed, PolicyDecided? denial, bool canResolve)
+    {
+        yield return CreateRow(failed.Type, after, seq, failed, denial: denial) with { IsFailedAdHocRead = true };
+
+        var mayHaveIncident = after.Approvals.Any(approval => !approval.Request.Automatic)
+            || after.LastAt - after.CreatedAt >= QueuedRunExplainer.NotificationDelay;
+        if (!canResolve || !mayHaveIncident) yield break;
+        var resolution = CreateRow(NotificationEventTypes.IncidentResolved, after, seq, failed);
+        yield return resolution with
+        {
+            Key = resolution.Key + ":resolved",
+            Resolves = [NotificationEventTypes.ApprovalRequested, NotificationEventTypes.SessionQueued],
+            IsFailedAdHocRead = true,
+        };
     }
 
     private static IEnumerable<OutboxRow> BuildPauseRows(

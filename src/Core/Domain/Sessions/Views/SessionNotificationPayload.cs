@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.Domain.Notifications;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy.StepChecks;
@@ -28,6 +29,7 @@ internal static class SessionNotificationPayload
             json.WriteString("tenant_id", session.Tenant.Value);
             json.WriteString("ticket_id", session.TicketId);
             json.WriteString("runbook_id", session.Plan.RunbookId);
+            NotificationSubject.WriteSourceRunbooks(json, SourceRunbook.ListIds(session.Plan.Steps));
             json.WriteString("title", session.Plan.Title);
             json.WriteString("environment", session.Plan.Environment.ToWireName());
             json.WriteString("state", session.State.ToWireName());
