@@ -12,4 +12,7 @@ public sealed record ConnectorDescription(
 
     /// <summary>Whether the channel only posts to a run's existing ticket.</summary>
     public bool PostsReplies { get; init; }
+
+    /// <summary>The groups whose restricted runs the channel reports in full.</summary>
+    public ImmutableArray<string> Teams { get; init; } = [];
 }

@@ -77,7 +77,7 @@ public sealed class NotificationChannelEditor(
         (string Label, IEnumerable<string> Values)[] lists =
         [
             ("events", channel.Events), ("environments", channel.Filter.Environments.Select(e => e.ToWireName())),
-            ("runbooks", channel.Filter.Runbooks), ("owners", channel.Filter.Owners),
+            ("runbooks", channel.Filter.Runbooks), ("owners", channel.Filter.Owners), ("teams", channel.Teams),
         ];
         return $"{channel.Type} at {channel.Host}"
             + string.Concat(lists.Where(l => l.Values.Any()).Select(l => $"; {l.Label} {string.Join(", ", l.Values)}"));

@@ -26,6 +26,7 @@ internal sealed class ChannelAddCommand
     private readonly Option<string[]> _runbooks = CreateListOption("--runbook", "ID", "Report only on this runbook");
     private readonly Option<string[]> _owners = CreateListOption("--owner", "OWNER", "Report only on runbooks with this `owner`");
 
+    private readonly Option<string[]> _teams = CreateListOption("--team", "GROUP", "Include the details of this group's restricted runs");
     private readonly Option<string[]> _events = CreateListOption(
         "--event", "EVENT", "Send only this event, instead of those that need a person or report a failure");
 
@@ -49,7 +50,7 @@ internal sealed class ChannelAddCommand
         "Add a notification channel\n"
             + "The URL (for PagerDuty or Datadog, the key) is read from a prompt or from standard input, and is stored encrypted.")
     {
-        _name, _type, _environments, _runbooks, _owners, _events, _settings, _secrets, _replace, _url,
+        _name, _type, _environments, _runbooks, _owners, _teams, _events, _settings, _secrets, _replace, _url,
     }.WithApiHandler(context, "admin", AddChannelAsync);
 
     private async Task<int> AddChannelAsync(ApiCommandContext call)
@@ -71,6 +72,7 @@ internal sealed class ChannelAddCommand
             Environments = ReadList(call, _environments),
             Runbooks = ReadList(call, _runbooks),
             Owners = ReadList(call, _owners),
+            Teams = call.GetValue(_teams) is { Length: > 0 } ? ReadList(call, _teams) : null,
             Events = ReadList(call, _events),
             Settings = settings,
             Version = call.GetValue(_replace) ? null : 0,
@@ -87,7 +89,7 @@ internal sealed class ChannelAddCommand
         call.Printer.PrintFields(
             ("channel", channel.Name), ("sends to", $"{channel.Type} at {channel.Host}"),
             ("events", channel.DefaultEvents ? "those that need a person, and failures" : channel.Events.ToText()),
-            ("only for", ChannelCommands.FormatFilter(channel)));
+            ("only for", ChannelCommands.FormatFilter(channel)), ("teams", channel.Teams.ToText()));
         foreach (var warning in channel.Warnings) call.Printer.PrintStatus($"warning: {warning}");
         if (channel.UntestableReason.Length == 0)
             call.Printer.PrintStatus($"Test it with: {call.Context.CommandName} notification channel test {channel.Name}");

@@ -48,6 +48,7 @@ internal static class ChannelCommands
                 new("HOST", channel => channel.Host) { IsOptional = true },
                 new("EVENTS", FormatEvents),
                 new("ONLY FOR", FormatFilter) { IsWrapped = true },
+                new("TEAMS", channel => channel.Teams.ToText()) { IsOptional = true },
                 new("SOURCE", channel => channel.Configured ? "file" : "added"),
                 new("PENDING", channel => channel.Pending.ToText()) { IsOptional = true },
                 new("FAILED", channel => channel.Failed.ToText())));

@@ -19,6 +19,7 @@ internal static class ConnectorDescriber
         return new(provider.Name, provider.Type, provider.Host, provider.Enabled, subscription, GetUntestableReason(provider))
         {
             PostsReplies = provider.PostsReplies,
+            Teams = provider.Teams,
         };
     }
 
@@ -39,6 +40,7 @@ internal static class ConnectorDescriber
         {
             Version = channel.Version,
             PostsReplies = channel.PostsReplies,
+            Teams = channel.Teams,
         };
     }
 

@@ -30,6 +30,7 @@ internal sealed partial class NotificationSender(
     RunWaitChecker waits,
     PublicUrlProvider address,
     NoticeRedactor redactor,
+    Func<IRunAudience> getAudience,
     TimeProvider time,
     NotificationClient client,
     ILogger<NotificationSender> log
@@ -234,9 +235,20 @@ internal sealed partial class NotificationSender(
                 ? await ApprovalDetailsLoader.LoadDetailsAsync(getApprovals(), getApprovalReader(), payload.RootElement, time.GetUtcNow())
                 : null,
         };
+        if (!await CanViewAsync(notification.Tenant, notice, provider.Teams, cancellationToken)) notice = RestrictedNoticeBuilder.Build(notice);
         return provider.Provider.BuildRequest(provider, redactor.RedactNotice(notice)) is { } request
             ? await client.DeliverAsync(provider, request, cancellationToken, isRetry: notification.Attempt > 1, progress: notification.Progress)
             : new DeliveryOutcome(true, null, null, MayRetry: false);
+    }
+
+    /// <summary>Asked for each attempt, so that a retry or resend follows the current access rules.</summary>
+    private async Task<bool> CanViewAsync(
+        TenantId tenant, NotificationContent notice, ImmutableArray<string> teams, CancellationToken cancellationToken)
+    {
+        if (notice.Payload.TryGetProperty("session_id", out var session))
+            return await getAudience().CanViewAsync(tenant, new(session.GetInt64()), teams, cancellationToken);
+        var runbookId = notice.GetFieldText("runbook_id");
+        return runbookId.Length == 0 || await getAudience().CanViewRunbookAsync(tenant, runbookId, teams, cancellationToken);
     }
 
     private async Task RecordOutcomeAsync(DeliveryRateLimiter pace, DueNotification notification, DeliveryOutcome outcome)

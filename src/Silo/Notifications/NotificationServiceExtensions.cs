@@ -20,6 +20,7 @@ internal static class NotificationServiceExtensions
     public static IServiceCollection AddNotificationChannels(this IServiceCollection services) => services
         .AddHostedSingleton<INotificationChannelDirectory, NotificationChannelDirectory>()
         .AddSingleton<ChannelSecretStore>()
+        .AddSingleton<IRunAudience, OpenRunAudience>()
         .AddSingleton<NotificationChannelEditor>();
 
     /// <summary>Adds the services that render notifications.</summary>
@@ -43,6 +44,7 @@ internal static class NotificationServiceExtensions
             new RunWaitChecker(s.GetRequiredService<ISessionReader>, s.GetRequiredService<IGrainFactory>()),
             s.GetRequiredService<PublicUrlProvider>(),
             s.GetRequiredService<NoticeRedactor>(),
+            s.GetRequiredService<IRunAudience>,
             s.GetRequiredService<TimeProvider>(),
             s.GetRequiredKeyedService<NotificationClient>(nameof(NotificationSender)),
             s.GetRequiredService<ILogger<NotificationSender>>()));

@@ -42,6 +42,7 @@ internal static class ChannelRequestReader
             Type = type ?? "",
             Events = [.. events?.Select(e => e.Trim()).Distinct(StringComparer.Ordinal) ?? []],
             Filter = filter,
+            Teams = [.. body.ReadNameList("teams", "The groups whose restricted runs to report in full (default: none)", MaxItems, MaxLength) ?? []],
         };
         return (channel, ReadSettings(body), body.ReadExpectedVersion());
     }

@@ -38,6 +38,9 @@ internal sealed record NotificationConnectorView : IVersioned
     /// <summary>The owners whose runbooks the channel reports on; empty for all.</summary>
     public required ImmutableArray<string> Owners { get; init; }
 
+    /// <summary>The groups whose restricted runs the channel reports in full.</summary>
+    public ImmutableArray<string> Teams { get; init; } = [];
+
     /// <summary>Why a test notification cannot be sent, or null if it can.</summary>
     public string? UntestableReason { get; init; }
 
@@ -74,6 +77,7 @@ internal sealed record NotificationConnectorView : IVersioned
             Environments = subscription.Filter.Environments,
             Runbooks = subscription.Filter.Runbooks,
             Owners = subscription.Filter.Owners,
+            Teams = channel.Teams,
             UntestableReason = channel.UntestableReason,
             Pending = count?.Pending ?? 0,
             Failed = count?.Failed ?? 0,

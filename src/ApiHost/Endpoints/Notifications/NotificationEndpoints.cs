@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Notifications;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -9,7 +10,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
 /// <summary>The endpoints that list and resend outgoing notifications, including dead letters.</summary>
-internal sealed class NotificationEndpoints(INotificationLog notificationLog, IdempotentRequestExecutor requests, TimeProvider time)
+internal sealed class NotificationEndpoints(
+    INotificationLog notificationLog, IdempotentRequestExecutor requests, IRunAudience audience, TimeProvider time)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -49,8 +51,14 @@ internal sealed class NotificationEndpoints(INotificationLog notificationLog, Id
         var connector = query.ReadText("connector");
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        await PaginationHelper.WritePageAsync(context, () => notificationLog.ListNotificationsAsync(
-            AuthenticatedCaller.FromContext(context).Actor.Tenant, state, connector, limit, cursor, context.RequestAborted));
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            var page = await notificationLog.ListNotificationsAsync(
+                AuthenticatedCaller.FromContext(context).Actor.Tenant, state, connector, limit, cursor, context.RequestAborted);
+            var items = new List<NotificationView>();
+            foreach (var item in page.Items) items.Add(await HideRestrictedAsync(context, item));
+            return page with { Items = [.. items] };
+        });
     }
 
     private async Task ResendNotificationAsync(HttpContext context)
@@ -82,13 +90,26 @@ internal sealed class NotificationEndpoints(INotificationLog notificationLog, Id
             );
             if (
                 await notificationLog.ResendNotificationAsync(actor.Tenant, id, audit, mark,
-                    view => Encoding.UTF8.GetString(ApiResponseWriter.SerializeToUtf8Bytes(view)), context.RequestAborted) is
+                    async view => Encoding.UTF8.GetString(ApiResponseWriter.SerializeToUtf8Bytes(await HideRestrictedAsync(context, view))),
+                    context.RequestAborted) is
                 { } notification
             )
-                await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, notification);
+                await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, await HideRestrictedAsync(context, notification));
             else await WriteNotFoundAsync(context);
             return true;
         });
+    }
+
+    /// <summary>An admin manages all deliveries, but sees nothing of another team's run.</summary>
+    private async Task<NotificationView> HideRestrictedAsync(HttpContext context, NotificationView view)
+    {
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        if (view.SessionId is not { } session || await audience.CanViewAsync(actor.Tenant, session, actor.Roles, context.RequestAborted))
+            return view;
+
+        // The error of a failed ticket search names the ticket.
+        var error = view.LastStatus == StatusCodes.Status404NotFound ? "HTTP 404" : view.LastError;
+        return view with { SessionId = null, ApprovalId = null, TicketId = null, Title = null, LastError = error };
     }
 
     private static Task WriteNotFoundAsync(HttpContext context) =>

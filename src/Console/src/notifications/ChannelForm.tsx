@@ -12,7 +12,7 @@ const environmentChoices = [['', 'All environments'], ['prod', 'prod'], ['stagin
 /** Adds a notification channel. */
 export function ChannelForm({ onClose, onDone }: { onClose: () => void; onDone: (saved: NotificationConnectorView) => void }) {
   const queries = useQueryClient()
-  const [fields, setFields] = useState<ChannelFields>({ name: '', type: 'slack', environments: '', runbooks: '', owners: '', events: '' })
+  const [fields, setFields] = useState<ChannelFields>({ name: '', type: 'slack', environments: '', runbooks: '', owners: '', teams: '', events: '' })
   const [values, setValues] = useState<Record<string, string>>({})
   const [refused, setRefused] = useState<Problem>()
   const typeFields = channelTypes[fields.type]!.fields
@@ -62,6 +62,7 @@ export function ChannelForm({ onClose, onDone }: { onClose: () => void; onDone: 
         <Field label="Environments" choices={environmentChoices} {...bind('environments')} />
         <Field label="Runbooks (optional)" mono hint="IDs, separated by commas. Default: all" {...bind('runbooks')} />
         <Field label="Runbook owners (optional)" mono hint="Such as sre, dba. Default: all" {...bind('owners')} />
+        <Field label="Teams (optional)" mono hint="Groups whose restricted runs to report in full" {...bind('teams')} />
         <Field label="Events (optional)" mono hint="Such as session.failed. Default: those that need a person, and failures" {...bind('events')} />
       </FormSection>
     </FormDialog>

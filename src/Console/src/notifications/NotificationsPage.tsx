@@ -80,9 +80,9 @@ function Channels() {
   )
 }
 
-function describeScope({ default_events: hasDefaultEvents, events, environments, runbooks, owners }: NotificationConnectorView) {
+function describeScope({ default_events: hasDefaultEvents, events, environments, runbooks, owners, teams }: NotificationConnectorView) {
   const sends = hasDefaultEvents ? 'Events that need a person, and failures' : events.length > 6 ? `${events.length} event types` : events.join(', ')
-  const filters = [['in', environments], ['for', runbooks], ['owned by', owners]] as const
+  const filters = [['in', environments], ['for', runbooks], ['owned by', owners], ['assigned to', teams]] as const
   return [sends, ...filters.filter(([, values]) => values.length > 0).map(([label, values]) => `${label} ${values.join(', ')}`)].join(' · ')
 }
 

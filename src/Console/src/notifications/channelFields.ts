@@ -47,6 +47,7 @@ export interface ChannelFields {
   environments: string
   runbooks: string
   owners: string
+  teams: string
   events: string
 }
 
@@ -65,6 +66,7 @@ export function toRequestBody(fields: ChannelFields, values: Record<string, stri
     environments: splitList(fields.environments) as NonNullable<RequestBody['environments']>,
     runbooks: splitList(fields.runbooks),
     owners: splitList(fields.owners),
+    teams: splitList(fields.teams),
     events: splitList(fields.events),
     version: 0,
   }

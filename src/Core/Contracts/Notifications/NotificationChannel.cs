@@ -38,6 +38,9 @@ public sealed record NotificationChannel : IRegistryItem<NotificationChannel>
 
     public NotificationFilter Filter { get; init; } = NotificationFilter.None;
 
+    /// <summary>The groups whose restricted runs the channel reports in full.</summary>
+    public ImmutableArray<string> Teams { get; init; } = [];
+
     /// <summary>The ID of the encrypted settings. Each save uses a new one, so that concurrent saves cannot overwrite each other's.</summary>
     public string SecretId { get; init; } = "";
 

@@ -28,7 +28,7 @@ public interface INotificationLog
         long id,
         AuditEntry audit,
         IdempotencyMark? mark,
-        Func<NotificationView, string> formatResponse,
+        Func<NotificationView, Task<string>> formatResponse,
         CancellationToken cancellationToken
     );
 

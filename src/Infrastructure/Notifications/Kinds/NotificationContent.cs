@@ -22,6 +22,12 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     /// <summary>For a pending approval, the steps that it would allow. Null for destinations that receive only IDs, titles and links.</summary>
     public ApprovalNotificationDetails? Details { get; init; }
 
+    /// <summary>The full notification that this restricted one replaces, or null. Its text must not be sent.</summary>
+    internal NotificationContent? Withheld { get; init; }
+
+    /// <summary>The ID of the ticket to post a reply to.</summary>
+    internal string ReplyTicketId => (Withheld ?? this).GetFieldText("ticket_id");
+
     /// <summary>
     /// Returns a payload field as text, or an empty string if it is missing. The text is truncated to 200 characters and control characters
     /// are replaced.
@@ -46,6 +52,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     {
         get
         {
+            if (Withheld is not null) return GetFieldText("title");
             var sessionLabel = string.Create(
                 CultureInfo.InvariantCulture, $"run {GetFieldText("session_id")} for {GetFieldText("ticket_id")} in {GetFieldText("environment")}");
             return EventType switch
@@ -112,7 +119,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     }
 
     /// <summary>The event's severity: <c>critical</c>, <c>warning</c> or <c>info</c>.</summary>
-    public string Severity => GetFieldText("alert_level") switch
+    public string Severity => Withheld?.Severity ?? GetFieldText("alert_level") switch
     {
         "critical" => "critical",
         "warning" => "warning",

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Cavra.Actors.Notifications.Settings;
 
 namespace Cavra.Actors.Notifications.Kinds;
@@ -67,11 +68,15 @@ public sealed class PagerDutyNotificationProvider : INotificationProvider
     private static string BuildDedupKey(NotificationContent notice)
     {
         var subject = notice.GetFieldText("session_id") is { Length: > 0 } session ? $"session:{session}"
-            : notice.GetFieldText("schedule") is { Length: > 0 } schedule ? $"schedule:{schedule}"
+            : GetScheduleKey(notice) is { Length: > 0 } schedule ? $"schedule:{schedule}"
             : notice.GetFieldText("source") is { Length: > 0 } source ? $"source:{source}"
             : notice.EventType == "notification.test" ? $"test:{notice.Id}"
             : $"break-glass:{notice.GetFieldText("break_glass_id")}";
         return NotificationContent.SanitizeText(
             string.Create(CultureInfo.InvariantCulture, $"cavra:{notice.Installation}:{notice.GetFieldText("tenant_id")}:{subject}"), 255);
     }
+
+    private static string GetScheduleKey(NotificationContent notice) => notice.Withheld?.GetFieldText("schedule") is { Length: > 0 } hidden
+        ? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(hidden)))
+        : notice.GetFieldText("schedule");
 }

@@ -18,7 +18,7 @@ internal sealed class JiraCommentProvider : INotificationProvider
         var text = TicketReplyFormatter.FormatReply(notice);
         if (text is null) return null;
         var issue = TicketReplyFormatter.GetAlertRecordId(notice, Type)
-            ?? (IsIssueKey(notice.GetFieldText("ticket_id")) ? notice.GetFieldText("ticket_id") : null);
+            ?? (IsIssueKey(notice.ReplyTicketId) ? notice.ReplyTicketId : null);
         if (issue is null) return null;
         var commentsUrl = settings.BuildChildUrl($"{issue}/comment");
         return new(NotificationJsonWriter.SerializeObject(json => WriteInternalComment(json, text)), [])
@@ -60,7 +60,7 @@ internal sealed class ServiceNowWorkNoteProvider : INotificationProvider
         if (text is null) return null;
         // The webhook may contain only the incident number, but the Table API addresses records by `sys_id`.
         var alertRecordId = TicketReplyFormatter.GetAlertRecordId(notice, Type);
-        var (sysId, number) = (IsSysId(alertRecordId) ? alertRecordId : null, alertRecordId ?? notice.GetFieldText("ticket_id"));
+        var (sysId, number) = (IsSysId(alertRecordId) ? alertRecordId : null, alertRecordId ?? notice.ReplyTicketId);
         if (alertRecordId is null && !IsRecordNumber(number)) return null;
         var recordUrl = settings.BuildChildUrl(sysId ?? RecordIdSearch.IdPlaceholder);
         return new(NotificationJsonWriter.SerializeObject(json => json.WriteString("work_notes", text)), [])

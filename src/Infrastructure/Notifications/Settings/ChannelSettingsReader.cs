@@ -37,7 +37,8 @@ public static class ChannelSettingsReader
             .Build().GetSection(channel.Name);
         try
         {
-            return NotificationConfigReader.ReadProvider(section, allEvents, name => values.GetValueOrDefault(name)) with { Filter = channel.Filter };
+            var settings = NotificationConfigReader.ReadProvider(section, allEvents, name => values.GetValueOrDefault(name));
+            return settings with { Filter = channel.Filter, Teams = channel.Teams };
         }
         catch (NotificationSettingException e)
         {

@@ -55,12 +55,7 @@ public static class NotificationConfigReader
     internal static NotificationProviderSettings ReadProvider(
         IConfigurationSection section, ImmutableArray<string> allEvents, Func<string, string?> getVariable)
     {
-        foreach (var child in section.GetChildren())
-        {
-            if (!NotificationConfigSchema.IsKnownField(child.Key)) throw CreateSettingException(
-                section, child.Key, $"is not a connector field. Valid fields: {string.Join(", ", NotificationConfigSchema.All.Select(f => f.Name))}");
-        }
-
+        RejectUnknownFields(section);
         var type = (section["type"] ?? "").Trim().ToLowerInvariant().Replace('-', '_');
         if (NotificationProviderRegistry.FindProvider(type) is null)
             throw CreateSettingException(section, "type", $"must be one of {string.Join(", ", NotificationProviderRegistry.TypeNames)}");
@@ -92,6 +87,7 @@ public static class NotificationConfigReader
             Mail = mail,
             Events = ReadEventTypes(section, assurance, allEvents, provider),
             Filter = ReadFilter(section),
+            Teams = ReadValues(section, "teams"),
             PostsReplies = replies,
             ProvidesChangeRecords = ReadChangesFlag(section, type, replies),
             ChangeWindowFields = ReadChangeWindowFields(section, type),
@@ -105,22 +101,32 @@ public static class NotificationConfigReader
             : settings;
     }
 
+    private static void RejectUnknownFields(IConfigurationSection section)
+    {
+        foreach (var child in section.GetChildren())
+        {
+            if (!NotificationConfigSchema.IsKnownField(child.Key)) throw CreateSettingException(
+                section, child.Key, $"is not a connector field. Valid fields: {string.Join(", ", NotificationConfigSchema.All.Select(f => f.Name))}");
+        }
+    }
+
     private static NotificationFilter ReadFilter(IConfigurationSection section)
     {
-        ImmutableArray<string> ReadValues(string field) => section[field] is { Length: > 0 } single
-            ? [.. single.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)]
-            : ReadStringList(section, field);
         TargetEnvironment ParseEnvironment(string name) => WireNames<TargetEnvironment>.TryParse(name, out var environment)
             ? environment
             : throw CreateSettingException(
                 section, "environments", $"has the unknown value '{name}'. Valid values: {WireNames<TargetEnvironment>.All}");
         return new()
         {
-            Environments = [.. ReadValues("environments").Select(ParseEnvironment)],
-            Runbooks = ReadValues("runbooks"),
-            Owners = ReadValues("owners"),
+            Environments = [.. ReadValues(section, "environments").Select(ParseEnvironment)],
+            Runbooks = ReadValues(section, "runbooks"),
+            Owners = ReadValues(section, "owners"),
         };
     }
+
+    private static ImmutableArray<string> ReadValues(IConfigurationSection section, string field) => section[field] is { Length: > 0 } single
+        ? [.. single.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)]
+        : ReadStringList(section, field);
 
     private static bool ReadChangesFlag(IConfigurationSection section, string type, bool replies) =>
         ReadBoolean(section, "changes", false) && (replies && type is "servicenow" or "jira"

@@ -56,6 +56,9 @@ public sealed record NotificationProviderSettings
 
     public NotificationFilter Filter { get; init; } = NotificationFilter.None;
 
+    /// <summary>The groups whose restricted runs the channel reports in full.</summary>
+    public ImmutableArray<string> Teams { get; init; } = [];
+
     /// <summary>The host name that notifications are sent to. Unlike the URL, it is safe to show.</summary>
     public string Host => Mail?.Host ?? Url.Host;
 

@@ -61,7 +61,7 @@ internal sealed class NotificationHistoryStore(DatabaseExecutor database, TimeSp
     }
 
     public async Task<NotificationView?> ResendNotificationAsync(
-        TenantId tenant, long id, AuditEntry audit, IdempotencyMark? mark, Func<NotificationView, string> formatResponse,
+        TenantId tenant, long id, AuditEntry audit, IdempotencyMark? mark, Func<NotificationView, Task<string>> formatResponse,
         CancellationToken cancellationToken)
     {
         var items = await database.QueryAsTenantAsync(tenant, DatabaseExecutor.CreateCommand(SelectByIdSql, tenant.Value, id),
@@ -71,7 +71,8 @@ internal sealed class NotificationHistoryStore(DatabaseExecutor database, TimeSp
         var requeued = items[0] with { State = "pending", Attempts = 0, NextAttemptAt = now, DeliveredAt = null, DeadAt = null };
         var cachedResponse = mark is null
             ? null
-            : new IdempotentResponseRow(new IdempotencyRecord(mark.Key, mark.Route, mark.BodyDigest, 200, null, null, formatResponse(requeued), null),
+            : new IdempotentResponseRow(
+                new IdempotencyRecord(mark.Key, mark.Route, mark.BodyDigest, 200, null, null, await formatResponse(requeued), null),
                 now - idempotencyLifetime);
         var outcome = await _write.ExecuteWriteAsync(
             tenant.Value, RequeueSql, [tenant.Value, id, now.UtcDateTime], [audit], cachedResponse: cachedResponse);
