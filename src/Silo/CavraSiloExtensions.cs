@@ -36,6 +36,7 @@ using Cavra.Actors.Silo.Subjects;
 using Cavra.Actors.Storage;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Targets;
+using Cavra.Actors.Workers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -139,6 +140,7 @@ public static class CavraSiloExtensions
         services.TryAddSingleton(_ => new Meter("Cavra.Actors"));
         services.AddGrainTelemetry();
         services.AddSingleton<LocalWorkerChannelRegistry>();
+        services.AddSingleton(s => new RetiredKeyChecker(s.GetRequiredService<IWorkerKeyStore>, s.GetRequiredService<TimeProvider>()));
         return services.AddGrainRuntime(settings);
     }
 

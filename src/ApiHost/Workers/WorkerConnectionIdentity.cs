@@ -30,13 +30,22 @@ internal sealed record WorkerConnectionIdentity : WorkerIdentity
     }
 
     /// <summary>
-    /// Returns true if the worker ID from the path or body is absent or matches the certificate. Otherwise, writes a 403 response and
-    /// returns false.
+    /// Returns true if the worker ID from the path or body is absent or matches the certificate, whose key is not retired. Otherwise,
+    /// writes a 403 response and returns false.
     /// </summary>
     public async ValueTask<bool> ValidateIdOrWriteProblemAsync(HttpContext context, string? workerId)
     {
-        if (workerId is null || workerId == Worker.Value) return true;
+        if (workerId is null || workerId == Worker.Value)
+            return await ValidateKeyOrWriteProblemAsync(context, context.WebSockets.IsWebSocketRequest);
         await ProblemResponseWriter.WriteAsync(context, ApiError.WorkerMismatch, $"The certificate belongs to worker '{Worker}'.");
+        return false;
+    }
+
+    public async ValueTask<bool> ValidateKeyOrWriteProblemAsync(HttpContext context, bool opensChannel)
+    {
+        if (await context.RequestServices.GetRequiredService<RetiredKeyChecker>().FindRefusalAsync(this, opensChannel) is not { } refusal)
+            return true;
+        await ProblemResponseWriter.WriteAsync(context, ApiError.WorkerMismatch, refusal.Detail);
         return false;
     }
 }

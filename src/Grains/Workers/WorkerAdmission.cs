@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -21,7 +22,7 @@ internal sealed class WorkerAdmission(WorkerId id, WorkerStateWriter writer, IWo
     {
         var offered = (registration.CertificateKey, registration.PresentedKey);
         if (_checkedKeys != offered && (await IsRetiredAsync(offered.CertificateKey) || await IsRetiredAsync(offered.PresentedKey)))
-            return Refusal.Create(ApiError.WorkerMismatch, $"An admin removed {id}. Join again with a new token, or enroll it with a new key.");
+            return RetiredKeyChecker.CreateRefusal(id);
 
         _checkedKeys = offered;
         var actor = writer.CreateWorkerActor(registration);

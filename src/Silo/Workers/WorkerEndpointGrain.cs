@@ -22,7 +22,7 @@ namespace Cavra.Actors.Silo.Workers;
 [GrainType("workerendpoint"), StatelessWorker(1), Reentrant]
 internal sealed partial class WorkerEndpointGrain(
     WorkerConnectionRegistry connections, CredentialLeaseService leases, LoginCertificateIssuer certifier, SessionFileTransferService files,
-    SavedObjectService savedObjects, WorkerTimingOptions timing,
+    SavedObjectService savedObjects, WorkerTimingOptions timing, RetiredKeyChecker retiredKeys,
     ILogger<WorkerEndpointGrain> log) : Grain, IWorkerEndpoint, IIncomingGrainCallFilter
 {
     private const int MaxNotesBytes = 256 * 1024;
@@ -50,7 +50,7 @@ internal sealed partial class WorkerEndpointGrain(
         HandleWorkerCallAsync<HeartbeatReply>(WorkerRequestValidator.FindInvalidField(heartbeat), async worker =>
             new(await worker.Client.WorkerGrain.RecordHeartbeatAsync(heartbeat with { WorkerId = worker.Identity.Worker.Value })));
 
-    public Task<EndpointReply<string>> OpenChannelAsync() => HandleWorkerCallAsync(null, worker => worker.OpenChannelAsync());
+    public Task<EndpointReply<string>> OpenChannelAsync() => HandleWorkerCallAsync(null, worker => worker.OpenChannelAsync(), opensChannel: true);
 
     public Task<EndpointReply<bool>> SendFramesAsync(string channelId, byte[] frames) =>
         HandleChannelCallAsync(channelId, channel => channel.AcceptFramesAsync(frames));
@@ -158,7 +158,8 @@ internal sealed partial class WorkerEndpointGrain(
             ? await handler(channel)
             : new(default, GatewayChannel.UnknownChannelRefusal));
 
-    private async Task<EndpointReply<T>> HandleWorkerCallAsync<T>(string? invalidField, Func<WorkerConnection, Task<EndpointReply<T>>> handler)
+    private async Task<EndpointReply<T>> HandleWorkerCallAsync<T>(
+        string? invalidField, Func<WorkerConnection, Task<EndpointReply<T>>> handler, bool opensChannel = false)
     {
         if (Caller.Value is not { } worker)
             return new(default, Refusal.Create(ApiError.Unreachable, "The call did not come from a worker that is connected to this silo."));
@@ -167,6 +168,7 @@ internal sealed partial class WorkerEndpointGrain(
         if (invalidField is not null) return new(default, Refusal.Create(ApiError.ValidationFailed, invalidField));
         try
         {
+            if (await retiredKeys.FindRefusalAsync(worker.Identity, opensChannel) is { } refusal) return new(default, refusal);
             // A channel outlives the call and creates an observer reference, which Orleans does not allow on a grain's scheduler.
             return await Task.Run(() => handler(worker), CancellationToken.None);
         }

@@ -1,3 +1,4 @@
+using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.ApiHost.Hosting;
@@ -124,6 +125,23 @@ public sealed class WorkerJoinTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task RemovedKey_NameHasJoinedAgain_CannotActAsTheNewWorker()
+    {
+        var removed = Enroll();
+        await RegisterAsync(removed, "dev");
+        await _tenant.Admin.PostAsync($"/api/v1/workers/{WorkerId}/unregister", new { });
+        (await RegisterAsync(Enroll(), "dev")).Status.ShouldBe(200);
+        using var http = CreateHttpClient(removed);
+        using var socket = new ClientWebSocket { Options = { CollectHttpResponseDetails = true } };
+        var address = new UriBuilder(fixture.Host.WorkerAddress) { Scheme = "wss", Path = $"/ws/agents/{WorkerId}" }.Uri;
+
+        await Should.ThrowAsync<WebSocketException>(() => socket.ConnectAsync(address, http, Stop));
+
+        ((int)socket.HttpStatusCode).ShouldBe(403);
+        (await new TestApiClient(http).PostAsync($"/api/v1/agent/{WorkerId}/drain", new { })).ShouldBeProblem(403, "worker_mismatch");
+    }
+
+    [Fact]
     public async Task Register_NewCertificateKey_IsAcceptedOnlyWithTheSameVolume()
     {
         using var volume = CreateKey();
@@ -200,9 +218,7 @@ public sealed class WorkerJoinTests(ApiFixture fixture)
 
     private async Task<TestApiResponse> RegisterAsync(LoadedCertificate client, string environment, KeyValuePair<string, string>[]? labels = null)
     {
-        var tls = TestWorker.CreateTlsOptions(fixture.Host, null);
-        tls.ClientCertificates = [client.Certificate];
-        using var http = new HttpClient(new SocketsHttpHandler { SslOptions = tls }) { BaseAddress = fixture.Host.WorkerAddress };
+        using var http = CreateHttpClient(client);
         return await new TestApiClient(http).PostAsync("/api/v1/agent/register", new
         {
             capabilities = new[] { "shell" },
@@ -210,6 +226,13 @@ public sealed class WorkerJoinTests(ApiFixture fixture)
             environments = new[] { environment },
             labels = new Dictionary<string, string>(labels ?? [], StringComparer.Ordinal),
         });
+    }
+
+    private HttpClient CreateHttpClient(LoadedCertificate client)
+    {
+        var tls = TestWorker.CreateTlsOptions(fixture.Host, null);
+        tls.ClientCertificates = [client.Certificate];
+        return new(new SocketsHttpHandler { SslOptions = tls }) { BaseAddress = fixture.Host.WorkerAddress };
     }
 
     private Task<string> ReadAuditAsync() => fixture.Host.QueryScalarAsync(

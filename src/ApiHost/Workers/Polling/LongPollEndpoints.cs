@@ -130,6 +130,7 @@ internal sealed class LongPollEndpoints : IHostedService
 
     private async Task<LongPollConnection?> OpenConnectionAsync(HttpContext context, WorkerConnectionIdentity identity)
     {
+        if (!await identity.ValidateKeyOrWriteProblemAsync(context, opensChannel: true)) return null;
         var client = _clients.CreateForWorker(identity);
         if (await client.WorkerGrain.GetWorkerViewAsync() is null)
         {
