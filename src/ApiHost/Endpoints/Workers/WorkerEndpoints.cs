@@ -55,12 +55,11 @@ internal sealed class WorkerEndpoints(
     private void MapCommandEndpoints(IEndpointRouteBuilder group)
     {
         group
-            .MapPost(
+            .MapTypedPost(
                 "/{id}/drain",
                 DrainWorkerAsync,
                 new RouteDoc("Drain a worker. It finishes its current runs and accepts no new ones")
                 {
-                    ResponseType = typeof(WorkerView),
                     Body = ReasonBodyDoc,
                     BodyExample = """{"reason":"kernel update"}""",
                     SupportsIdempotencyKey = true,
@@ -68,12 +67,11 @@ internal sealed class WorkerEndpoints(
             )
             .RequireAuthorization(AccessPolicies.Admin);
         group
-            .MapPost(
+            .MapTypedPost(
                 "/{id}/undrain",
                 UndrainWorkerAsync,
                 new RouteDoc("Allow a drained worker to accept runs again")
                 {
-                    ResponseType = typeof(WorkerView),
                     Body = ReasonBodyDoc,
                     BodyExample = """{"reason":"done"}""",
                     SupportsIdempotencyKey = true,
@@ -81,12 +79,11 @@ internal sealed class WorkerEndpoints(
             )
             .RequireAuthorization(AccessPolicies.Admin);
         group
-            .MapPost(
+            .MapTypedPost(
                 "/{id}/unregister",
                 UnregisterWorkerAsync,
                 new RouteDoc("Remove a worker and refuse its key from now on. Its name can be reused with a new key")
                 {
-                    ResponseType = typeof(WorkerView),
                     Body = ReasonBodyDoc,
                     BodyExample = """{"reason":"replaced by db-east-2"}""",
                     SupportsIdempotencyKey = true,
@@ -97,12 +94,11 @@ internal sealed class WorkerEndpoints(
     }
 
     private void MapKeptDrainEndpoint(IEndpointRouteBuilder group) => group
-        .MapPost(
+        .MapTypedPost(
             "/{id}/drain/keep",
             KeepWorkerDrainedAsync,
             new RouteDoc("Drain a worker, and keep it drained across restarts until it is undrained")
             {
-                ResponseType = typeof(WorkerView),
                 Body = ReasonBodyDoc,
                 BodyExample = """{"reason":"faulty disk"}""",
                 SupportsIdempotencyKey = true,
@@ -143,20 +139,20 @@ internal sealed class WorkerEndpoints(
         else await scope.WriteOutOfScopeProblemAsync(context, $"Worker {worker.WorkerId}");
     }
 
-    private Task DrainWorkerAsync(HttpContext context) =>
+    private Task<ApiResult<WorkerView>> DrainWorkerAsync(HttpContext context) =>
         ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.DrainAsync(actor, DescribeDrain(actor, reason)));
 
-    private Task KeepWorkerDrainedAsync(HttpContext context) => ApplyWorkerChangeAsync(context, async (worker, actor, reason) =>
+    private Task<ApiResult<WorkerView>> KeepWorkerDrainedAsync(HttpContext context) => ApplyWorkerChangeAsync(context, async (worker, actor, reason) =>
         format.Level < FormatLevel.Ninth
             ? new(null, Refusal.Create(ApiError.ClusterUpgrading, "A drain cannot be kept until all servers and workers are upgraded."))
             : await worker.KeepDrainedAsync(actor, DescribeDrain(actor, reason)));
 
     private static string DescribeDrain(Actor actor, string reason) => reason.Length > 0 ? reason : $"drained by {actor.Subject}";
 
-    private Task UndrainWorkerAsync(HttpContext context) =>
+    private Task<ApiResult<WorkerView>> UndrainWorkerAsync(HttpContext context) =>
         ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.StopDrainingAsync(actor, reason));
 
-    private Task UnregisterWorkerAsync(HttpContext context) =>
+    private Task<ApiResult<WorkerView>> UnregisterWorkerAsync(HttpContext context) =>
         ApplyWorkerChangeAsync(context, async (worker, actor, reason) =>
         {
             var reply = await worker.RemoveWorkerAsync(actor, reason);
@@ -166,26 +162,35 @@ internal sealed class WorkerEndpoints(
             return reply;
         });
 
-    private async Task ApplyWorkerChangeAsync(HttpContext context, Func<IAgentWorker, Actor, string, Task<WorkerReply>> change)
+    private async Task<ApiResult<WorkerView>> ApplyWorkerChangeAsync(HttpContext context, Func<IAgentWorker, Actor, string, Task<WorkerReply>> change)
     {
         var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
-        if (body is null) return;
+        if (body is null) return ApiResult<WorkerView>.ProblemWritten;
         var key = IdempotencyKeyReader.ReadFromRequest(context, body);
         var reason = ReadReason(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<WorkerView>.ProblemWritten;
         var worker = await FindWorkerOrWriteNotFoundAsync(context);
-        if (worker is null) return;
-        if (worker.IsShared() && await adminTenant.RejectOtherTenantAsync(context, $"Changing the shared worker {worker.WorkerId}")) return;
+        if (worker is null) return ApiResult<WorkerView>.ProblemWritten;
+        if (worker.IsShared() && await adminTenant.RejectOtherTenantAsync(context, $"Changing the shared worker {worker.WorkerId}"))
+            return ApiResult<WorkerView>.ProblemWritten;
         var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
+        var result = ApiResult<WorkerView>.ProblemWritten;
         await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
         {
             var reply = await change(grains.GetGrain<IAgentWorker>(worker.WorkerId.Value), actor, reason);
-            if (reply.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);
-            else await requests.StoreAndWriteResponseAsync(context, actor.Tenant, mark, StatusCodes.Status200OK,
-                ApiResponseWriter.SerializeToUtf8Bytes((await HideOtherTenantsSessionsAsync(context, [reply.View!]))[0]));
+            if (reply.Refusal is { } refusal)
+            {
+                result = refusal;
+                return true;
+            }
+
+            var view = (await HideOtherTenantsSessionsAsync(context, [reply.View!]))[0];
+            await requests.StoreResponseAsync(context, actor.Tenant, mark, StatusCodes.Status200OK, ApiResponseWriter.SerializeToUtf8Bytes(view));
+            result = view;
             return true;
         });
+        return result;
     }
 
     /// <summary>Removes other tenants' run IDs from shared workers. The load still counts every run.</summary>

@@ -73,6 +73,13 @@ internal sealed class IdempotentRequestExecutor(
     /// <summary>Stores the response for later replay and then sends it. Use this for requests whose response is not a session.</summary>
     public async Task StoreAndWriteResponseAsync(HttpContext context, TenantId tenant, IdempotencyMark? mark, int status, byte[] body)
     {
+        await StoreResponseAsync(context, tenant, mark, status, body);
+        await Http.ApiResponseWriter.WriteBytesAsync(context, status, "application/json", body);
+    }
+
+    /// <summary>Stores the response that a typed handler is about to return, for later replay.</summary>
+    public async Task StoreResponseAsync(HttpContext context, TenantId tenant, IdempotencyMark? mark, int status, byte[] body)
+    {
         if (mark is not null)
             await store.TryAddAsync(
                 tenant,
@@ -88,7 +95,6 @@ internal sealed class IdempotentRequestExecutor(
                 ),
                 context.RequestAborted
             );
-        await Http.ApiResponseWriter.WriteBytesAsync(context, status, "application/json", body);
     }
 
     // Returns true if a response was written: either the stored response, or an error because the key belongs to a different request.
