@@ -125,6 +125,23 @@ public sealed class WorkerJoinTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task Register_AfterOwnShutdown_WorksUntilAnAdminRemovesTheWorker()
+    {
+        var enrolled = Enroll();
+        using var http = CreateHttpClient(enrolled);
+        for (var start = 0; start < 2; start++)
+        {
+            (await RegisterAsync(enrolled, "dev")).Status.ShouldBe(200);
+            (await new TestApiClient(http).DeleteAsync($"/api/v1/agent/{WorkerId}")).Status.ShouldBeLessThan(300);
+        }
+
+        await _tenant.Admin.PostAsync($"/api/v1/workers/{WorkerId}/unregister", new { });
+
+        (await RegisterAsync(enrolled, "dev")).ShouldBeProblem(403, "worker_mismatch");
+        (await ReadAuditAsync()).ShouldContain("worker.unregister ada");
+    }
+
+    [Fact]
     public async Task RemovedKey_NameHasJoinedAgain_CannotActAsTheNewWorker()
     {
         var removed = Enroll();

@@ -109,7 +109,11 @@ internal static partial class WorkerMachine
     {
         // The next worker with this name must not inherit the drain.
         ImmutableArray<WorkerEvent> undrain = command.IsRemoval && status.IsDrainKept ? [new WorkerEvent.DrainEnded()] : [];
-        if (!status.Registered) return undrain.IsEmpty ? WorkerDecision.NoOp : new(undrain, null);
+        // Removing a worker that has shut down retires its key, so it is recorded and audited too.
+        if (!status.Registered)
+            return command.IsRemoval && status.Registration is not null
+                ? new(undrain.Add(new WorkerEvent.Unregistered(command.Now)), null)
+                : WorkerDecision.NoOp;
         if (status.Slots.Keys.All(a => command.IdleAssignments?.Contains(a) == true))
             return new(undrain.Add(new WorkerEvent.Unregistered(command.Now)), null);
         var refusal = Refusal.Create(ApiError.WorkerHasSessions,
