@@ -142,8 +142,8 @@ internal sealed class WorkerEndpoints(
     private Task<ApiResult<WorkerView>> DrainWorkerAsync(HttpContext context) =>
         ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.DrainAsync(actor, DescribeDrain(actor, reason)));
 
-    private Task<ApiResult<WorkerView>> KeepWorkerDrainedAsync(HttpContext context) => ApplyWorkerChangeAsync(context, async (worker, actor, reason) =>
-        format.Level < FormatLevel.Ninth
+    private Task<ApiResult<WorkerView>> KeepWorkerDrainedAsync(HttpContext context) =>
+        ApplyWorkerChangeAsync(context, async (worker, actor, reason) => format.Level < FormatLevel.Ninth
             ? new(null, Refusal.Create(ApiError.ClusterUpgrading, "A drain cannot be kept until all servers and workers are upgraded."))
             : await worker.KeepDrainedAsync(actor, DescribeDrain(actor, reason)));
 
