@@ -2,6 +2,7 @@
 #
 # It returns the same decisions as the built-in evaluator and uses the same data (data.cavra.rules, generated from policies/data.yaml).
 # It does not parse commands: input.facts lists every program that the step can start, including those in wrappers and scripts.
+# Only the built-in evaluator normalizes paths and other spellings, and finds commands among the arguments of unknown programs.
 # For the input and result formats, see docs/reference/policy.md.
 package cavra.policy
 

@@ -16,6 +16,7 @@ internal static class ApprovalReasonFormatter
         ["gate.below-confidence"] = "set `confidence_score: 0.95` if you are confident that the step is safe",
         ["two-key.high-blast"] = "to need only one approval, target fewer hosts, or lower `blast_radius` if it is overstated",
         ["gate.high-blast"] = "target fewer hosts, or lower `blast_radius` if it is overstated",
+        ["two-key.empty-rollback"] = "use a `rollback` that undoes the change so that only one approval is required",
         ["two-key.irreversible"] = "replace `irreversible` with a `rollback` so that only one approval is required",
         ["gate.prod"] = "set `reading_asks_nobody` in the policy to auto-approve read-only steps, or use `--mode once` to approve all steps together",
     };
@@ -31,6 +32,8 @@ internal static class ApprovalReasonFormatter
     /// <summary>Returns suggestions for reducing the approval requirement, for the rules that have one.</summary>
     internal static IEnumerable<string> GetRemedies(IEnumerable<RuleHit> rules) =>
         SelectExplanatoryRules(rules).Select(r => RemediesByRuleId.GetValueOrDefault(r.Id)).OfType<string>().Distinct();
+
+    internal static bool IsPlacementRule(string id) => PlacementRuleIds.Contains(id);
 
     private static List<RuleHit> SelectExplanatoryRules(IEnumerable<RuleHit> rules)
     {

@@ -37,6 +37,12 @@ internal sealed record AnalyzedCommand
     /// <summary>Whether this is another form of a command in the script, with known values in place of its variables.</summary>
     public bool IsVariant { get; init; }
 
+    /// <summary>Whether the result also lists this command with known values in place of its variables.</summary>
+    public bool HasVariants { get; init; }
+
+    /// <summary>The directory in which the command starts, or null if that is not known.</summary>
+    public string? Directory { get; init; }
+
     /// <summary>The types of SQL statement in the arguments. See <see cref="SqlStatementClassifier"/>.</summary>
     public IReadOnlySet<string> Sql { get; init; } = EmptySql;
 
@@ -113,4 +119,11 @@ internal sealed record CommandAnalysisResult(
     IReadOnlyList<AnalyzedCommand> Commands,
     IReadOnlyList<(string Kind, string Detail)> Opaque,
     IReadOnlySet<string> Functions
-);
+)
+{
+    /// <summary>The commands whose program is computed at run time, as in <c>$SUDO rm FILE</c>.</summary>
+    public IReadOnlyList<AnalyzedCommand> ComputedCommands { get; init; } = [];
+
+    /// <summary>What rules must match in addition. See <see cref="Spelling.ImpliedCommandFinder"/>.</summary>
+    internal CommandAnalysisResult Implied => field ??= Spelling.ImpliedCommandFinder.Find(this);
+}

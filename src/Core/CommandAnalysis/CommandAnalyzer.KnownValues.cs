@@ -21,9 +21,10 @@ internal sealed partial class CommandAnalyzer
     private ShellEnvironment? _environment;
     private bool _isInVariant;
 
+    /// <param name="firstIndex">The index of the first command that the words added as written.</param>
     private void AddVariants(
         IReadOnlyList<ShellWord> words, ScriptCommand command, ShellValueResolver resolver, ShellValueResolver inertResolver,
-        ImmutableHashSet<string> functions)
+        ImmutableHashSet<string> functions, int firstIndex)
     {
         var wasInVariant = _isInVariant;
         _isInVariant = true;
@@ -33,7 +34,10 @@ internal sealed partial class CommandAnalyzer
         var isInert = words is [{ Dynamic: false } program, ..]
             && (program.Text is "echo" or "printf" or "test" or "[" || functions.Contains(program.Text));
         var subject = isInert ? null : words is [{ Dynamic: false } first, ..] ? first.Text : "a command";
-        foreach (var form in ListForms(words, command.Site!, isInert ? inertResolver : resolver, subject))
+        var forms = ListForms(words, command.Site!, isInert ? inertResolver : resolver, subject);
+        for (var i = firstIndex; forms.Count > 0 && i < _commands.Count; i++)
+            _commands[i] = _commands[i] with { HasVariants = true };
+        foreach (var form in forms)
             AddCommand(form, CommandOrigin.Script, functions);
         _isInVariant = wasInVariant;
     }

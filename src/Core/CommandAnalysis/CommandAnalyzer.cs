@@ -2,6 +2,7 @@ using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.CommandAnalysis.Network;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.CommandAnalysis.Values;
 using Cavra.Actors.Sessions;
 
@@ -57,9 +58,9 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     /// <summary>Analyzes a command that may run on inventory hosts, optionally as another account through the given programs (sudo, doas).</summary>
     public static CommandAnalysisResult Analyze(
         StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null,
-        ImmutableArray<DeclaredTool> tools = default, bool usesKubeProxy = false)
+        ImmutableArray<DeclaredTool> tools = default, bool usesKubeProxy = false, string? directory = null)
     {
-        var analyzer = new CommandAnalyzer(isOnHosts, tools, usesKubeProxy);
+        var analyzer = new CommandAnalyzer(isOnHosts, tools, usesKubeProxy) { _directory = directory };
         if (account is not null)
         {
             // Report `become` as a sudo or doas call so that policy rules on those programs also match it.
@@ -91,7 +92,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         _functions.ExceptWith(_commands.Where(c => !c.IsFunction).Select(c => c.Path));
         foreach (var name in _commands.Where(c => c.Program == "unset" && c.Arguments is not [{ Text: "-v" }, ..]).SelectMany(c => c.Arguments))
             _functions.RemoveWhere(function => name.Dynamic ? !name.Text.Contains('[', StringComparison.Ordinal) : name.Text == function);
-        return new CommandAnalysisResult([.. _commands, .. _variants], _opaque, _functions);
+        return ToResult();
     }
 
     /// <summary>
@@ -129,6 +130,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         var outerProof = _proof;
         var wasInBash = _isInBash;
         _isInBash = isBash;
+        var directories = new WorkingDirectoryTracker(_directory);
         foreach (var (index, command) in parsed.Commands.Index())
         {
             foreach (var target in command.Writes)
@@ -139,9 +141,11 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
             var functions = inherited?.Union(command.Scope.Defined) ?? command.Scope.Defined;
             _environment = command.Site is null ? null : resolver?.CreateEnvironment(command.Site, isDeferred: words is [{ Text: "trap" }, ..]);
             _proof = proofs?.FindProof(words);
+            _directory = directories.Advance(command);
+            var firstIndex = _commands.Count;
             AddCommand(words, CommandOrigin.Script, functions);
             if (resolver is not null && command.Site is not null)
-                AddVariants(words, command, resolver, inertResolver!, functions);
+                AddVariants(words, command, resolver, inertResolver!, functions, firstIndex);
         }
 
         _environment = environment;
@@ -178,13 +182,17 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         var program = words[0];
         if (program.Dynamic)
         {
-            var sourceNote = program.Text.Length == 0 ? "" : $" from {program.Text}";
-            ReportOpaque(OpaqueCommandKinds.DynamicProgram, $"the program name is computed{sourceNote} at run time");
+            AddComputedCommand(words, origin);
         }
         else
         {
-            AddProgram(program.Text, [.. words.Skip(1)], origin, functions?.Contains(program.Text) == true);
-            AddNestedCommands(NestedCommandFinder.GetProgramName(program.Text), [.. words.Skip(1)], origin, functions);
+            var name = NestedCommandFinder.GetProgramName(program.Text);
+            IReadOnlyList<ShellWord> arguments = [.. words.Skip(1)];
+            AddProgram(program.Text, arguments, origin, functions?.Contains(program.Text) == true);
+            var directory = _directory;
+            _directory = WorkingDirectoryTracker.IsKeptBy(name, arguments) ? directory : null;
+            AddNestedCommands(name, arguments, origin, functions);
+            _directory = directory;
         }
 
         _depth--;
@@ -215,6 +223,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
             Origin = origin,
             IsFunction = isFunction,
             IsVariant = _isInVariant,
+            Directory = _directory,
             Sql = sql,
             AppearsReadOnly = isReadOnly,
             IsInPod = _isInPod,

@@ -27,6 +27,7 @@ internal static class RemoteCommandParser
         "-w",
         "--workdir",
         "--detach-keys",
+        "--index",
     };
 
     /// <summary>
@@ -68,9 +69,12 @@ internal static class RemoteCommandParser
             return [.. arguments.Skip(execIndex).SkipWhile(a => a.Text != "--").Skip(1)];
         var index = execIndex + 1;
         while (index < arguments.Count && arguments[index] is { Dynamic: false, Text: ['-', ..] option })
-            index += ExecValueOptions.Contains(option) ? 2 : 1;
+            index += TakesNextWord(option) ? 2 : 1;
         return [.. arguments.Skip(index + 1)];
     }
+
+    /// <summary>An option with a value can also end a cluster of switches, as in <c>-itu postgres</c>.</summary>
+    private static bool TakesNextWord(string option) => ExecValueOptions.Contains("-" + option[1..].TrimStart('i', 't', 'd', 'T'));
 
     private static bool OptionMayRunLocalProgram(IReadOnlyList<ShellWord> arguments, ref int index)
     {

@@ -15,6 +15,9 @@ internal readonly record struct ShellWord(string Text, bool Dynamic = false, boo
     /// <summary>The text with which a dynamic word certainly starts, or null if that is not known. Not part of the word's identity.</summary>
     public string? KnownStart { get; init; }
 
+    /// <summary>Whether the word is dynamic only because of wildcards or braces, so that its text is complete. Not part of its identity.</summary>
+    public bool IsPattern { get; init; }
+
     public bool Equals(ShellWord other) => (Text, Dynamic, Splits, Dependencies) == (other.Text, other.Dynamic, other.Splits, other.Dependencies);
 
     public override int GetHashCode() => HashCode.Combine(Text, Dynamic, Splits, Dependencies);

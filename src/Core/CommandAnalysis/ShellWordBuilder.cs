@@ -33,6 +33,7 @@ internal sealed class ShellWordBuilder
     public ShellWord Build(int start, int length) => new(Text.ToString(), _hasPattern || _expansions is not null, _splits, _uses?.ToString())
     {
         Source = new(start, length) { Expansions = (IReadOnlyList<ShellExpansion>?)_expansions ?? [], HasPattern = _hasPattern },
+        IsPattern = _hasPattern && _expansions is null,
         KnownStart = _knownLength > Text.Length ? null : Text.ToString(0, _knownLength),
     };
 }

@@ -31,7 +31,7 @@ internal sealed record WrapperCommandSyntax(
         ["unbuffer"] = new([]),
         ["time"] = new(["-f", "--format", "-o", "--output"]),
         ["watch"] = new(["-n", "--interval"]),
-        ["flock"] = new(["-w", "--timeout", "-E"], Operands: 1),
+        ["flock"] = new(["-w", "--wait", "--timeout", "-E", "--conflict-exit-code"], Operands: 1),
         ["prlimit"] = new(["-p", "--pid", "-o", "--output"]),
         ["exec"] = new(["-a"]),
         ["command"] = new([], QueryOptions: ["-v", "-V"]),

@@ -8,6 +8,9 @@ internal sealed record DeclaredTool(string Program, ImmutableArray<string[]> Pat
     public const string AnyOperand = "*";
     public const string AnyOperands = "...";
 
+    /// <summary>Whether the entry is limited to some profiles.</summary>
+    public bool HasProfiles { get; init; }
+
     /// <summary>Whether a program can be declared. Shells, builtins and wrappers cannot, because they run other code.</summary>
     public static bool CanDeclare(string program) =>
         !CommandAnalyzer.IsShell(program) && !ReadOnlyBuiltinRules.CanChangeShellState(program) && !BecomeInvocation.IsSudoOrDoas(program)

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.CommandAnalysis.Network;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Sessions;
@@ -54,6 +55,7 @@ internal sealed class ReadOnlyCommandVerifier
             verifier.CheckScript(ParseCommand(command));
             verifier.CheckSqlClients(command);
             verifier.CheckLaunchers();
+            verifier.CheckHttpRequests(command);
             return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms)
             {
                 HasNewVariableName = verifier._hasNewVariableName
@@ -141,6 +143,14 @@ internal sealed class ReadOnlyCommandVerifier
             return;
         _provenPrograms.RemoveAll(ReadOnlyRuleCatalog.IsLauncher);
         _failureReason ??= $"{launcher} may use the exported variable {SanitizeNameForDisplay(_exportedPathOrList)} as a path or as options";
+    }
+
+    private void CheckHttpRequests(StepCommand command)
+    {
+        if (!_provenPrograms.Exists(ActionRequestFinder.IsHttpClient) || ActionRequestFinder.FindAction(command, _tools) is not { } action)
+            return;
+        _provenPrograms.RemoveAll(ActionRequestFinder.IsHttpClient);
+        _failureReason ??= $"a URL names an action ({action}). If it only reads, add `{{program: curl, reads: [\"URL\"]}}` to the policy's `tools`";
     }
 
     private static bool MayBeSocket(ShellWord path) => ((string[])["/dev/tcp/", "/dev/udp/"]).Any(folder =>

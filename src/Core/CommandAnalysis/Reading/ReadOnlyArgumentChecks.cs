@@ -28,7 +28,7 @@ internal static partial class ReadOnlyArgumentChecks
         "no-option-operands" => parsed => !parsed.Operands.Exists(ReadOnlyProgramRule.MayBeOption),
         "no-assignments" => parsed => !parsed.Operands.Exists(o => o.Dynamic || o.Text.Contains('=', StringComparison.Ordinal)),
         "single-statement" => parsed => parsed.Operands.TrueForAll(o => o.Text.AsSpan().IndexOfAny(';', '\n') < 0),
-        "config-under-etc" => parsed => parsed.GetOptionValues("c", "p", "-f").All(IsPathUnderEtc),
+        "config-under-etc" => parsed => parsed.GetOptionValues("-f").All(IsPathUnderEtc),
         _ => null,
     };
 
@@ -61,6 +61,9 @@ internal static partial class ReadOnlyArgumentChecks
         "smartctl-log" => parsed => parsed.GetOptionValues("l", "--log").All(IsPlainName),
         // Other modes contact targets or print their passwords.
         "iscsi-session" => parsed => parsed.GetOptionValues("m", "--mode").ToList() is [{ Dynamic: false, Text: "session" }],
+        // As root, testing another configuration gives nginx's directories to the user that it names.
+        "nginx-main-config" => parsed => !parsed.GetOptionValues("p").Any()
+            && parsed.GetOptionValues("c").All(file => file is { Dynamic: false, Text: "/etc/nginx/nginx.conf" }),
         "rpm-query" => IsPlainRpmQuery,
         // Without a cache-only option, yum and dnf download and store repository metadata.
         "package-cache" => parsed => parsed.GetOptionValues("C", "--cacheonly", "--installed").Any()

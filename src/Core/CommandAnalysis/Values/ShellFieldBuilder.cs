@@ -8,6 +8,7 @@ internal sealed class ShellFieldBuilder(ShellWord word)
     private bool _isStarted;
     private string? _knownStart;
     private bool _splits;
+    private bool _hasUnknownPart;
 
     public void AppendLiteral(string text)
     {
@@ -42,6 +43,7 @@ internal sealed class ShellFieldBuilder(ShellWord word)
     {
         if (c == ShellValueResolver.UnknownPart)
         {
+            _hasUnknownPart = true;
             MarkDynamic(splits: separators is not null);
         }
         else if (separators?.Contains(c, StringComparison.Ordinal) == true)
@@ -72,10 +74,11 @@ internal sealed class ShellFieldBuilder(ShellWord word)
     private void EndField()
     {
         var isDynamic = _knownStart is not null;
+        var built = new ShellWord(_text.ToString(), isDynamic, _splits, isDynamic ? word.Dependencies : null);
         if (_isStarted)
-            _fields.Add(new ShellWord(_text.ToString(), isDynamic, _splits, isDynamic ? word.Dependencies : null) { KnownStart = _knownStart });
+            _fields.Add(built with { KnownStart = _knownStart, IsPattern = isDynamic && !_hasUnknownPart });
         _text.Clear();
         _knownStart = null;
-        _isStarted = _splits = false;
+        _isStarted = _splits = _hasUnknownPart = false;
     }
 }

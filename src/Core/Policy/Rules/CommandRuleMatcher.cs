@@ -18,6 +18,11 @@ internal static class CommandRuleMatcher
             return null;
         if (!rule.Targets.IsEmpty && !question.Targets.Any(t => rule.Targets.Any(p => MatchesNamePattern(p, t))))
             return null;
+        return FindMatchInFacts(rule, question, facts) ?? FindMatchInFacts(rule, question, facts.Implied);
+    }
+
+    private static string? FindMatchInFacts(CommandRule rule, PolicyQuestion question, CommandAnalysisResult facts)
+    {
         if (!rule.OpaqueTypes.IsEmpty)
             return facts.Opaque.FirstOrDefault(o => rule.OpaqueTypes.Contains(o.Kind)) is { Kind: not null } opaque ? opaque.Detail : null;
         // Two approvals guard against destructive changes, which a dry run such as `kubectl delete --dry-run=server` cannot make.
@@ -117,10 +122,12 @@ internal static class CommandRuleMatcher
         && (
             rule.Arguments.IsEmpty
             || command.Arguments.Any(a => (a.Splits && rule.Effect != RuleEffect.Deny) || (!a.Dynamic && rule.Arguments.Contains(a.Text)))
+            || PathArgumentMatcher.NamesAnyPath(rule.Arguments, command)
         )
         && (
             rule.ArgumentPrefixes.IsEmpty
             || command.Arguments.Any(a => rule.ArgumentPrefixes.Any(p => a.Text.StartsWith(p, StringComparison.Ordinal)))
+            || PathArgumentMatcher.HasAnyPrefix(rule.ArgumentPrefixes, command)
         )
         && (rule.Options.IsEmpty || HasOption(rule, command))
         && (

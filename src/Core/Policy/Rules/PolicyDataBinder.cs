@@ -91,7 +91,10 @@ internal static class PolicyDataBinder
     {
         var reader = new RawMapReader(map);
         var patterns = reader.GetStringList("reads").Select(text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries));
-        var tool = new DeclaredTool(reader.GetString("program")!, [.. patterns], reader.GetStringList("options"));
+        var tool = new DeclaredTool(reader.GetString("program")!, [.. patterns], reader.GetStringList("options"))
+        {
+            HasProfiles = !BindProfiles(reader).IsEmpty,
+        };
         if (!DeclaredTool.CanDeclare(tool.Program))
             problems.Add(map.Mark, path + ".program",
                 $"{tool.Program} runs other commands or changes the shell's state. Declare the program that it runs instead.");

@@ -37,6 +37,9 @@ public sealed record PolicyQuestion
     /// <summary>Whether the step is irreversible in a profile that requires rollbacks.</summary>
     public bool LacksMandatoryRollback { get; init; }
 
+    /// <summary>The command that rolls the step back. Null if there is none, or if the rollback is automatic or manual.</summary>
+    internal StepCommand? RollbackCommand { get; init; }
+
     /// <summary>The requested egress destinations, as <c>host:port</c>.</summary>
     public ImmutableArray<string> Network { get; init; } = [];
 
@@ -70,7 +73,7 @@ public sealed record PolicyQuestion
     /// <summary>Finds every program that the command may start.</summary>
     /// <param name="data">The policy whose declared tools count as read-only, or null to use only built-in knowledge.</param>
     internal CommandAnalysisResult AnalyzeCommand(PolicyData? data = null) =>
-        CommandAnalyzer.Analyze(Command, IsOnHosts, BecomeUser, BecomePrograms, data?.Tools ?? [], Credentials.UsesKubeProxy);
+        CommandAnalyzer.Analyze(Command, IsOnHosts, BecomeUser, BecomePrograms, data?.Tools ?? [], Credentials.UsesKubeProxy, WorkingDirectory);
 
     /// <summary>Creates the policy question for a planned step. The worker evaluates it again before running the step.</summary>
     public static PolicyQuestion ForStep(PlannedStep step, EnvironmentProfile profile) => new()
@@ -87,6 +90,9 @@ public sealed record PolicyQuestion
         BlastRadius = step.BlastRadius,
         Destructive = step.Destructive,
         LacksMandatoryRollback = step.Irreversible && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
+        RollbackCommand = step.Rollback is { Automatic: false, Ask: null } rollback
+            ? StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, rollback.Command)
+            : null,
         Network = GetNetworkDestinations(step),
         Targets = step.Targets,
         Cluster = step.Cluster,
@@ -117,7 +123,7 @@ public sealed record PolicyQuestion
     public static PolicyQuestion? ForPreview(PlannedStep step, EnvironmentProfile profile) => step.Preview is null ? null
         : ForStep(PreviewStepFactory.CreateFromStep(step),
             profile) with
-        { BlastRadius = BlastRadius.Low, Destructive = false, LacksMandatoryRollback = false };
+        { BlastRadius = BlastRadius.Low, Destructive = false, LacksMandatoryRollback = false, RollbackCommand = null };
 
     private static ImmutableArray<string> GetNetworkDestinations(PlannedStep step) =>
         step.Network.AddRange(StepConnectorRegistry.GetForStep(step).GetHostEndpoints(step.Hosts));
@@ -186,8 +192,13 @@ public static class PolicyEvaluator
             hits.Add((RuleEffect.TwoKeys, new RuleHit(HighBlastRule, "A step with a high blast radius needs two approvals.")));
         if (question.Destructive)
             hits.Add((RuleEffect.TwoKeys, new RuleHit(DeclaredDestructiveRule, "A destructive step needs two approvals.")));
+        var hasUnknownProgram = hits.Exists(h => h.Rule.Id == UnknownProgramRule.RuleId);
+        if (hasUnknownProgram && UnknownProgramRule.FindEmbeddedCode(question, facts, data) is { } embeddedCode && !hits.Contains(embeddedCode))
+            hits.Add(embeddedCode);
+        if (hasUnknownProgram && EmptyRollbackRule.FindHit(question, data) is { } emptyRollback)
+            hits.Add((RuleEffect.TwoKeys, emptyRollback));
         if (question.LacksMandatoryRollback)
-            hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hits.Exists(h => h.Rule.Id == UnknownProgramRule.RuleId)));
+            hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hasUnknownProgram));
         if (SensitiveReadRule.FindHit(question, facts, data) is { } sensitiveRead)
             hits.Add((RuleEffect.Approval, sensitiveRead));
         if (RowPreviewRule.FindUnknownFunction(question) is { } unknownFunction)

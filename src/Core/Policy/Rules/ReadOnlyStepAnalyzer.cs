@@ -62,7 +62,7 @@ public static class ReadOnlyStepAnalyzer
         if (GetFactsIfReadOnly((question with { BecomeUser = null }).AnalyzeCommand(data), data) is not { } facts)
             return false;
         var proof = ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials, data.Tools, allowsSudo: true);
-        return proof.FailureReason is null && facts.Commands.Any(InspectsSystem) && !facts.Commands.Any(MayWriteAsAnotherUser);
+        return proof.FailureReason is null && facts.Commands.Any(InspectsSystem);
     }
 
     /// <summary>Returns whether one command of a step is proven to change nothing and runs as the login user.</summary>
@@ -91,10 +91,6 @@ public static class ReadOnlyStepAnalyzer
             && LeavesNothingToUndo((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data));
 
     private static bool InspectsSystem(AnalyzedCommand command) => command.AppearsReadOnly && !NonInspectingPrograms.Contains(command.Program);
-
-    /// <summary>As root, testing another configuration gives nginx's directories to the user that it names.</summary>
-    private static bool MayWriteAsAnotherUser(AnalyzedCommand command) =>
-        command.Program == "nginx" && command.Arguments.Any(word => word.Dynamic || word.Text.AsSpan().ContainsAny('c', 'p'));
 
     internal static bool LeavesNothingToUndo(CommandAnalysisResult facts, PolicyData data) => !facts.Commands.Any(c => c.StartsPodRead)
         ? GetFactsIfReadOnly(facts, data) is not null

@@ -38,6 +38,21 @@ internal static class UnknownProgramRule
         return settings.CanApproveUnanalyzableCode ? [(RuleEffect.TwoKeys, hidden), unknown] : null;
     }
 
+    /// <summary>Decides on code for an interpreter among an unknown program's arguments, as in <c>docker run IMAGE python3 -c CODE</c>.</summary>
+    public static (RuleEffect Effect, RuleHit Rule)? FindEmbeddedCode(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
+    {
+        var interpreter = facts.Implied.Commands.FirstOrDefault(command => command.Arguments is [{ Text: ['-', ..] }, ..]
+            && InterpreterCatalog.FindByProgram(command.Program) is { Language: CodeLanguage.Other, ReadsStdin: true } syntax
+            && syntax.ParseArguments(command.Arguments).Code.Count > 0
+            && !data.AllowList.Any(entry => CommandRuleMatcher.IsAllowedByEntry(data, entry, question, command)));
+        if (interpreter is null)
+            return null;
+        var cause = $"{interpreter.Program} runs code that policy cannot inspect.";
+        return data.GetApprovalSettings(question.Profile).CanApproveUnanalyzableCode
+            ? (RuleEffect.TwoKeys, new RuleHit(PolicyPresetBinder.UnanalyzableRule, $"{PolicyPresetBinder.UnanalyzableReason}: {cause}"))
+            : (RuleEffect.Deny, new RuleHit(PolicyEvaluator.AllowListRule, $"{cause} To allow it, add it to `allow` in {data.Source}."));
+    }
+
     /// <summary>The sandbox would stop these commands after their approval, and the denial says how to fix the step.</summary>
     private static bool IsBoundToFail(PolicyQuestion question, AnalyzedCommand command, PolicyData data) =>
         !question.IsOnHosts && (BecomeInvocation.IsSudoOrDoas(command.Program)

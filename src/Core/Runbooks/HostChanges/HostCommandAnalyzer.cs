@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Network;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -41,8 +42,14 @@ public sealed class HostCommandAnalyzer
             ? Analyze(command, step.WorkingDirectory, step.Become, tools)
             : CreateUnknown("a playbook can change anything");
 
-    internal static HostCommandEffects Analyze(StepCommand command, string directory, string? account, ImmutableArray<DeclaredTool> tools) =>
-        Analyze(command, new Context(directory == "/work" ? null : directory, account, tools, 0));
+    internal static HostCommandEffects Analyze(StepCommand command, string directory, string? account, ImmutableArray<DeclaredTool> tools)
+    {
+        var effects = Analyze(command, new Context(directory == "/work" ? null : directory, account, tools, 0));
+        if (effects.Problem is not null || ActionRequestFinder.FindAction(command, tools) is not { } action)
+            return effects;
+        var problem = $"a URL names an action ({action})";
+        return effects with { Problem = problem, PreviewProblem = problem };
+    }
 
     private static HostCommandEffects CreateUnknown(string problem) => new([], problem, problem);
 
