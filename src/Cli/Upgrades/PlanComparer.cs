@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -61,7 +62,7 @@ internal static class PlanComparer
             var before = old.Gate is { Quorum.Length: > 0, Automatic: false } ? old.Gate.Quorum : NoApproval;
             var after = GetApproval(plan, step);
             if (before != after && (!isOnlyStricter || IsStricter(before, plan, step)))
-                yield return new("approval_changed", $"{FormatStep(step)} will need {after} instead of {before}. {step.Decision.Reason} {Advice}");
+                yield return new("approval_changed", $"{FormatStep(step)} will need {after} instead of {before}. {GetReason(step)} {Advice}");
 
             if (step.Connector == "ansible" && old.Command.Items.Count < step.GetDisplayCommand().Argv.Length)
             {
@@ -82,7 +83,7 @@ internal static class PlanComparer
             var before = old.ApprovalPolicy is "none" or "automatic" ? NoApproval : old.ApprovalPolicy;
             // An emergency change has no approvals to compare.
             if (run.BreakGlass.Length == 0 && IsStricter(before, plan, step))
-                return new("approval_changed", $"{FormatStep(step)} needs {GetApproval(plan, step)} instead of {before}. {step.Decision.Reason}");
+                return new("approval_changed", $"{FormatStep(step)} needs {GetApproval(plan, step)} instead of {before}. {GetReason(step)}");
         }
 
         return null;
@@ -112,6 +113,10 @@ internal static class PlanComparer
 
     private static string GetApproval(SessionPlan plan, PlannedStep step) =>
         plan.Gates.FirstOrDefault(gate => gate.StepNumbers.Contains(step.Number)) is { Automatic: false } found ? found.Quorum : NoApproval;
+
+    /// <summary>The decision's own reason may only say where the run waits.</summary>
+    private static string GetReason(PlannedStep step) =>
+        step.Decision.Rules.FirstOrDefault(rule => !ApprovalReasonFormatter.IsPlacementRule(rule.Id))?.Reason ?? step.Decision.Reason;
 
     private static bool IsStricter(string before, SessionPlan plan, PlannedStep step) => before == NoApproval
         ? GetApproval(plan, step) != NoApproval

@@ -33,6 +33,27 @@ public sealed class UpgradeCheckCommandTests
         api.Requests.ShouldAllBe(request => request.Method == "GET" || request.Path == Preview);
     }
 
+    [Theory]
+    [InlineData("[curl, 'http://app/health']", null, "", "")]
+    [InlineData("[curl, 'http://app/cache/flush']", null, "approval_changed", "(flush)")]
+    [InlineData("[nginx, -t, -c, /etc/nginx/new.conf]", null, "approval_changed", "nginx")]
+    [InlineData("[ps, -auxwwe]", null, "approval_changed", "")]
+    [InlineData("[tcpdump, -v, -c, '5']", null, "approval_changed", "")]
+    [InlineData("[docker, image, inspect, app]", null, "approval_changed", "")]
+    [InlineData("[appctl, migrate], rollback: {command: ['true']}", "1 of approver", "approval_changed", "2 of approver")]
+    [InlineData("[chown, -R, app, /srv/], irreversible: true", "1 of approver", "newly_denied", "destructive.root")]
+    [InlineData("[lxc, exec, db, dropdb, shop], irreversible: true", "2 of approver", "newly_denied", "sql.dropdb")]
+    public async Task Check_TeamPreset_ListsWhatCorrectedRulesTreatDifferently(string command, string? oldQuorum, string expected, string cause)
+    {
+        await using var api = await StartAsync(
+            Store($"hosts: web-1, command: {command}"), FormatPreview(oldQuorum), format: 8, policy: """{"kept":"accepted","data":"preset: team"}""");
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+
+        cli.Out.ShouldContain(cause);
+    }
+
     [Fact]
     public async Task Check_OwnPolicy_IsUsedInsteadOfTheDefault()
     {
