@@ -83,7 +83,7 @@ internal static class ToolSchemaValidator
             if (isPresent && MatchesSchemaType(value, argumentSchema!) && FindInvalidListItem(name, value, argumentSchema!) is { } itemProblem)
                 return itemProblem;
             if (isPresent ? MatchesSchemaType(value, argumentSchema!) : !required.Contains(name)) continue;
-            var expected = SchemaDescriptionFormatter.DescribeSchema(argumentSchema!).Replace(", or null", "", StringComparison.Ordinal);
+            var expected = SchemaDescriptionFormatter.DescribeSchema(argumentSchema!, mentionsNull: false);
             return (name, $"{(isPresent ? "must be" : "is required:")} {expected}. {argumentSchema!["description"]}");
         }
 

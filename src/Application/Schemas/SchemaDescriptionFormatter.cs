@@ -9,12 +9,12 @@ public static class SchemaDescriptionFormatter
     public const string MaxBytesKeyword = "x-max-bytes";
 
     /// <summary>Returns a phrase that describes the values that the schema accepts.</summary>
-    public static string DescribeSchema(JsonNode schema)
+    public static string DescribeSchema(JsonNode schema, bool mentionsNull = true)
     {
         if (schema["const"] is { } constant)
             return $"{constant}";
         if (schema["oneOf"] is JsonArray shapes)
-            return string.Join(", or ", shapes.Select(s => DescribeSchema(s!)));
+            return string.Join(", or ", shapes.Select(s => DescribeSchema(s!, mentionsNull)));
         var kinds = schema["type"] switch
         {
             JsonArray several => several.Select(k => (string)k!).ToList(),
@@ -34,7 +34,7 @@ public static class SchemaDescriptionFormatter
                 "array" => DescribeArray(schema),
                 _ => "an object",
             };
-        return isNullable ? description + ", or null" : description;
+        return isNullable && mentionsNull ? description + ", or null" : description;
     }
 
     private static string DescribeString(JsonNode schema)

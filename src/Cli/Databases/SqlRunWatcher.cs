@@ -58,7 +58,7 @@ internal static class SqlRunWatcher
         {
             if (printer.Messages.Contains(line))
                 continue;
-            if (!printer.HasTables || line.EndsWith(" changed", StringComparison.Ordinal))
+            if (!printer.HasTables || Wire.PhraseFallback.IsChangedRowCount(line))
                 call.Printer.PrintStatus(line);
         }
     }

@@ -1,10 +1,10 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
 using SessionView = Cavra.Actors.Client.Models.SessionView;
 using StepStateValues = Cavra.Actors.Client.Models.StepStateValues;
@@ -13,7 +13,7 @@ namespace Cavra.Actors.Cli.Upgrades;
 
 /// <summary>Finds what this release does differently with the remaining steps of a waiting run.</summary>
 /// <param name="clusterFormat">The format level of the oldest server or worker.</param>
-internal sealed partial class RunUpgradeChecker(CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, long clusterFormat)
+internal sealed class RunUpgradeChecker(CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, long clusterFormat)
 {
     private const string Advice = "Cancel it and start a new run on the new release, unless it can finish before the upgrade.";
 
@@ -60,11 +60,6 @@ internal sealed partial class RunUpgradeChecker(CavraClient client, UpgradePlann
         };
     }
 
-    /// <summary>Matches the Kubernetes changes whose earlier wording a worker no longer accepts as the same preview.</summary>
-    [GeneratedRegex(@"^(delete|evict|\w+ secrets\b)|generateName",
-        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
-    private static partial Regex RewordedChangeRegex();
-
     private bool HasRewordedPreview(SessionView run, SessionPlan plan, PlannedStep step)
     {
         if (step.Preview is not { } preview || clusterFormat >= FormatLevel.Eighth) return false;
@@ -72,7 +67,7 @@ internal sealed partial class RunUpgradeChecker(CavraClient client, UpgradePlann
         if (old is not { State: StepStateValues.Succeeded }) return false;
         // The diffs of playbooks last changed with level 7. A command's own preview does not depend on the release.
         return preview.IsAuto
-            ? RewordedChangeRegex().IsMatch(run.Outputs.GetValueOrDefault(old.StepNumber.ToText())?.StdoutTail ?? "")
+            ? PhraseFallback.HasRewordedKubernetesChange(run.Outputs.GetValueOrDefault(old.StepNumber.ToText())?.StdoutTail ?? "")
             : step.Connector == "ansible" && clusterFormat < FormatLevel.Seventh;
     }
 }

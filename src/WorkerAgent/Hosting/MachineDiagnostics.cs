@@ -61,9 +61,7 @@ internal static class MachineDiagnostics
 
     internal static string GetCause(SandboxProbeResult probe) => $"probe {probe.Name} failed: {GetCause(probe.Failure!)}";
 
-    /// <summary>Returns a control's detail without the command that fixes it.</summary>
-    internal static string GetCause(string detail) =>
-        detail.Replace(AppArmorProfileManager.LoadInstructions, "", StringComparison.Ordinal).TrimEnd('.');
+    internal static string GetCause(string detail) => detail.TrimEnd('.');
 
     private static DiagnosticCheck DescribeUserNamespaces(string settingsFolder)
     {

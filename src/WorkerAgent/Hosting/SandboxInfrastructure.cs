@@ -105,7 +105,7 @@ internal sealed class SandboxInfrastructure
         foreach (var name in SandboxProfile.Names)
         {
             if (Machine.FindMissingControl(SandboxProfile.FindByName(name)!) is { } missing)
-                problems[name] = MachineDiagnostics.GetCause(missing.Detail);
+                problems[name] = MachineDiagnostics.GetCause(Machine.DetectedControls[missing.Name].Detail);
             else if (Proofs.Failures.TryGetValue(name, out var probe))
                 problems[name] = MachineDiagnostics.GetCause(probe);
         }

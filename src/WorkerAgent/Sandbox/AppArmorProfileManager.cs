@@ -29,9 +29,6 @@ internal static class AppArmorProfileManager
         + string.Join(' ', WorkerExecutable.BuildArgv(WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder).Select(ShellQuoting.Quote))
         + $" --apparmor-profile | sudo tee {ProfilePath} >/dev/null && sudo apparmor_parser -r {ProfilePath}";
 
-    /// <summary>The end of every message that <see cref="LoadCommand"/> fixes.</summary>
-    internal static string LoadInstructions => ". Run: " + LoadCommand;
-
     /// <summary>Whether the kernel supports AppArmor and has it enabled.</summary>
     internal static bool IsEnabled => File.Exists(EnabledFlagPath) && File.ReadAllText(EnabledFlagPath).StartsWith('Y');
 
@@ -54,7 +51,7 @@ internal static class AppArmorProfileManager
     /// <returns>An empty string if the kernel has no such restriction.</returns>
     internal static string GetUserNamespaceAdvice(string settingPath = UserNsRestrictionPath) =>
         File.Exists(settingPath) && File.ReadAllText(settingPath).Trim() != "0"
-            ? $"; this kernel allows user namespaces only for programs that have an AppArmor profile{LoadInstructions}"
+            ? $"; this kernel allows user namespaces only for programs that have an AppArmor profile"
             : "";
 
     /// <summary>
@@ -111,7 +108,7 @@ internal static class AppArmorProfileManager
             && (TryLoadProfiles(parser, FormatProfiles(withNamespaces: true)) || TryLoadProfiles(parser, FormatProfiles(withNamespaces: false)));
         return isLoaded || IsStepProfileLoaded()
             ? (true, $"AppArmor, profile {StepProfileName}")
-            : (false, $"AppArmor is enabled but the profile {StepProfileName} is not loaded{LoadInstructions}");
+            : (false, $"AppArmor is enabled but the profile {StepProfileName} is not loaded");
     }
 
     /// <summary>

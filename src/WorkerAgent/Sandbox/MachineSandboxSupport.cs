@@ -30,8 +30,16 @@ internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok
     private SandboxControlCheckResult CheckControl(string name, bool isRequired)
     {
         var (ok, detail) = DetectedControls.GetValueOrDefault(name, (true, "enabled in every sandbox"));
-        return new SandboxControlCheckResult(name, ok, isRequired, detail);
+        var instructions = !ok && NeedsAppArmorProfile(name) ? $". Run: {AppArmorProfileManager.LoadCommand}" : "";
+        return new SandboxControlCheckResult(name, ok, isRequired, detail + instructions);
     }
+
+    private static bool NeedsAppArmorProfile(string control) => control switch
+    {
+        SandboxControlNames.Mac => AppArmorProfileManager.IsEnabled,
+        SandboxControlNames.Namespaces => AppArmorProfileManager.GetUserNamespaceAdvice().Length > 0,
+        _ => false,
+    };
 
     /// <summary>Detects the machine's sandbox support and runs one test sandbox.</summary>
     /// <param name="mac">Whether steps can be confined, as returned by <see cref="AppArmorProfileManager.EnsureProfilesLoaded"/>.</param>

@@ -49,7 +49,8 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     {
         var settingFile = Path.Combine(sandbox.CreateWorkFolder(), "restrict");
         File.WriteAllText(settingFile, "1\n");
-        AppArmorProfileManager.GetUserNamespaceAdvice(settingFile).ShouldContain("--apparmor-profile | sudo tee /etc/apparmor.d/cavra");
+        AppArmorProfileManager.GetUserNamespaceAdvice(settingFile).ShouldContain("AppArmor profile");
+        AppArmorProfileManager.LoadCommand.ShouldContain("--apparmor-profile | sudo tee /etc/apparmor.d/cavra");
         File.WriteAllText(settingFile, "0\n");
         AppArmorProfileManager.GetUserNamespaceAdvice(settingFile).ShouldBeEmpty();
         AppArmorProfileManager.GetUserNamespaceAdvice(settingFile + "-missing").ShouldBeEmpty();

@@ -22,6 +22,15 @@ export const completeProblem = (problem: string): string => (/^(is|must|cannot) 
 /** Whether a preview's output counts rows. Approvals are bound to this text, so its wording is fixed. */
 export const countsRows = (output: string): boolean => /^(delete|update|insert|create) .+: [\d,]+ rows?$/m.test(output)
 
+/** Reads the line that starts a change in a preview's output, such as `update /etc/app.conf`. */
+export function readChangeHeading(line: string): { action: string; name: string } | undefined {
+  const heading = /^(delete|evict|update|create|insert|rename|unchanged) (\S.*)$/.exec(line) ?? /^([a-z-]+) (service \S+)$/.exec(line)
+  return heading ? { action: heading[1]!, name: heading[2]! } : undefined
+}
+
+/** Reads the line that lists the hosts with the same preview, such as `web-1, web-2 and 3 more:`. */
+export const readFirstHost = (line: string): string | undefined => /^([\w.-]+)(?:, [\w.-]+)*(?: and \d+ more)?:$/.exec(line)?.[1]
+
 export const isRunbookReference = (usedBy: string): boolean => usedBy.startsWith('runbook ')
 
 /** Splits the name of a step in a rolling update, `NAME (HOSTS)`. Both parts are empty for other names. */

@@ -1,3 +1,5 @@
+import { readChangeHeading, readFirstHost } from '../api/phraseFallback'
+
 export type LineKind = 'added' | 'removed' | 'context' | 'meta'
 
 export interface DiffLine {
@@ -14,9 +16,6 @@ export interface Change {
   lines: DiffLine[]
 }
 
-const headingPattern = /^(?:(delete|evict|update|create|insert|rename|unchanged) (\S.*)|([a-z-]+) (service \S+))$/
-const hostsPattern = /^([\w.-]+)(?:, [\w.-]+)*(?: and \d+ more)?:$/
-
 export const isDeletion = (action: string): boolean => action === 'delete' || action === 'evict'
 
 /** Splits the output of a preview step into changes. Every line is kept, except file headers that repeat the heading. */
@@ -26,14 +25,14 @@ export function parsePreview(output: string, isHost: (name: string) => boolean):
   let current: Change | undefined
   let isInHunk = false
   for (const text of output.split('\n')) {
-    const firstHost = hostsPattern.exec(text)?.[1]
-    const heading = headingPattern.exec(text)
+    const firstHost = readFirstHost(text)
+    const heading = readChangeHeading(text)
     if (firstHost && isHost(firstHost)) {
       hosts = text.slice(0, -1)
       current = undefined
       isInHunk = false
     } else if (heading) {
-      current = { action: heading[1] ?? heading[3]!, name: heading[2] ?? heading[4]!, hosts, lines: [] }
+      current = { ...heading, hosts, lines: [] }
       changes.push(current)
       isInHunk = false
     } else if (text !== '') {

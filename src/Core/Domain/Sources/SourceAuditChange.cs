@@ -1,6 +1,6 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sources;
 
@@ -12,7 +12,7 @@ namespace Cavra.Actors.Domain.Sources;
 /// <param name="Actor">The subject who made the change.</param>
 /// <param name="Detail">The entry's detail, as written by <see cref="FormatAuditDetail"/> or by an earlier release.</param>
 /// <param name="LastKnownOwner">The subject's owner according to the directory. Used for entries of earlier releases.</param>
-public sealed partial record SourceAuditChange(DateTimeOffset At, string Action, string Actor, string Detail, string? LastKnownOwner)
+public sealed record SourceAuditChange(DateTimeOffset At, string Action, string Actor, string Detail, string? LastKnownOwner)
 {
     /// <summary>The audit action for creating or changing a source.</summary>
     public const string PutAction = "source.put";
@@ -42,10 +42,9 @@ public sealed partial record SourceAuditChange(DateTimeOffset At, string Action,
             // A source that was removed and re-added before the proposal is a different source, so discard its earlier editors.
             if (wasRemoved && change.At <= proposal.ProposedAt) editors.Clear();
             wasRemoved = change.Action == RemoveAction;
-            if (wasRemoved || HarmlessChangeRegex().IsMatch(change.Detail)) continue;
+            if (wasRemoved || PhraseFallback.IsHarmlessSourceChange(change.Detail)) continue;
             editors.Add(change.Actor);
-            var recorded = RecordedOwnerRegex().Match(change.Detail).Groups["owner"];
-            if ((recorded.Success ? recorded.Value : change.LastKnownOwner) is { } owner) editors.Add(owner);
+            if ((PhraseFallback.FindSourceEditorOwner(change.Detail) ?? change.LastKnownOwner) is { } owner) editors.Add(owner);
         }
 
         return [.. editors];
@@ -66,10 +65,4 @@ public sealed partial record SourceAuditChange(DateTimeOffset At, string Action,
         ("key_credential", before.KeyCredential != after.KeyCredential),
         ("every_seconds", before.EverySeconds != after.EverySeconds),
     }.Where(f => f.Differs).Select(f => f.Name);
-
-    [GeneratedRegex(@"; changed: (?:nothing|every_seconds)\z", RegexOptions.CultureInvariant, 1000)]
-    private static partial Regex HarmlessChangeRegex();
-
-    [GeneratedRegex(@"^.*; owner: (?<owner>.+); changed: [a-z_, ]+\z", RegexOptions.CultureInvariant | RegexOptions.Singleline, 1000)]
-    private static partial Regex RecordedOwnerRegex();
 }

@@ -20,7 +20,7 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
     private const int MaxPreviewReadBytes = 16 * ApprovalFindings.MaxPreviewLength;
 
     // Preview steps come directly before the step that they preview. A step group can have several previews.
-    private const string IsPreviewSql = $"name LIKE '{PlannedPreview.StepNamePrefix}%'";
+    private const string IsPreviewSql = PhraseFallback.IsPreviewStepSql;
 
     private const string IsFinishedSql = "s.state IN ('succeeded', 'failed') AND s.completed_at IS NOT NULL";
 

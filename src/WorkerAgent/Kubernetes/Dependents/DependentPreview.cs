@@ -14,32 +14,31 @@ internal sealed class DependentPreview(KubernetesApiClient client)
     private const string UnsearchedPrefix = "  (not searched for dependents, because the credential cannot list them: ";
     private readonly DependentFinder _finder = new(client, TimeProvider.System);
 
-    /// <summary>Returns whether a description says only what is true of every object of its type, whatever that object owns.</summary>
-    internal static bool IsGeneric(string description) => description.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-        .All(line => line.StartsWith(TransientPrefix, StringComparison.Ordinal) || line.StartsWith(UnsearchedPrefix, StringComparison.Ordinal));
-
     /// <summary>Describes the dependents of one object that a delete request selects.</summary>
-    internal Task<string> DescribeDeletionAsync(KubernetesRequest request, KubernetesRequestInfo target, CancellationToken cancellationToken) =>
+    internal Task<DependentDescription> DescribeDeletionAsync(
+        KubernetesRequest request, KubernetesRequestInfo target, CancellationToken cancellationToken) =>
         DescribeAsync(async () =>
         {
             // The preview describes the first two itself. What belongs to a pod or a node is transient.
             if (target.QualifiedResource is "namespaces" or "customresourcedefinitions.apiextensions.k8s.io" or "pods" or "nodes"
                 || await ReadAsync(target, cancellationToken) is not { } item)
-                return "";
+                return DependentDescription.Empty;
             var isOrphaning = DependentFinder.IsOrphaning(request);
             var found = await _finder.FindForDeletionAsync(target, item, isOrphaning, cancellationToken);
-            return (isOrphaning || DescribeTransient(target) is not { } transient ? "" : $"{TransientPrefix}{transient})\n")
-                + FormatDependents(found.Objects)
+            var objects = FormatDependents(found.Objects);
+            var text = (isOrphaning || DescribeTransient(target) is not { } transient ? "" : $"{TransientPrefix}{transient})\n")
+                + objects
                 + (found.UnlistedTypes.IsEmpty ? "" : $"{UnsearchedPrefix}{DependentFinder.FormatTypes(found.UnlistedTypes)})\n");
+            return new(text, IsGeneric: objects.Length == 0);
         });
 
     /// <summary>Describes the volume claims that an update deletes. The two versions are <c>Scale</c> objects for a scale request.</summary>
-    internal Task<string> DescribeUpdateAsync(
+    internal Task<DependentDescription> DescribeUpdateAsync(
         KubernetesRequestInfo target, JsonObject? before, JsonObject after, CancellationToken cancellationToken) =>
         DescribeAsync(async () =>
         {
             if (!DependentFinder.IsStatefulSet(target))
-                return "";
+                return DependentDescription.Empty;
             var (earlier, later) = (before, after);
             if (target.Subresource == "scale" && (earlier = await ReadAsync(target, cancellationToken)) is not null)
             {
@@ -47,10 +46,11 @@ internal sealed class DependentPreview(KubernetesApiClient client)
                 later["spec"]!["replicas"] = (int?)after["spec"]?["replicas"] ?? 0;
             }
 
-            return earlier is null ? "" : FormatDependents(await _finder.FindForUpdateAsync(target, earlier, later, cancellationToken));
+            var text = earlier is null ? "" : FormatDependents(await _finder.FindForUpdateAsync(target, earlier, later, cancellationToken));
+            return new(text, IsGeneric: text.Length == 0);
         });
 
-    private static async Task<string> DescribeAsync(Func<Task<string>> describe)
+    private static async Task<DependentDescription> DescribeAsync(Func<Task<DependentDescription>> describe)
     {
         try
         {
@@ -58,7 +58,7 @@ internal sealed class DependentPreview(KubernetesApiClient client)
         }
         catch (KubernetesRefusalException error)
         {
-            return $"  (Cavra cannot tell what else this deletes: {RemoveControlCharacters(error.Message)})\n";
+            return new($"  (Cavra cannot tell what else this deletes: {RemoveControlCharacters(error.Message)})\n", IsGeneric: false);
         }
     }
 
@@ -93,4 +93,10 @@ internal sealed class DependentPreview(KubernetesApiClient client)
         return response.IsSuccess ? response.ParseObject()
             : response.StatusCode == 404 ? null : throw new KubernetesRefusalException(response.GetErrorMessage());
     }
+}
+
+/// <param name="IsGeneric">Whether the text applies to every object of the type, regardless of its dependents.</param>
+internal sealed record DependentDescription(string Text, bool IsGeneric)
+{
+    internal static readonly DependentDescription Empty = new("", IsGeneric: true);
 }

@@ -101,7 +101,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
                 _masker.ResolvePlaceholders(before, after);
             if (info.QualifiedResource == PretendedTypes.DefinitionResource)
                 _changedDefinitions.Add(info.Name);
-            var dependents = await _dependents.DescribeUpdateAsync(info, before, after, cancellationToken);
+            var (dependents, _) = await _dependents.DescribeUpdateAsync(info, before, after, cancellationToken);
             AddDifference(
                 request, info with { Verb = "update", Subresource = "" }, before, DryRunResultStabilizer.Stabilize(before, after), "", dependents);
             return response;
@@ -133,7 +133,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
                 _ => "",
             };
             var dependents = await _dependents.DescribeDeletionAsync(request, deleted, cancellationToken);
-            Report.Add(request.Info, deleted, contents + dependents, DependentPreview.IsGeneric(dependents) ? contents : null);
+            Report.Add(request.Info, deleted, contents + dependents.Text, dependents.IsGeneric ? contents : null);
             _pretended.AddDeleted(deleted);
         }
 

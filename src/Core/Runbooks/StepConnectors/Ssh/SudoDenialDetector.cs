@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
@@ -43,7 +44,7 @@ internal static class SudoDenialDetector
     /// </summary>
     public static bool IsEscalationError(PrivilegeEscalation become, string output) =>
         (output.Contains(SudoScriptBuilder.ShellMarker, StringComparison.Ordinal)
-            && !output.Contains("input files cannot be written", StringComparison.Ordinal))
+            && !PhraseFallback.IsInputFileFailure(output))
         || output.Contains(become.Program, StringComparison.Ordinal) || output.Contains("is not allowed to execute", StringComparison.Ordinal);
 
     /// <summary>Builds the step failure from the host's message and the rule that would allow exactly this command.</summary>

@@ -1,0 +1,37 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Wire;
+
+// Reads text that cannot be reworded, because the audit log, a digest or a login certificate covers it.
+public static partial class PhraseFallback
+{
+    /// <summary>The SQL form of <see cref="IsPreviewStepName"/>, for a row of <c>execution_steps</c>.</summary>
+    public const string IsPreviewStepSql = $"name LIKE '{PlannedPreview.StepNamePrefix}%'";
+
+    /// <summary>Returns whether an audited edit of a source changed at most its polling interval.</summary>
+    public static bool IsHarmlessSourceChange(string auditDetail) => HarmlessSourceChangeRegex().IsMatch(auditDetail);
+
+    /// <summary>Returns the owner of the service account that edited a source, or null if the audit entry names none.</summary>
+    public static string? FindSourceEditorOwner(string auditDetail) =>
+        SourceEditorOwnerRegex().Match(auditDetail) is { Success: true } match ? match.Groups["owner"].Value : null;
+
+    /// <summary>Returns whether a preview from before format level 8 has a change that workers now describe differently.</summary>
+    public static bool HasRewordedKubernetesChange(string preview) => RewordedChangeRegex().IsMatch(preview);
+
+    /// <summary>Returns whether a line of a SQL step's output counts changed rows.</summary>
+    public static bool IsChangedRowCount(string line) => line.EndsWith(" changed", StringComparison.Ordinal);
+
+    /// <summary>Returns whether the script that starts a command on a host failed to write the input files.</summary>
+    public static bool IsInputFileFailure(string output) => Has(output, "input files cannot be written");
+
+    [GeneratedRegex(@"; changed: (?:nothing|every_seconds)\z", RegexOptions.CultureInvariant, MatchTimeoutMs)]
+    private static partial Regex HarmlessSourceChangeRegex();
+
+    [GeneratedRegex(@"^.*; owner: (?<owner>.+); changed: [a-z_, ]+\z", RegexOptions.CultureInvariant | RegexOptions.Singleline, MatchTimeoutMs)]
+    private static partial Regex SourceEditorOwnerRegex();
+
+    [GeneratedRegex(@"^(delete|evict|\w+ secrets\b)|generateName",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
+    private static partial Regex RewordedChangeRegex();
+}
