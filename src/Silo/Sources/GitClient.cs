@@ -58,7 +58,12 @@ internal sealed class GitClient(string homeDirectory)
 
     private async Task<string> RunProgramAsync(GitRemoteAccess? access, string[] program, CancellationToken cancellationToken)
     {
-        var script = access?.Secret is null ? AnonymousScript : access.Address.IsSsh ? SshKeyScript : TokenScript;
+        var script = access switch
+        {
+            null or { Secret: null } => AnonymousScript,
+            { Address.IsSsh: true } => SshKeyScript,
+            _ => TokenScript,
+        };
         string[] command = ["sh", "-c", script, "sh", .. program];
         if (script == SshKeyScript) command = ["ssh-agent", .. command];
         var runner = new ProgramRunner(cancellationToken, CommandTimeout)
@@ -88,7 +93,12 @@ internal sealed class GitClient(string homeDirectory)
         // The data directory may be inside another repository, whose configuration must not apply.
         ["GIT_CEILING_DIRECTORIES"] = Path.GetDirectoryName(homeDirectory),
         // A partial clone fetches missing objects on demand. Without checked access, it must not connect.
-        ["GIT_ALLOW_PROTOCOL"] = access is null ? "none" : access.Address.IsSsh ? "ssh" : "https",
+        ["GIT_ALLOW_PROTOCOL"] = access switch
+        {
+            null => "none",
+            { Address.IsSsh: true } => "ssh",
+            _ => "https",
+        },
         ["CAVRA_GIT_USER"] = access?.TokenUser,
         ["GIT_SSH_COMMAND"] = access?.SshCommand,
     };

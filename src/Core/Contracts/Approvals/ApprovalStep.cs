@@ -66,7 +66,7 @@ public record ApprovalStep
     [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReadOnly { get; init; }
 
-    /// <summary>What the step does to its target, and how that can be reversed (additive).</summary>
+    /// <summary>The step's effect on its target, and how it can be reversed (additive).</summary>
     [Id(16), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepEffect? Effect { get; init; }
 

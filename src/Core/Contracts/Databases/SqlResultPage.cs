@@ -38,7 +38,7 @@ public sealed record SqlResultTable(
 /// <param name="Table">The table's name, with its schema.</param>
 /// <param name="Action"><c>delete</c>, <c>update</c> or <c>insert</c>.</param>
 /// <param name="Count">The number of rows.</param>
-/// <param name="ByOthers">Whether somebody else made the change, after the step that is being undone.</param>
+/// <param name="ByOthers">Whether another client made the change after the step that is being undone.</param>
 public sealed record SqlRowChange(string Table, string Action, int Count, bool ByOthers);
 
 /// <summary>A column of a result.</summary>

@@ -263,7 +263,7 @@ public sealed record StepView
     /// <summary>True if the step failed and certainly changed nothing, so that its rollback is skipped (additive).</summary>
     [Id(140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsUnchanged { get; init; }
 
-    /// <summary>What the step does to its target, and how that can be reversed (additive).</summary>
+    /// <summary>The step's effect on its target, and how it can be reversed (additive).</summary>
     [Id(141), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepEffect? Effect { get; init; }
 
     /// <summary>True if Cavra added the step to preview a later one (additive).</summary>

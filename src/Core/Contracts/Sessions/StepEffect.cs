@@ -3,7 +3,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>What a step does to its target. Whether it needs approval is a separate matter.</summary>
+/// <summary>A step's effect on its target, independent of whether it needs approval.</summary>
 /// <param name="Action">Whether the step is proven to only read, or is treated as a change.</param>
 /// <param name="Reversal">How a change can be reversed: exactly, in its state only, in part, by a written command, or not at all.</param>
 /// <param name="Preview">Whether the step's preview shows everything that it will change.</param>
@@ -52,16 +52,16 @@ public enum EffectAction
 [JsonConverter(typeof(SnakeCaseEnumConverter<Reversal>))]
 public enum Reversal
 {
-    /// <summary>Cavra cannot tell.</summary>
+    /// <summary>The reversal is unknown.</summary>
     Unknown,
 
     /// <summary>The step only reads.</summary>
     NotNeeded,
 
-    /// <summary>Cavra restores what it saved.</summary>
+    /// <summary>Cavra restores the saved copies.</summary>
     Exact,
 
-    /// <summary>Cavra restores the earlier state, but cannot take back an interruption.</summary>
+    /// <summary>Cavra restores the earlier state, but cannot undo an interruption.</summary>
     State,
 
     /// <summary>Cavra restores the listed files. Other effects remain.</summary>

@@ -36,7 +36,7 @@ public sealed record RunPerson
     /// <summary>Human-readable descriptions of the permissions that the user is missing.</summary>
     public required ImmutableArray<string> Lacks { get; init; }
 
-    /// <summary>What the user would need to vote on the open approval, for people.</summary>
+    /// <summary>A human-readable description of the requirements for voting on the open approval.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? NeedsToDecide { get; init; }
 }

@@ -8,7 +8,7 @@ public static partial class PhraseFallback
     private const string AnyEnvironment = "(dev|staging|prod)";
     private const string InputPrefix = "inputs.";
 
-    /// <summary>The wording of the servers that send no cause. The first match counts.</summary>
+    /// <summary>Message patterns for servers that send no cause. The first match is used.</summary>
     private static readonly (string Kind, ApiError[] Codes, string Pattern)[] CausePatterns =
     [
         (CauseKinds.WrongEnvironment, [HostsInvalid, KubeClusterInvalid, DatabaseInvalid], $@"(?<name>\S+) belongs to (?<in>{AnyEnvironment})"),
@@ -27,7 +27,7 @@ public static partial class PhraseFallback
         (CauseKinds.UnlistedProgram, [PolicyDenied], "allow-list of (?<profile>[a-z]+-[a-z]+)"),
     ];
 
-    /// <summary>How the server's advice starts where a next step says the same as a command.</summary>
+    /// <summary>The prefixes of server advice that the CLI replaces with a command.</summary>
     private static readonly string[] ReplacedAdvice =
     [
         "To allow it", "To allow this command", "That allows every use", "To set one, run", "To hide the runbook", "Select one with", "Reload ",

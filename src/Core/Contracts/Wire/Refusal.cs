@@ -32,7 +32,7 @@ public sealed record Refusal
     public ImmutableSortedDictionary<string, ImmutableArray<string>> Errors { get; init; } =
         ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty;
 
-    /// <summary>What went wrong, for programs that choose the next step. Null if the code says enough.</summary>
+    /// <summary>The machine-readable cause, or null if the error code is sufficient.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RefusalCause? Cause { get; init; }
 
     public static Refusal Create(ApiError code, string detail) => new() { Code = code.Value, Detail = detail };

@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Wire;
 
-/// <summary>Why a request was refused, where the error code alone does not say what to do next.</summary>
+/// <summary>The cause of a refusal, if the error code alone does not determine the next step.</summary>
 /// <param name="Kind">A stable name, such as <c>wrong_environment</c>. Later releases may add kinds.</param>
 [GenerateSerializer, Alias("cavra.refusal-cause"), Immutable]
 public sealed record RefusalCause(string Kind)
@@ -14,13 +14,13 @@ public sealed record RefusalCause(string Kind)
     /// <summary>The environments in which the request could succeed, or the one that lacks a credential's value.</summary>
     [Id(2)] public ImmutableArray<string> Environments { get; init; } = [];
 
-    /// <summary>The name that was probably meant.</summary>
+    /// <summary>The closest known name.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Suggestion { get; init; }
 
     /// <summary>The environment profile that denied the command.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Profile { get; init; }
 
-    /// <summary>Why a token was rejected, for people.</summary>
+    /// <summary>A human-readable reason for rejecting a token.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Reason { get; init; }
 
     public static RefusalCause ForWrongEnvironment(string target, TargetEnvironment actual) =>

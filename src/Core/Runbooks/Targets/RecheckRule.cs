@@ -2,11 +2,11 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Targets;
 
-/// <summary>What an edit of a field means for a run that is already planned. Create it with <see cref="RecheckRules{T, TPlanned}"/>.</summary>
+/// <summary>Defines how editing a field affects a planned run. Create it with <see cref="RecheckRules{T, TPlanned}"/>.</summary>
 internal abstract record RecheckRule<T>
 {
     /// <summary>The field decides whether runs in an environment can use the target at all.</summary>
-    /// <param name="Describe">Returns why they cannot, as words that follow the target's name, or null.</param>
+    /// <param name="Describe">Returns the reason for a refusal, as a phrase that follows the target's name, or null.</param>
     internal sealed record Availability(Func<T, TargetEnvironment, string?> Describe) : RecheckRule<T>;
 
     /// <summary>The plan has a copy of the field, which its approvals cover.</summary>

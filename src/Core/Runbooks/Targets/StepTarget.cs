@@ -8,7 +8,7 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.Runbooks.Targets;
 
 /// <summary>
-/// What a planned step acts on: hosts, a Kubernetes cluster, a database, or nothing in the inventory. Plans store each kind in a field of its
+/// A planned step's target: hosts, a Kubernetes cluster, a database, or nothing in the inventory. Plans store each kind in a field of its
 /// own, and this view lets locks and rechecks treat them alike.
 /// </summary>
 public abstract class StepTarget
@@ -56,7 +56,7 @@ public abstract class StepTarget
     }
 }
 
-/// <summary>What a step's target is compared with before the step or its rollback runs.</summary>
+/// <summary>The current state against which a step's target is checked before the step or its rollback runs.</summary>
 /// <param name="RoundHosts">The hosts of a rolling update that the step can act for from elsewhere, such as on their load balancer.</param>
 /// <param name="GetPendingHosts">Returns the step's hosts on which the command has yet to run.</param>
 internal sealed record RecheckScope(

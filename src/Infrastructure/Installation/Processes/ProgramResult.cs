@@ -2,14 +2,14 @@ namespace Cavra.Actors.Installation.Processes;
 
 public enum ProgramOutcome
 {
-    /// <summary>The program ended by itself, with any exit code.</summary>
+    /// <summary>The program exited normally, with any exit code.</summary>
     Exited,
     NotStarted,
     TimedOut,
     OutputTooLarge,
 }
 
-/// <summary>How a program ended. Unless it exited by itself, there is no output and the exit code is not 0.</summary>
+/// <summary>A program's result. Unless it exited normally, there is no output and the exit code is not 0.</summary>
 public sealed class ProgramResult(ProgramOutcome outcome, int exitCode, byte[] output, string error)
 {
     public ProgramOutcome Outcome => outcome;
@@ -24,7 +24,7 @@ public sealed class ProgramResult(ProgramOutcome outcome, int exitCode, byte[] o
     /// <summary>Standard output as trimmed text.</summary>
     public string Output => field ??= Encoding.UTF8.GetString(output).Trim();
 
-    /// <summary>Standard error as trimmed text, or the reason why the program did not exit by itself.</summary>
+    /// <summary>Standard error as trimmed text, or the reason why the program did not exit normally.</summary>
     public string Error => error;
 
     // The exit codes are those of a shell, of `timeout`, and of a program that received SIGKILL.
