@@ -142,8 +142,8 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             Messages can be reworded, so do not parse them. Where the code does not say enough, `cause.kind` does, with the `names` and
             `environments` concerned. Ignore kinds other than these: `wrong_environment`, `unknown_target`, `environment_choice`,
             `missing_credential_value`, `missing_inputs`, `unknown_fields`, `personal_investigation`, `no_open_investigation`,
-            `development_instance`, `token_expired`, `token_rejected`, `deny_rule`, `undeclared_destination`, `sudo_on_worker` and
-            `unlisted_program`.
+            `development_instance`, `token_expired`, `token_rejected`, `deny_rule`, `undeclared_destination`, `sudo_on_worker`,
+            `unlisted_program`, `unmatched_selector`, `freeze` and `requirement`.
 
             The following tables list the error codes for each HTTP status.
 

@@ -114,6 +114,13 @@ public sealed class HostChangePlanTests
         (Compile(FormatStep($"sed -i s/a/b/ {paths}"), infers: true).Plan!.Steps[0].Rollback is not null).ShouldBe(isCovered);
     }
 
+    [Theory]
+    [InlineData("sudo sh -c 'du -sh /var/log/* | sort -h'", true)]
+    [InlineData("sudo bash -c 'cd /root; ls'", true)]
+    [InlineData("sudo sh -c 'rm /var/log/*.gz'", false)]
+    public void Compile_ShellStartedBySudo_SuggestsBecomeForReads(string command, bool isSuggested) =>
+        Compile(FormatStep(command)).Problems[0].Detail.Contains("become: USER", StringComparison.Ordinal).ShouldBe(isSuggested);
+
     private static string FormatStep(string command, string fields = "") => $"{{command: {JsonSerializer.Serialize(command)}, {fields}}}";
 
     private static CompiledPlan Compile(string steps, bool infers = false)

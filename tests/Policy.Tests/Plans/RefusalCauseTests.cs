@@ -11,6 +11,8 @@ public sealed class RefusalCauseTests
     [InlineData("steps: [{name: Roll, hosts: web-1, steps: [{command: uptime}]}]", "wrong_environment web-1 dev")]
     [InlineData("steps: [{cluster: prod-eu, command: kubectl get pods}]", "wrong_environment prod-eu prod")]
     [InlineData("steps: [{hosts: cahce-1, command: uptime}]", "unknown_target cahce-1 cache-1")]
+    [InlineData("steps: [{hosts: role=none, command: uptime}]", "unmatched_selector role=none")]
+    [InlineData("steps: [{hosts: 'db-*', command: uptime}]", "unmatched_selector db-*")]
     [InlineData("environments: [dev, prod]\nsteps: [{command: uptime}]", "environment_choice dev prod")]
     [InlineData("inputs: [{name: a, required: true}, {name: b, required: true}]\nsteps: [{command: uptime}]", "missing_inputs a b")]
     [InlineData("steps: [{command: frobnicate}]", "unlisted_program staging-standard")]

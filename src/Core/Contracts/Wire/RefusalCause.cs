@@ -80,4 +80,13 @@ public static class CauseKinds
 
     /// <summary>The given profile's allow-list lacks a program.</summary>
     public const string UnlistedProgram = "unlisted_program";
+
+    /// <summary>The named selector matches no host in the run's environment.</summary>
+    public const string UnmatchedSelector = "unmatched_selector";
+
+    /// <summary>The named requirements deny all changes in the environment or at this time.</summary>
+    public const string Freeze = "freeze";
+
+    /// <summary>The named requirements deny the request, and at least one of them is not a freeze.</summary>
+    public const string Requirement = "requirement";
 }

@@ -136,7 +136,8 @@ internal static class PlanValidator
         if (denied.Count == 0)
             return null;
         var (step, subject, decision) = denied[0];
-        return Refusal.Create(ApiError.PolicyDenied, $"{subject} {step.Number} ({step.Name}) is denied: {decision.Reason}") with
+        var advice = SudoShellAdvisor.Advise(step, request);
+        return Refusal.Create(ApiError.PolicyDenied, $"{subject} {step.Number} ({step.Name}) is denied: {decision.Reason}{advice}") with
         {
             Rules = [.. denied.SelectMany(d => d.Decision.Rules).Distinct()],
             Cause = DenialCauseFinder.Find([.. denied.Select(d => d.Step)], request.Profile, request.Policy),
@@ -160,6 +161,7 @@ internal static class PlanValidator
             : $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
                 + "set irreversible: true if the step cannot be rolled back.";
         detail += HostRollbackAdvisor.AdviseOnMissingRollbacks(withoutRollback, request);
+        detail += SudoShellAdvisor.Advise(withoutRollback[0], request);
         detail += RowChangeDefaults.AdviseOnMissingRollback(withoutRollback[0]);
         return Refusal.Create(ApiError.RollbackRequired, detail).WithExtra("step_numbers", numbers).WithExtra("runbook_id", request.Runbook.RunbookId);
     }

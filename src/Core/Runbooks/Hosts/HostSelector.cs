@@ -12,7 +12,7 @@ public sealed record HostSelection(ImmutableArray<InventoryHost> Hosts, string? 
     /// <summary>Whether the selector matches any hosts, even if they cannot be used.</summary>
     public bool HasMatches { get; init; }
 
-    /// <summary>The cause of the problem, if it concerns one named host.</summary>
+    /// <summary>The cause of the problem, if it concerns one named host or nothing matches.</summary>
     public RefusalCause? Cause { get; init; }
 }
 
@@ -57,13 +57,13 @@ public static class HostSelector
         {
             var prefix = pattern == All ? "" : pattern[..^1];
             var matches = scope.Hosts.Where(h => h.Name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
-            if (matches.Count == 0) return CreateFailure(scope.FormatUnmatchedPrefixError(prefix));
+            if (matches.Count == 0) return CreateUnmatchedFailure(selector, scope.FormatUnmatchedPrefixError(prefix));
             found.UnionWith(matches);
         }
 
         var hosts = (nameParts.Count > 0 ? found.AsEnumerable() : scope.Hosts).Where(h => labels.TrueForAll(l => l.MatchesHost(h))).ToList();
         return hosts.Count == 0
-            ? CreateFailure(scope.FormatUnmatchedLabelsError(labels))
+            ? CreateUnmatchedFailure(selector, scope.FormatUnmatchedLabelsError(labels))
             : ValidateAndSortHosts(hosts, inventory) with { HasMatches = true };
     }
 
@@ -89,4 +89,7 @@ public static class HostSelector
     }
 
     private static HostSelection CreateFailure(string problem) => new([], problem);
+
+    private static HostSelection CreateUnmatchedFailure(string selector, string problem) =>
+        new([], problem) { Cause = new(CauseKinds.UnmatchedSelector) { Names = [SanitizeForMessage(selector)] } };
 }
