@@ -9,12 +9,27 @@ namespace Cavra.Actors.Cli.Approvals;
 /// <summary>Prints an approval request from the list of approvals.</summary>
 internal static class ApprovalRequestPrinter
 {
-    /// <summary>Formats the commands as one line, for lists.</summary>
+    /// <summary>Formats the effect and the commands as one line, for lists.</summary>
     internal static string FormatSummary(ApprovalItem approval)
     {
         var commands = approval.Commands;
         var count = approval.Covers.Exists ? approval.Covers.Count : commands.Count;
-        return (count > 1 ? $"{count} commands, starting with " : "") + (commands.Count > 0 ? commands[0].ToCommandSummary() : "");
+        var introduction = count > 1 ? $"{count} commands, starting with " : "";
+        var firstCommand = commands.Count > 0 ? commands[0].ToCommandSummary() : "";
+        return FormatEffects(approval) + introduction + firstCommand;
+    }
+
+    /// <summary>Lists the steps' distinct effects, least reversible first. Reads are omitted if there are other steps.</summary>
+    private static string FormatEffects(ApprovalItem approval)
+    {
+        var effects = approval.Steps.Select(step => new PreviewStep(step.Json).ReadEffect()).ToList();
+        if (effects.Count == 0)
+            return "";
+        var labels = effects.Where(effect => effect.Action != Sessions.EffectAction.Read).DefaultIfEmpty(effects[0])
+            .OrderByDescending(effect => effect.Reversal)
+            .Select(effect => effect.ToLabel())
+            .Distinct(StringComparer.Ordinal);
+        return $"[{string.Join(", ", labels)}] ";
     }
 
     internal static string FormatSteps(ApprovalItem approval) => ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);

@@ -12,6 +12,7 @@ namespace Cavra.Actors.Cli.Investigations;
 internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession run) : SessionWatchView
 {
     private readonly OutputLineAssembler _output = new();
+    private readonly HashSet<(int Step, string Reason)> _hostFailures = [];
     private bool _hasBinaryOutput;
     private bool _isTruncated;
     private bool _isMasked;
@@ -42,10 +43,16 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 break;
             case "execution.step.hosts":
                 foreach (var failed in payload.Hosts.Where(h => h.State == "failed" && h.Reason != "exit_code"))
-                    PrintStatus($"{failed.Host}: {failed.Reason} {failed.Detail}".TrimEnd());
+                {
+                    PrintStatus($"{failed.Host}: {FormatFailure(failed.Reason, failed.Detail)}");
+                    _hostFailures.Add((step, failed.Reason));
+                }
+
                 break;
             case "execution.step.failed" when payload.ExitCode is null || payload.Outcome == "unknown":
-                PrintStatus($"{payload.Reason} {payload.Detail}".TrimEnd());
+                // With one host, the step's failure repeats that of the host.
+                if (run.GetOrAddStep(step).HostStates.Count > 1 || !_hostFailures.Remove((step, payload.Reason)))
+                    PrintStatus(FormatFailure(payload.Reason, payload.Detail));
                 break;
             case "execution.step.failed" when payload.IsUnchanged && payload.Outcome == "failed":
                 PrintStatus("the command changed nothing, so it needs no rollback");
@@ -83,6 +90,13 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         if (_isMasked) PrintStatus("secrets in the output were masked");
         return _hasBinaryOutput || _isTruncated;
     }
+
+    private static string FormatFailure(string reason, string detail) => (reason, detail) switch
+    {
+        (_, "") => reason,
+        ("timeout", _) => detail,
+        _ => $"{reason}: {detail}",
+    };
 
     private void PrintOutputChunk(int step, string stream, string data, string host)
     {

@@ -53,6 +53,8 @@ internal static class ApiTextFormatter
 
     private static string Summarize(string text)
     {
+        if (text.StartsWith(ScriptInputFormatter.AdHocHeader, StringComparison.Ordinal))
+            text = text[ScriptInputFormatter.AdHocHeader.Length..];
         var line = string.Join("; ", text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
         return line.Length <= MaxSummaryLength ? line : line[..(MaxSummaryLength - 4)] + " ...";
     }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.CommandAnalysis;
 
@@ -6,7 +7,7 @@ namespace Cavra.Actors.CommandAnalysis;
 internal static class AdHocScript
 {
     /// <summary>Identifies such a script. Workers before format level 9 run it as an ordinary bash script.</summary>
-    public const string Header = "#!/usr/bin/env bash\nset -eu # ad hoc command\n";
+    public const string Header = ScriptInputFormatter.AdHocHeader;
 
     public static bool HasHeader(string script) => script.StartsWith(Header, StringComparison.Ordinal);
 

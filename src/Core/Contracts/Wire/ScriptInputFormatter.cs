@@ -8,6 +8,9 @@ namespace Cavra.Actors.Wire;
 /// </summary>
 public static partial class ScriptInputFormatter
 {
+    /// <summary>The lines that Cavra puts before an ad hoc script on hosts.</summary>
+    public const string AdHocHeader = "#!/usr/bin/env bash\nset -eu # ad hoc command\n";
+
     private const string VariablePrefix = "cavra_input_";
     private const int MaxValueLength = 1000;
 
