@@ -62,6 +62,15 @@ public sealed class TargetPostgresServer : IAsyncDisposable
         return (await command.ExecuteScalarAsync())?.ToString();
     }
 
+    /// <summary>Runs a script with psql, which stops at the first error, and returns its output.</summary>
+    public async Task<string> RunPsqlAsync(string user, string script)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "script.sql"), script);
+        await File.WriteAllTextAsync(Path.Combine(_folder, "services"), $"[target]\nhost=127.0.0.1\nport={Port}\npassword={Password}\n");
+        return await SetupProgramRunner.RunAsync(_folder, "env", "PGSERVICEFILE=services", Path.Combine(_binaries, "psql"),
+            "--no-psqlrc", "--set=ON_ERROR_STOP=1", "--file=script.sql", $"service=target dbname=postgres user={user}");
+    }
+
     /// <summary>Ends all of the server's processes without a checkpoint, so that unwritten WAL is lost.</summary>
     public Task CrashAsync() => RunToolAsync("pg_ctl", "stop", "--mode=immediate");
 

@@ -27,6 +27,22 @@ public sealed class SqlOutcomeTests(SqlStepFixture sql)
         }
     }
 
+    [MariaDbFact]
+    public async Task MariaDbTransaction_ServerHasAnotherDefault_KeepsItsIsolationLevel()
+    {
+        await sql.MariaDb.ExecuteScalarAsync("SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED");
+        try
+        {
+            var result = await sql.RunStepAsync("--transaction", sql.MariaDbUrl, "SHOW VARIABLES LIKE '%_isolation'");
+
+            result.Output.ShouldContain("READ-COMMITTED", customMessage: result.Error);
+        }
+        finally
+        {
+            await sql.MariaDb.ExecuteScalarAsync("SET GLOBAL TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+        }
+    }
+
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(5);
 
     [Fact]

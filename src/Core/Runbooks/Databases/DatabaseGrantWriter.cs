@@ -28,7 +28,13 @@ public static class DatabaseGrantWriter
         ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO {writer};
         ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT USAGE ON SEQUENCES TO {writer};
         -- Shows other sessions' queries in pg_stat_activity, including the values in them.
+        SELECT rolsuper OR pg_has_role('pg_monitor', 'USAGE WITH ADMIN OPTION') OR current_setting('server_version_num')::int < 160000
+            AS can_grant_monitor FROM pg_roles WHERE rolname = current_user \gset
+        \if :can_grant_monitor
         GRANT pg_monitor TO {reader};
+        \else
+        \echo To show the queries of other sessions, ask a superuser to grant pg_monitor to the read user.
+        \endif
         -- Row-level security hides rows from both users. To exempt them, run as a superuser:
         -- ALTER ROLE {reader} BYPASSRLS; ALTER ROLE {writer} BYPASSRLS;
         \password {reader}
