@@ -48,16 +48,20 @@ internal sealed class DatabaseConnectionFactory(StepExecution step, DatabaseLogi
     {
         var connection = CreatePostgresConnection();
         await OpenAsync(connection, () => connection.OpenAsync(cancellationToken));
+        await OpenAsync(connection, () => PostgresSession.EnableDisconnectCheckAsync(connection, cancellationToken));
         return connection;
     }
 
     /// <exception cref="StepStartException">The server cannot be reached or refuses the login.</exception>
     internal async Task<SqlSession> OpenSessionAsync(Action<string> writeNotice, CancellationToken cancellationToken)
     {
-        SqlSession session = _database.IsPostgres
-            ? new PostgresSession(Request, CreatePostgresConnection()) { WriteNotice = writeNotice }
+        var postgres = _database.IsPostgres ? CreatePostgresConnection() : null;
+        SqlSession session = postgres is not null
+            ? new PostgresSession(Request, postgres) { WriteNotice = writeNotice }
             : new MySqlSession(Request, CreateMySqlConnection()) { WriteNotice = writeNotice };
         await OpenAsync(session, () => session.OpenAsync(_database.IsPostgres ? null : step.Timeout, cancellationToken));
+        if (postgres is not null)
+            await OpenAsync(session, () => PostgresSession.EnableDisconnectCheckAsync(postgres, cancellationToken));
         return session;
     }
 

@@ -71,6 +71,24 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
     }
 
     [Fact]
+    public async Task Query_CancelRequestIsLost_StopsOnServer()
+    {
+        await fixture.QueryAsync("""
+            CREATE FUNCTION ignore_cancel() RETURNS int LANGUAGE plpgsql AS
+                'BEGIN PERFORM pg_sleep(280); RETURN 1; EXCEPTION WHEN query_canceled THEN PERFORM pg_sleep(280); RETURN 1; END';
+            CREATE VIEW stubborn AS SELECT ignore_cancel();
+            GRANT SELECT ON stubborn TO PUBLIC
+            """);
+        using var response = await fixture.Client.SendWithoutRetryAsync(
+            HttpMethod.Post, "/api/v1/commands", new() { ["database"] = "shop", ["command"] = "SELECT * FROM stubborn", ["timeout"] = "5m" });
+        await fixture.WaitForSessionsAsync(1, "wait_event = 'PgSleep'");
+
+        await fixture.Client.CancelSessionAsync((long)JsonNode.Parse(await response.Content.ReadAsStringAsync())!["session_id"]!);
+
+        await fixture.WaitForSessionsAsync(0);
+    }
+
+    [Fact]
     public async Task ReadUser_CanWrite_IsReportedAndStillCannotWrite()
     {
         await fixture.QueryAsync("""

@@ -44,6 +44,8 @@ internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? con
     /// <summary>The interval at which the server checks that the client is still connected while a statement runs.</summary>
     private const int ClientCheckIntervalMs = 2000;
 
+    private const string ClientCheckSetting = "client_connection_check_interval";
+
     private const int DryRunLockTimeoutMs = 2000;
 
     /// <summary>The server functions that warn about a table that they skip. Their messages are translated, and have no code of their own.</summary>
@@ -230,7 +232,7 @@ internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? con
         if (statementTimeout is not { } timeout)
             return;
         await TightenSettingAsync("statement_timeout", (int)Math.Min(timeout.TotalMilliseconds, int.MaxValue), cancellationToken);
-        await TightenSettingAsync("client_connection_check_interval", ClientCheckIntervalMs, cancellationToken);
+        await TightenSettingAsync(ClientCheckSetting, ClientCheckIntervalMs, cancellationToken);
     }
 
     /// <summary>Sends no ROLLBACK, because closing the session has the same effect.</summary>
@@ -284,16 +286,37 @@ internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? con
     {
         try
         {
-            await using var command = new NpgsqlCommand(TightenSettingSql, TypedConnection);
-            command.Parameters.Add(new NpgsqlParameter { Value = milliseconds.ToString(CultureInfo.InvariantCulture) });
-            command.Parameters.Add(new NpgsqlParameter { Value = name });
-            command.Parameters.Add(new NpgsqlParameter { Value = TypedConnection.ProcessID });
-            await command.ExecuteNonQueryAsync(cancellationToken);
+            await SendSettingAsync(TypedConnection, name, milliseconds, cancellationToken);
         }
         catch (PostgresException error)
         {
             WarnAboutRejectedSetting(name, error.MessageText);
         }
+    }
+
+    /// <summary>
+    /// Makes the server stop a statement when its connection closes. The driver sends one cancel request and then disconnects, and the server
+    /// discards a request that arrives between two protocol messages.
+    /// </summary>
+    internal static async Task EnableDisconnectCheckAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await SendSettingAsync(connection, ClientCheckSetting, ClientCheckIntervalMs, cancellationToken);
+        }
+        catch (PostgresException)
+        {
+            // Some platforms lack the check. The statement timeout still applies.
+        }
+    }
+
+    private static async Task SendSettingAsync(NpgsqlConnection connection, string name, int milliseconds, CancellationToken cancellationToken)
+    {
+        await using var command = new NpgsqlCommand(TightenSettingSql, connection);
+        command.Parameters.Add(new NpgsqlParameter { Value = milliseconds.ToString(CultureInfo.InvariantCulture) });
+        command.Parameters.Add(new NpgsqlParameter { Value = name });
+        command.Parameters.Add(new NpgsqlParameter { Value = connection.ProcessID });
+        await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
     private static IEnumerable<string> FormatMessageFields(params IEnumerable<(string Title, string? Text)> fields) =>
