@@ -138,7 +138,10 @@ internal sealed class SessionPlanner(
         var reply = await GetOrCompilePlanAsync(request.WithTicketFor(selected) with { EnvironmentProfile = profile }, entry, policyData);
         if (!request.DerivesProfile && profile != request.EnvironmentProfile && reply.Plan is not null)
             reply = reply with { Warnings = reply.Warnings.Add("The run uses prod-critical, because the runbook or the policy names that profile.") };
-        return request.IsTicketGenerated ? await threads.RunAsync(tenant, () => MissingTicketRule.Apply(reply, policyData)) : reply;
+        var schedule = GeneratedTicket.FindScheduleName(request.TicketId, request.Actor.Source);
+        if (!request.IsTicketGenerated && schedule is null)
+            return reply;
+        return await threads.RunAsync(tenant, () => MissingTicketRule.Apply(reply, policyData, schedule));
     }
 
     private async Task<(TargetEnvironment? Environment, Refusal? Refusal)> SelectEnvironmentAsync(PlanRequest request, Runbook runbook)

@@ -29,4 +29,25 @@ public sealed class ScheduleOutlookTests(ApiFixture fixture)
             outlook.GetProperty("next_command").GetString().ShouldBe("cavra notification channel add alerts");
         }
     }
+
+    [Theory]
+    [InlineData("settings: {missing_ticket: refuse}", "ticket_required")]
+    [InlineData("""requirements: [{id: real, when: "ticket.startsWith('auto:')", deny: Use a ticket}]""", "policy_denied")]
+    [InlineData("""requirements: [{id: real, when: "ticket.startsWith('SCHEDULE-')", deny: Use a ticket}]""", "policy_denied")]
+    public async Task ScheduledChange_PolicyRequiresTicket_IsRefusedUntilItHasOne(string policy, string code)
+    {
+        const string Path = "/api/v1/schedules/nightly";
+        var tenant = fixture.CreateTenant();
+        await tenant.IntroduceApproversAsync();
+        await tenant.AcceptPolicyAsync($"preset: team\n{policy}");
+        await tenant.SaveRunbookAsync("rb-mark", "  - {name: Mark, command: [touch, /work/a], rollback: {command: [rm, /work/a]}}\n");
+        Task<TestApiResponse> SaveAsync(string? ticket) => tenant.Operator.PutAsync(
+            Path, new { runbook_id = "rb-mark", environment_profile = "prod-standard", cron = "0 3 1 1 *", ticket_id = ticket });
+
+        (await SaveAsync(null))["outlook"].GetProperty("problem").GetString().ShouldNotBeNull().ShouldContain("ticket");
+        (await tenant.Operator.PostAsync($"{Path}/run", new { }))["code"].GetString().ShouldBe(code);
+
+        await SaveAsync("CHG-7");
+        (await tenant.Operator.PostAsync($"{Path}/run", new { })).Status.ShouldBe(201);
+    }
 }

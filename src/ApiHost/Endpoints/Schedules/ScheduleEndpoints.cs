@@ -72,7 +72,7 @@ internal sealed class ScheduleEndpoints(
                 ResponseType = typeof(ScheduleRun),
                 Body = RequestBodyDoc.Empty,
                 BodyExample = "{}",
-                ErrorCodes = [ApiError.ScheduleRunning, ApiError.TicketBusy, ApiError.PolicyDenied, ApiError.InputsInvalid,
+                ErrorCodes = [ApiError.ScheduleRunning, ApiError.TicketBusy, ApiError.TicketRequired, ApiError.PolicyDenied, ApiError.InputsInvalid,
                     ApiError.QuorumUnsatisfiable],
                 SupportsIdempotencyKey = true,
             }).RequireAuthorization(AccessPolicies.Operator);

@@ -29,7 +29,8 @@ internal static class ScheduleRequestReader
         {
             Name = name,
             RunbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The runbook ID", MaxTextLength, required: !isPreview)) ?? "",
-            TicketId = PlanRequestReader.ReadTicket(body, "The ticket ID for scheduled runs (default: SCHEDULE-NAME)") ?? $"SCHEDULE-{name}",
+            TicketId = PlanRequestReader.ReadTicket(body, "The ticket ID for scheduled runs (default: SCHEDULE-NAME)")
+                ?? GeneratedTicket.ForSchedule(name),
             EnvironmentProfile = PlanRequestReader.ReadEnvironmentProfile(body),
             ValidationMode = PlanRequestReader.ReadValidationMode(body),
             Inputs = ReadInputs(body),

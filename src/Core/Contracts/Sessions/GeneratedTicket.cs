@@ -12,9 +12,23 @@ public static class GeneratedTicket
     /// <summary>The field error for a ticket ID that a user supplied with the reserved prefix.</summary>
     public const string ReservedMessage = $"must not start with '{Prefix}', which is reserved for the tickets that Cavra generates";
 
+    private const string SchedulePrefix = "SCHEDULE-";
     private const int HexLength = 12;
 
     public static bool IsGenerated(string? ticket) => ticket?.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) == true;
+
+    /// <summary>Returns the default ticket of a schedule's runs, which predates the reserved prefix.</summary>
+    public static string ForSchedule(string name) => SchedulePrefix + name;
+
+    /// <summary>Returns the schedule whose default ticket this is, or null.</summary>
+    public static string? FindScheduleName(string ticket, SessionSource requester)
+    {
+        if (!ticket.StartsWith(SchedulePrefix, StringComparison.Ordinal))
+            return null;
+        var name = ticket[SchedulePrefix.Length..];
+        // A ticket such as SCHEDULE-12 can be a real Jira issue.
+        return requester != SessionSource.Schedule && name.All(char.IsAsciiDigit) ? null : name;
+    }
 
     /// <summary>Returns the ticket for a single run.</summary>
     public static string ForRun(Guid random) => Prefix + random.ToString("N")[..HexLength];

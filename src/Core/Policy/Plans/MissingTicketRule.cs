@@ -9,14 +9,18 @@ namespace Cavra.Actors.Policy.Plans;
 public static class MissingTicketRule
 {
     /// <summary>Returns the reply for a run that has only a generated ticket, with a refusal if the run needs a real one.</summary>
-    public static PlanReply Apply(PlanReply reply, PolicyData policy)
+    /// <param name="schedule">The schedule whose default ticket the run has, or null.</param>
+    public static PlanReply Apply(PlanReply reply, PolicyData policy, string? schedule = null)
     {
         if (policy.Settings.ShouldGenerateTickets || reply.Plan is not { Environment: not TargetEnvironment.Dev } plan
             || plan.Steps.FirstOrDefault(step => IsChange(step, plan.EnvironmentProfile, policy)) is not { } change)
             return reply;
+        var advice = schedule is null
+            ? "Specify one with 'ticket_id'."
+            : $"A schedule's default ticket does not count. To replace it: cavra schedule edit {ShellQuoting.Quote(schedule)} --ticket TICKET";
         var refusal = Refusal.Create(
             ApiError.TicketRequired,
-            $"Step {change.Number} can make changes, so it needs a ticket in {plan.Environment.ToWireName()}. Specify one with 'ticket_id'.");
+            $"Step {change.Number} can make changes, so it needs a ticket in {plan.Environment.ToWireName()}. {advice}");
         // A ticket does not help a run that is denied or has invalid targets, so those problems come first.
         var position = reply.Problems.TakeWhile(p => !ApiError.IsAnyOf(p.Code, ApiError.RollbackRequired, ApiError.QuorumUnsatisfiable)).Count();
         return reply with { Problems = reply.Problems.Insert(position, refusal.WithExtra("environment", plan.Environment.ToWireName())) };

@@ -156,6 +156,6 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
     {
         if (requirement.When.DependsOnTime)
             facts["now"] = ChangeFactsBuilder.BuildTimeFacts(time, requirement.Zone);
-        return requirement.When.IsMet(facts, budget, out problem);
+        return requirement.When.IsMet(ScheduleTicketFacts.Apply(facts, requirement.When, change), budget, out problem);
     }
 }
