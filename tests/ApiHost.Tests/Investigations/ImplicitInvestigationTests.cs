@@ -203,6 +203,32 @@ public sealed class ImplicitInvestigationTests(ApiFixture fixture)
         second["session_id"].GetInt64().ShouldBe(first["session_id"].GetInt64());
     }
 
+    [Fact]
+    public async Task Read_UnderTheGuidesRunbooksOnlyRequirement_IsDenied()
+    {
+        var tenant = await CreateTenantAsync();
+        var guide = await File.ReadAllLinesAsync(Path.Combine(GeneratedDocument.Root, "docs/guides/investigations.md"));
+        var requirement = guide.Single(line => line.Contains("id: runbooks-only", StringComparison.Ordinal));
+        await tenant.AcceptPolicyAsync($"preset: team\nrequirements:\n{requirement}");
+
+        var denied = await PostAsync(tenant.Operator, "cat /etc/hostname", "web-1");
+
+        denied.ShouldBeProblem(422, "policy_denied");
+        denied["cause"].GetProperty("kind").GetString().ShouldBe("requirement");
+        await ReadAsync(tenant.Operator, "stage-1");
+    }
+
+    [Fact]
+    public async Task Change_DuringFreeze_IsDeniedWithItsCause()
+    {
+        var tenant = await CreateTenantAsync();
+        await tenant.AcceptPolicyAsync("preset: team\nrequirements: [{id: winter, when: environment == 'prod', deny: Frozen}]");
+
+        var cause = (await tenant.Operator.PostAsync(Commands, CreateRestart(null)))["cause"];
+
+        (cause.GetProperty("kind").GetString(), cause.GetProperty("names")[0].GetString()).ShouldBe(("freeze", "winter"));
+    }
+
     private static object CreateRestart(string? ticket, string host = "web-1") =>
         new { ticket_id = ticket, command = "systemctl restart nginx", hosts = new[] { host }, become = "root", no_rollback = "restart" };
 
