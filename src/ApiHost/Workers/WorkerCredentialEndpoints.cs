@@ -81,12 +81,14 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
         (body.Flag("keeps", "Whether the SSH session collects the step's artifacts instead of running its command"), body.Flag("previews",
             "Whether the SSH session runs the step's preview (dry run) instead of its command"),
             body.Flag("saves", "Whether the SSH session saves or restores the step's files and services"),
-            body.Flag("checks", "Whether the SSH session repeats the failed check after an automatic rollback")) switch
+            body.Flag("checks", "Whether the SSH session repeats the failed check after an automatic rollback"),
+            body.Flag("inspects", "Whether the SSH session checks the files that the command installs")) switch
         {
-            (true, _, _, _) => CertifiedCall.Files,
-            (_, true, _, _) => CertifiedCall.Preview,
-            (_, _, true, _) => CertifiedCall.Change,
-            (_, _, _, true) => CertifiedCall.Check,
+            (true, _, _, _, _) => CertifiedCall.Files,
+            (_, true, _, _, _) => CertifiedCall.Preview,
+            (_, _, true, _, _) => CertifiedCall.Change,
+            (_, _, _, true, _) => CertifiedCall.Check,
+            (_, _, _, _, true) => CertifiedCall.Sources,
             _ => CertifiedCall.Step,
         });
 

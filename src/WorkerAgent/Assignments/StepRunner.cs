@@ -146,6 +146,7 @@ internal sealed partial class StepRunner(
                 SaveResultPage = files.CreateResultSaver(command, step!, time),
                 AcceptedConflictId = command.AcceptedConflictId,
                 ChangeScope = command.ChangeScope,
+                ApprovalRequestedAt = command.ApprovalRequestedAt,
                 Uploader = files.CreateArtifactUploader(command, step!, time),
                 EarlierSteps = execution.EarlierSteps,
                 LaterSteps = execution.LaterSteps,

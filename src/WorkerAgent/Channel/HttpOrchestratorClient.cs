@@ -186,6 +186,7 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
             CertifiedCall.Preview => "previews",
             CertifiedCall.Change => "saves",
             CertifiedCall.Check => "checks",
+            CertifiedCall.Sources => "inspects",
             _ => null,
         };
         if (flag is not null)

@@ -72,6 +72,9 @@ internal sealed record StepExecution
     /// <summary>Null unless the step has an automatic preview or rollback on hosts.</summary>
     internal HostChangeScope? ChangeScope { get; init; }
 
+    /// <summary>The time after which the files that the command installs must not have changed, or null.</summary>
+    internal DateTimeOffset? ApprovalRequestedAt { get; init; }
+
     /// <summary>For a preview that is repeated immediately before its step, that step.</summary>
     internal PlannedStep? PreviewedStep { get; init; }
 

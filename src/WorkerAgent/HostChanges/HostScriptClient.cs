@@ -40,10 +40,19 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
         Uploader = null,
     };
 
-    internal async Task<HostReport> SendAsync(string request, CancellationToken cancellationToken)
+    internal Task<HostReport> SendAsync(string request, CancellationToken cancellationToken) => RunAsync(CreateCall(request), cancellationToken);
+
+    /// <summary>Reports when the paths last changed.</summary>
+    internal Task<HostReport> InspectSourcesAsync(IEnumerable<string> paths, CancellationToken cancellationToken)
+    {
+        var script = HostChangeScript.CreateSourceCheckStep(invocation.Step.Planned!, invocation.Host!);
+        return RunAsync(CreateCall(string.Join('\n', paths), script) with { Purpose = CertifiedCall.Sources }, cancellationToken);
+    }
+
+    private async Task<HostReport> RunAsync(CommandInvocation request, CancellationToken cancellationToken)
     {
         using var output = new MemoryStream();
-        var call = CreateCall(request) with { CaptureOutput = source => source.CopyWithLimitAsync(output, MaxReportBytes) };
+        var call = request with { CaptureOutput = source => source.CopyWithLimitAsync(output, MaxReportBytes) };
         var result = await commands.RunAsync(call, cancellationToken);
         return new(Encoding.UTF8.GetString(output.GetBuffer(), 0, (int)output.Length), result);
     }
@@ -75,10 +84,10 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
 
     internal Task WriteAsync(string text) => invocation.WriteOutputAsync(text);
 
-    private CommandInvocation CreateCall(string request)
+    private CommandInvocation CreateCall(string request, PlannedStep? script = null)
     {
         var step = invocation.Step;
-        var script = HostChangeScript.CreateStep(step.Planned!, step.ChangeScope?.RunKey ?? "", invocation.Host!, step.IsRollback);
+        script ??= HostChangeScript.CreateStep(step.Planned!, step.ChangeScope?.RunKey ?? "", invocation.Host!, step.IsRollback);
         var minTimeout = request.StartsWith("restore ", StringComparison.Ordinal) ? MinRestoreTimeout : MinTimeout;
         return invocation with
         {

@@ -42,7 +42,8 @@ internal sealed class ChangeRunner(
             invocation = invocation with { Step = step with { ApprovedPreview = current.Preview } };
         }
 
-        return await DispatchAsync(invocation, cancellationToken);
+        return await new InstalledSourceChecker(commands, time).CheckAsync(invocation, cancellationToken)
+            ?? await DispatchAsync(invocation, cancellationToken);
     }
 
     /// <summary>Runs the command for hosts that share one process, unless its preview has changed on any of them.</summary>

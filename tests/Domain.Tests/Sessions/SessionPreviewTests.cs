@@ -124,6 +124,19 @@ public class SessionPreviewTests
         scenario.Current.Run!.Key.Step.ShouldBe(3);
     }
 
+    [Theory]
+    [InlineData("command", true)]
+    [InlineData("rb-stored", false)]
+    public void Command_ApprovedWithoutPreview_HasTheRequestTimeIfAdHoc(string runbook, bool isChecked)
+    {
+        var scenario = new SessionScenario(Plan(WithHosts(Step(1), "web-1")).WithGatesAt(1) with { RunbookId = runbook }).AssignWorker();
+        var requestedAt = scenario.Current.OpenApproval!.Request.RequestedAt;
+
+        scenario.CastVote(approved: true);
+
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).ApprovalRequestedAt.ShouldBe(isChecked ? requestedAt : null);
+    }
+
     private static PlannedStep WithTargets(PlannedStep step, params string[] targets) => step with { Targets = [.. targets] };
 
     private static PlannedStep CreatePreviewedStep(int number) => Step(number) with

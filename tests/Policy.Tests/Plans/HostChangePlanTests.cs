@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
@@ -120,6 +121,20 @@ public sealed class HostChangePlanTests
     [InlineData("sudo sh -c 'rm /var/log/*.gz'", false)]
     public void Compile_ShellStartedBySudo_SuggestsBecomeForReads(string command, bool isSuggested) =>
         Compile(FormatStep(command)).Problems[0].Detail.Contains("become: USER", StringComparison.Ordinal).ShouldBe(isSuggested);
+
+    [Theory]
+    [InlineData("uptime", "cp new.conf app.conf", "new.conf")]
+    [InlineData("uptime", "sudo cp /tmp/a /etc/conf.d/ && make reload", "/tmp/a")]
+    [InlineData("uptime", "sudo tee /etc/a < /tmp/a", "/tmp/a")]
+    [InlineData("uptime", "cp /var/lib/db /tmp/; cp /var/lib/db /backup/; mv /var/log/syslog /srv/", "")]
+    [InlineData("echo x > /tmp/a", "cp /tmp/a /tmp/b /etc/", "/tmp/b")]
+    [InlineData("make", "cp /tmp/a /etc/", "")]
+    public void FindInstalledSources_Command_OmitsFilesThatAreExpectedToChange(string earlier, string command, string expected)
+    {
+        var steps = Compile($"{FormatStep(earlier)}, {FormatStep(command)}").Plan!.Steps;
+
+        string.Join(' ', InstalledSourceFinder.Find(steps[1], steps[1].Command, [steps[0]])).ShouldBe(expected);
+    }
 
     private static string FormatStep(string command, string fields = "") => $"{{command: {JsonSerializer.Serialize(command)}, {fields}}}";
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 using static Cavra.Actors.WorkerAgent.Tests.HostChanges.HostChangeRig;
@@ -123,6 +124,32 @@ public sealed class HostDataSafetyTests(SandboxFixture sandbox, ChangeHostsFixtu
         (await rig.RollBackAsync(1)).Detail.ShouldBeNull(rig.Output);
 
         start.ListDifferences(await TreeSnapshot.TakeAsync(rig)).ShouldBeEmpty();
+    }
+
+    [SshHostsTheory]
+    [InlineData("cp @/d/new @/a", "touch d/other", "new")]
+    [InlineData("cp @/d/new @/a", "echo late >d/new; touch -d 2001-01-01 d/new", "old")]
+    [InlineData("cd @; install d/new a", "mv e/new d/new", "old")]
+    [InlineData("cat @/link > @/a", "ln -sf e/new link", "old")]
+    [InlineData("mv @/d/new @/a", "mv d gone; mv e d", "old")]
+    [InlineData("cp @/a @/a.bak; cp @/d/new @/a", "echo late >>a", "new")]
+    [InlineData("cp @/app.log @/a", "echo late >app.log", "late")]
+    public async Task ApprovedCommand_FilesChangedWhileItWaited_InstallsOnlyUnchangedSources(string command, string meanwhile, string expected)
+    {
+        foreach (var host in (string[])["gnu", "busybox"])
+        {
+            await using var rig = await StartAsync("mkdir d e; echo new >d/new; echo late >e/new; ln -s d/new link", FormatStep(command), host);
+            var requestedAt = DateTimeOffset.UtcNow;
+            // BusyBox reports whole seconds.
+            await Poller.UntilAsync(async () =>
+                long.Parse(await rig.ShellAsync("touch clock; stat -c %Z clock"), CultureInfo.InvariantCulture) > requestedAt.ToUnixTimeSeconds());
+            await rig.ShellAsync(meanwhile);
+
+            var result = await rig.RunAsync(1, step => step with { ApprovalRequestedAt = requestedAt });
+
+            result.Reason.ShouldBe(expected == "old" ? StepReason.DigestMismatch : null, $"{host}: {result.Detail}");
+            (await rig.ShellAsync("cat a")).Trim().ShouldBe(expected, host);
+        }
     }
 
     private async Task<HostChangeRig> StartAsync(string setup, string step, string host = "gnu")

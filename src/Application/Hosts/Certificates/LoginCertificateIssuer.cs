@@ -94,6 +94,12 @@ public sealed partial class LoginCertificateIssuer(
         var isRollback = request.StepAttempt.IsRollback;
         if (request.Call == CertifiedCall.Files)
             return ArtifactFetchCallBuilder.CreateCall(step, host, request.Nonce);
+        if (request.Call == CertifiedCall.Sources)
+        {
+            var check = HostChangeScript.CreateSourceCheckStep(step, host);
+            return new(check, check.Command, host, request.Nonce) { Become = check.Become };
+        }
+
         // These steps have no command of their own to run.
         var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
         if (request.Call == CertifiedCall.Check)

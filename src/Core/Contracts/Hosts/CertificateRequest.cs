@@ -28,4 +28,7 @@ public enum CertifiedCall
 
     /// <summary>The script of the failed check that the step's automatic rollback repeats.</summary>
     Check,
+
+    /// <summary>The script that reports when the files that the step installs last changed.</summary>
+    Sources,
 }

@@ -33,6 +33,12 @@ public static class HostChangeScript
         Digest = step.Digest,
     };
 
+    /// <summary>Creates the SSH step that reports when the files that a step installs last changed.</summary>
+    public static PlannedStep CreateSourceCheckStep(PlannedStep step, PlannedHost host) => CreateStep(step, "", host, isRollback: false) with
+    {
+        Command = new() { Argv = [$"{HostScriptVersion.Sources}main 2>/dev/null\nsay end"], Shell = true },
+    };
+
     /// <summary>Creates the call whose certificate allows the scripts of this release's workers and of the previous one's.</summary>
     public static ConnectorCall CreateCertifiedCall(PlannedStep step, string runKey, PlannedHost host, bool isRollback, string nonce)
     {

@@ -32,6 +32,8 @@ public sealed record HostScriptVersion(string Inspect, string Journal, string Sa
 
     internal static string Observe { get; } = Load("files", "units", "observe");
 
+    internal static string Sources { get; } = Load("files", "sources");
+
     /// <summary>Whether the script can stop services before it saves their files.</summary>
     internal bool CanQuiesce { get; private init; }
 

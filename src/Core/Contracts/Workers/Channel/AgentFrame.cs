@@ -175,6 +175,9 @@ public sealed record CommandFrame : SessionFrame
 
     /// <summary>Set for a step with an automatic preview or rollback on hosts.</summary>
     [Id(41), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public HostChangeScope? ChangeScope { get; init; }
+
+    /// <summary>For an ad hoc command, the time after which the files that it installs must not have changed.</summary>
+    [Id(45), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? ApprovalRequestedAt { get; init; }
 }
 
 /// <summary>A step's rollback.</summary>

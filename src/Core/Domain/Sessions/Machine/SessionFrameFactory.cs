@@ -87,6 +87,7 @@ internal static class SessionFrameFactory
             AcceptedConflictId = isRollback ? RollbackConflictRules.FindAcceptedId(session, step.Number) : null,
             Hold = ShouldHoldCommand(session, execution),
             ChangeScope = HostChangeRules.CreateScope(session, step, isRollback),
+            ApprovalRequestedAt = InstalledSourceRules.FindRequestTime(session, step, approvals),
         };
     }
 
