@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Tests.Accounts;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Investigations;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.IO.Pipelines;
 using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Runbooks.Model;
 
@@ -175,6 +176,36 @@ public sealed class DoCommandStreamTests
         (await cli.RunAsync("do", "--run", "3", "--", "true")).ShouldBe(0, cli.Error);
 
         cli.Error.ShouldContain("waiting: host:web-1 is locked by run 5");
+    }
+
+    [Fact]
+    public async Task Do_TimeoutOnOneHost_IsReportedOnce()
+    {
+        const string Hosts = """{"hosts":[{"host":"web-1","state":"failed","reason":"timeout","detail":"timed out after 2 s"}]}""";
+        const string Failure = """{"outcome":"failed","reason":"timeout","detail":"web-1: timed out after 2 s"}""";
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST " + CommandsPath, """{"session_id":7,"state":"queued","last_event_seq":1,"steps":[]}""", 201)
+            .AddEventScript(async connection =>
+            {
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "execution.step.hosts", Hosts, 1));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(2, "execution.step.failed", Failure, 1));
+                await connection.SendAsync(ApiResponseSamples.BuildEvent(3, "session.failed", """{"from":"executing","to":"failed"}"""));
+                await connection.CloseAsync(1000);
+            });
+        using var cli = new CliTestHarness(api);
+
+        await cli.RunAsync("do", "--run", "3", "--", "sleep", "9");
+
+        cli.Error.Split("timed out").Length.ShouldBe(2, cli.Error);
+        cli.Error.ShouldContain("web-1: timed out");
+    }
+
+    [Fact]
+    public void CommandSummary_AdHocScriptOnHosts_StartsWithTheCommand()
+    {
+        var script = AdHocRunbookBuilder.BuildRunbook(new("df | sort") { Hosts = ["web-1"] }, out _)!.Steps[0].Command.Argv[0];
+
+        script.ToCommandSummary().ShouldBe("df | sort");
     }
 
     private static string? ReadSentCommand(StandInApi api)
