@@ -141,7 +141,7 @@ public sealed class HostDataSafetyTests(SandboxFixture sandbox, ChangeHostsFixtu
             await using var rig = await StartAsync("mkdir d e; echo new >d/new; echo late >e/new; ln -s d/new link", FormatStep(command), host);
             var requestedAt = DateTimeOffset.UtcNow;
             // BusyBox reports whole seconds.
-            await Poller.UntilAsync(async () =>
+            await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(100)).UntilAsync(async () =>
                 long.Parse(await rig.ShellAsync("touch clock; stat -c %Z clock"), CultureInfo.InvariantCulture) > requestedAt.ToUnixTimeSeconds());
             await rig.ShellAsync(meanwhile);
 

@@ -202,10 +202,10 @@ public sealed class DependentTests
         (await DescribeAsync(null)).ShouldBe(first);
         (await DescribeAsync(Orphan)).ShouldBeEmpty();
 
-        Task<string> DescribeAsync(string? options)
+        async Task<string> DescribeAsync(string? options)
         {
             var request = KubernetesRequest.Create(HttpMethod.Delete, step.Web, options is null ? null : JsonNode.Parse(options));
-            return new DependentPreview(step.Client).DescribeDeletionAsync(request, request.Info, default);
+            return (await new DependentPreview(step.Client).DescribeDeletionAsync(request, request.Info, default)).Text;
         }
     }
 
