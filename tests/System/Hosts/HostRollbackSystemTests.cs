@@ -89,6 +89,31 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
         }
     }
 
+    [Theory]
+    [InlineData("web-1", "~deploy", "cp new.conf app.conf", "true")]
+    [InlineData("signed", "/etc", "sudo cp /etc/new.conf /etc/app.conf", "auto")]
+    public async Task Command_SourceChangesDuringApproval_InstallsItOnlyAfterANewRequest(string host, string folder, string command, string rollback)
+    {
+        await _site.RunOnWebAsync($"cd {folder}; echo old >app.conf; chmod 666 app.conf; echo new >new.conf");
+        var run = await SubmitAsync();
+        await _site.WaitForAsync(run, "waiting_for_approval");
+        await _site.RunOnWebAsync($"echo late >{folder}/new.conf");
+
+        var session = await _site.ApproveAsync(run, "failed");
+
+        session["steps"]!.AsArray().ShouldHaveSingleItem()!["reason"]!.ToString().ShouldBe("digest_mismatch");
+        (await _site.RunOnWebAsync($"cat {folder}/app.conf")).ShouldBe("old");
+        await _site.ApproveAsync(await SubmitAsync(), "completed");
+        (await _site.RunOnWebAsync($"cat {folder}/app.conf")).ShouldBe("late");
+
+        async Task<long> SubmitAsync()
+        {
+            var body = new JsonObject { ["command"] = command, ["hosts"] = new JsonArray(host), ["rollback"] = rollback };
+            using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
+            return JsonNode.Parse(await response.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>();
+        }
+    }
+
     [Fact]
     public async Task Undo_DisabledAndStoppedService_RestoresLinksAndDependents()
     {
