@@ -18,6 +18,6 @@ internal static class SudoShellAdvisor
         var effects = HostCommandAnalyzer.Analyze(step, step.Command, request.Policy.Tools);
         if (effects.Problem is not null || effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory))
             return "";
-        return " A shell that sudo starts counts as a change. Set become: USER on the step and remove 'sudo sh -c' to run it as a read.";
+        return " Policy treats a shell under sudo as a change. Set become: USER on the step and remove 'sudo sh -c' to run it as a read.";
     }
 }
