@@ -23,7 +23,7 @@ internal sealed class EmergencyScope(EmergencyRule rule, PolicyData data, Sessio
             // Otherwise `hosts.all(...)` would hold for every step without hosts.
             if (!isOnHosts)
                 ChangeFactsBuilder.HideHosts(facts);
-            return rule.When.IsMet(facts, budget, out var problem) && problem is null;
+            return rule.When.IsMet(ScheduleTicketFacts.Apply(facts, rule.When, change), budget, out var problem) && problem is null;
         });
     }
 
