@@ -146,15 +146,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Idempotent = step.Idempotent,
             Irreversible = step.Irreversible,
             OnFailure = ResolveFailureAction(phase, step),
-            Rollback = step.Rollback is { } rollback
-                ? new RollbackAction(connector.SubstituteInputs(rollback.Command, values), ToWholeSeconds(rollback.Timeout), rollback.Conditions)
-                {
-                    Become = rollback.Become,
-                    Ask = rollback.Ask,
-                    Automatic = rollback.IsAutomatic,
-                    LifetimeSeconds = rollback.IsAutomatic ? ToWholeSeconds(request.SavedCopyLifetime) : 0,
-                }
-                : null,
+            Rollback = step.Rollback is { } rollback ? PlanRollback(rollback, connector.SubstituteInputs(rollback.Command, values)) : null,
             RetryBackoffSeconds = ToWholeSeconds(step.RetryBackoff),
             Credentials = CollectCredentials(step, hosts),
             Expect = step.Expect,
@@ -182,6 +174,15 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             SandboxProfile = _profile.Name,
             Decision = PlaceholderDecision,
             Digest = "",
+        };
+
+    private RollbackAction PlanRollback(RollbackCommand rollback, StepCommand command) =>
+        new(command, ToWholeSeconds(rollback.Timeout), rollback.Conditions)
+        {
+            Become = rollback.Become,
+            Ask = rollback.Ask,
+            Automatic = rollback.IsAutomatic,
+            LifetimeSeconds = rollback.IsAutomatic ? ToWholeSeconds(request.SavedCopyLifetime) : 0,
         };
 
     private OnFailure ResolveFailureAction(StepPhase phase, RunbookStep step)
