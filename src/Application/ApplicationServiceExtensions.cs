@@ -8,6 +8,7 @@ using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Retention;
 using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.SampleData;
+using Cavra.Actors.Application.Teams;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Application;
@@ -33,5 +34,6 @@ public static class ApplicationServiceExtensions
         .AddSingleton<RunbookDraftWriter>()
         .AddSingleton<RunbookProposalService>()
         .AddSingleton<SampleRunbookLoader>()
+        .AddSingleton<TargetProposalService>()
         .AddSingleton<VoteAuthorizer>();
 }

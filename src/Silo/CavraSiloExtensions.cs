@@ -88,7 +88,7 @@ public static class CavraSiloExtensions
         services.AddHostedSingleton<ISubjectDirectory, SubjectDirectory>();
         services.AddRegistryDirectory(s => s.Credentials);
         services.AddSingleton<IHostScanService, HostScanService>();
-        services.AddHostInventory().AddNotificationChannels();
+        services.AddHostInventory().AddTeamAccess().AddNotificationChannels();
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
         services.AddEvidenceSigner(configuration);
         services.AddHostedSingleton<ICheckpointWriter, EvidenceCheckpointService>();
@@ -209,6 +209,8 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Hosts);
         services.AddStore(s => s.KubeClusters);
         services.AddStore(s => s.Databases);
+        services.AddStore(s => s.AccessScopes);
+        services.AddStore(s => s.TargetProposals);
     }
 
     private static void AddNotificationStores(this IServiceCollection services)

@@ -25,6 +25,7 @@ using Cavra.Actors.ApiHost.Endpoints.Runbooks;
 using Cavra.Actors.ApiHost.Endpoints.Schedules;
 using Cavra.Actors.ApiHost.Endpoints.Sources;
 using Cavra.Actors.ApiHost.Endpoints.Statistics;
+using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http.Idempotency;
@@ -54,6 +55,7 @@ internal static class ApiFeatureExtensions
         .AddInvestigationEndpoints()
         .AddOperationsEndpoints()
         .AddPolicyEndpoints()
+        .AddTeamEndpoints()
         // These features have hosted services, which start in this order and stop in reverse order.
         .AddMcpEndpoints()
         .AddStatisticsEndpoints()
@@ -103,6 +105,7 @@ internal static class ApiFeatureExtensions
         routes.MapConsoleSignIn();
         routes.MapStatisticsEndpoints();
         routes.MapPolicyEndpoints();
+        routes.MapTeamEndpoints();
         routes.MapAssuranceEndpoints();
         routes.MapWorkerPortEndpoints();
         routes.MapDocumentEndpoints();

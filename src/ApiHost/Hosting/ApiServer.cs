@@ -35,16 +35,12 @@ internal sealed partial class ApiServer : IAsyncDisposable
     /// <summary>Starts a server and returns when it is ready.</summary>
     /// <param name="settings">The settings that were read from <paramref name="configuration"/>.</param>
     /// <param name="clock">Replaces the system clock in tests.</param>
-    /// <param name="replaceServices">Replaces services of an API server in tests.</param>
-    public static async Task<ApiServer> StartAsync(
-        ApiSettings settings, IConfiguration configuration, TimeProvider? clock = null, Action<IServiceCollection>? replaceServices = null)
+    public static async Task<ApiServer> StartAsync(ApiSettings settings, IConfiguration configuration, TimeProvider? clock = null)
     {
         var server = new ApiServer(new ServerHost(settings, configuration, clock), settings);
         try
         {
-            server._devFile = settings.Role == ClusterRole.Worker
-                ? await StartWorkerRoleAsync(server._host, settings)
-                : await server.StartApiAsync(replaceServices);
+            server._devFile = settings.Role == ClusterRole.Worker ? await StartWorkerRoleAsync(server._host, settings) : await server.StartApiAsync();
             return server;
         }
         catch
@@ -83,7 +79,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
         }
     }
 
-    private async Task<DevFile> StartApiAsync(Action<IServiceCollection>? replaceServices)
+    private async Task<DevFile> StartApiAsync()
     {
         var (host, settings) = (_host, Settings);
         var issuer = _issuer = settings.IsDevelopment ? DevelopmentTokenIssuer.LoadOrCreate(settings.Data) : null;
@@ -98,7 +94,6 @@ internal sealed partial class ApiServer : IAsyncDisposable
         if (authorities is not null)
             builder.Services.AddSingleton(authorities).AddSingleton<Func<LoadedCertificate>>(() => authorities.PortCertificate);
         ApiStartup.ConfigureServices(builder, settings, GetPortCertificate);
-        replaceServices?.Invoke(builder.Services);
         if (apiCertificateFiles is not null)
         {
             builder.Services.AddSingleton(apiCertificateFiles);

@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json.Serialization;
+using Cavra.Actors.Access;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Assurance;
@@ -21,6 +22,7 @@ using Cavra.Actors.ApiHost.Endpoints.Policy;
 using Cavra.Actors.ApiHost.Endpoints.Runbooks;
 using Cavra.Actors.ApiHost.Endpoints.Schedules;
 using Cavra.Actors.ApiHost.Endpoints.Sources;
+using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http.SignIn;
 using Cavra.Actors.Application.Evidence;
@@ -105,6 +107,9 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(PolicyInForce))]
 [JsonSerializable(typeof(PresetChoice))]
 [JsonSerializable(typeof(PresetOverview))]
+[JsonSerializable(typeof(AccessList))]
+[JsonSerializable(typeof(AccessExplanation))]
+[JsonSerializable(typeof(Page<TargetProposal>))]
 [JsonSerializable(typeof(Page<PolicyProposal>))]
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(Page<WorkerView>))]

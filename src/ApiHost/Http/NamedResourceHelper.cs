@@ -29,7 +29,10 @@ internal static class NamedResourceHelper
             item is null ? WriteNotFoundAsync(context, kind) : ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, item);
 
     public static Task WriteNotFoundAsync(HttpContext context, string kind) =>
-        ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, $"The {kind} was not found, or you do not have access to it.");
+        ProblemResponseWriter.WriteAsync(context, CreateNotFound(kind));
+
+    public static Refusal CreateNotFound(string kind) =>
+        Refusal.Create(ApiError.NotFound, $"The {kind} was not found, or you do not have access to it.");
 
     /// <summary>Writes the saved item with status 200 or 201, or a problem response if the edit was refused.</summary>
     public static Task WriteEditResultAsync<T>(HttpContext context, EditResult<T> edit)

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Targets;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
@@ -18,8 +19,9 @@ public sealed class DatabaseEditor(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IRegistryDirectory<InventoryHost> hosts,
     TimeProvider time,
-    IClusterFormat format)
-    : TargetEditor<InventoryDatabase>(DatabaseFieldDefinitions.Kind, "database", Messages, store, directory, credentials, time, format)
+    IClusterFormat format,
+    TargetProposer proposer)
+    : TargetEditor<InventoryDatabase>(DatabaseFieldDefinitions.Kind, "database", Messages, store, directory, credentials, time, format, proposer)
 {
     /// <summary>A server of an earlier release would run SQL as a shell command, and would pass a database's credentials to steps.</summary>
     public static readonly Refusal UpgradeRefusal = Refusal.Create(

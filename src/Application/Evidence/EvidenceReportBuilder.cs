@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Evidence.Bundles;
@@ -27,6 +28,7 @@ public sealed class EvidenceReportBuilder(
     EvidenceExporter exporter,
     IEvidenceSigner signer,
     ServiceAccountAuthorizer accounts,
+    RunAuthorizer access,
     IBreakGlassReader breakGlasses,
     IProposalStore<PolicyProposal> policies)
 {
@@ -41,7 +43,7 @@ public sealed class EvidenceReportBuilder(
     /// <summary>Lists the runs that the actor may see, each with the result of verifying its event chain.</summary>
     public async Task<Page<EvidenceRun>> ListSessionsAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
     {
-        var page = await sessions.ListSessionsAsync(actor.Tenant, filter, cancellationToken);
+        var page = await sessions.ListSessionsAsync(actor.Tenant, await access.RestrictAsync(actor, filter, cancellationToken), cancellationToken);
         var runs = ImmutableArray.CreateBuilder<EvidenceRun>(page.Items.Length);
         foreach (var session in page.Items.Where(s => accounts.CanViewEnvironment(actor, s.Environment)))
         {
@@ -63,9 +65,19 @@ public sealed class EvidenceReportBuilder(
         if (outOfScope is not null) return outOfScope;
 
         return await CountSessionsAsync(actor.Tenant, filter, cancellationToken) <= MaxSessions
-            ? null
+            ? await RefuseIfRunsHiddenAsync(actor, filter, cancellationToken)
             : FieldRefusalFactory.Create("since",
                 $"matches {MaxSessions:N0} or more runs, which is too many for one archive; choose a shorter time range or a single environment");
+    }
+
+    /// <summary>Returns a refusal if the archive would lack another team's runs, because its manifest claims to be complete.</summary>
+    public async Task<Refusal?> RefuseIfRunsHiddenAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        if (!access.IsLimited(actor)) return null;
+        var total = await CountSessionsAsync(actor.Tenant, filter, cancellationToken);
+        var visible = await CountSessionsAsync(actor.Tenant, await access.RestrictAsync(actor, filter, cancellationToken), cancellationToken);
+        if (visible >= total) return null;
+        return Refusal.Create(ApiError.AccessDenied, "Only an auditor can export this, because it includes other teams' runs. Export your runs one by one.");
     }
 
     /// <summary>Returns the number of matching runs, or null if there are too many to count.</summary>
@@ -83,6 +95,7 @@ public sealed class EvidenceReportBuilder(
     {
         // Get the signing key before writing the first byte, so that the caller can still return an error if signing is unavailable.
         var key = await signer.GetCurrentKeyAsync(cancellationToken);
+        filter = await access.RestrictAsync(author.Actor, filter, cancellationToken);
         await using var archive = await SignedZipWriter.CreateAsync(target, now, cancellationToken, isPrecompressed: true);
         var runs = await AddArchiveEntriesAsync(author, archive, filter with { Limit = PageSize }, cancellationToken);
         var manifest = new ArchiveManifest
@@ -126,7 +139,7 @@ public sealed class EvidenceReportBuilder(
         }
         while (filter.Cursor is not null);
         await archive.AddMemberAsync(
-            EvidenceMemberNames.BreakGlasses, await SerializeBreakGlassGrantsAsync(tenant, filter, cancellationToken), cancellationToken);
+            EvidenceMemberNames.BreakGlasses, await SerializeBreakGlassGrantsAsync(author.Actor, filter, cancellationToken), cancellationToken);
         await archive.AddMemberAsync(
             EvidenceMemberNames.PolicyChangeList, await SerializePoliciesAsync(tenant, filter, cancellationToken), cancellationToken);
         await archive.AddMemberAsync(EvidenceMemberNames.SessionList, table.WriteToAsync, cancellationToken);
@@ -134,18 +147,19 @@ public sealed class EvidenceReportBuilder(
     }
 
     /// <summary>Serializes the break-glass grants that runs of the period may have used.</summary>
-    private async Task<byte[]> SerializeBreakGlassGrantsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    private async Task<byte[]> SerializeBreakGlassGrantsAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
     {
         var items = ImmutableArray.CreateBuilder<BreakGlassItem>();
         for (string? cursor = null; ;)
         {
-            var page = await breakGlasses.ListGrantsAsync(tenant, PageSize, cursor, cancellationToken);
+            var page = await breakGlasses.ListGrantsAsync(actor.Tenant, PageSize, cursor, cancellationToken);
             items.AddRange(page.Items.Where(b => b.RequestedAt < filter.Until && b.RequestedAt >= filter.Since - MaxBreakGlassAge));
             cursor = page.NextCursor;
             if (cursor is null || page.Items[^1].RequestedAt < filter.Since - MaxBreakGlassAge) break;
         }
 
-        return JsonSerializer.SerializeToUtf8Bytes(items.ToImmutable(), WireJson.Options);
+        var visible = await access.FilterAsync(actor, items.ToImmutable(), item => item.SessionId, cancellationToken);
+        return JsonSerializer.SerializeToUtf8Bytes(visible, WireJson.Options);
     }
 
     /// <summary>Serializes the policies accepted during the period, and the one that was active at its start.</summary>

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Targets;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
@@ -18,8 +19,9 @@ public sealed class HostEditor(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IRegistryDirectory<InventoryDatabase> databases,
     TimeProvider time,
-    IClusterFormat format)
-    : TargetEditor<InventoryHost>(HostFieldDefinitions.Kind, "host", Messages, store, directory, credentials, time, format)
+    IClusterFormat format,
+    TargetProposer proposer)
+    : TargetEditor<InventoryHost>(HostFieldDefinitions.Kind, "host", Messages, store, directory, credentials, time, format, proposer)
 {
     private const int MaxReportedProblems = 20;
 
@@ -32,8 +34,10 @@ public sealed class HostEditor(
     public async Task<HostImportPlan> ImportHostsAsync(HostFile file, HostImportOptions options, bool isDryRun, ChangeAuthor author)
     {
         HostImportPlan? plan = null;
+        Registry<InventoryHost>? current = null;
         var edit = await ApplyChangeAsync(author, inventory =>
         {
+            current = inventory;
             plan = HostImportPlanner.CreatePlan(inventory.Items, file, options, Time.GetUtcNow());
             var touched = plan.Added.Concat(plan.Changed.Select(c => c.Host)).ToList();
             var errors = touched.Select(h => (ValidateFormatLevel(h) ?? ValidateCredentials(h, author.Actor.Tenant))?.Detail);
@@ -48,7 +52,12 @@ public sealed class HostEditor(
                 DescribeChange($"{r.Detail} (source {options.Source})", inventory.Items.GetValueOrDefault(r.Host.Name), r.Host)));
             return (new(inventory.Tenant, inventory.Revision) { Saved = saved, Audit = [.. audit] }, new(null));
         });
-        return edit.Refusal is null ? plan! : new() { Problems = [edit.Refusal.Detail] };
+        if (edit.Refusal is { Cause: { Kind: CauseKinds.WidensAccess } cause } held)
+            return WithoutHeldHosts(plan!, [.. cause.Names]) with { AccessWarnings = [held.Detail] };
+        if (edit.Refusal is not null) return new() { Problems = [edit.Refusal.Detail] };
+        if (!isDryRun) return plan!;
+        var widening = await FindWideningAsync(current!, [.. plan!.Added, .. plan.Changed.Select(c => c.Host)]);
+        return plan with { AccessWarnings = [.. widening.Take(MaxReportedProblems).Select(host => host.Effect + " This needs a second admin.")] };
     }
 
     protected override Refusal? ValidateSave(InventoryHost target, Registry<InventoryHost> inventory)
@@ -74,6 +83,12 @@ public sealed class HostEditor(
         base.DescribeChange(AppendKeyFingerprints(before, after, summary), before, after);
 
     protected override string DescribeRemoval(InventoryHost target) => TargetAuditFormatter.FormatChange(Kind, target.Address, target, null);
+
+    private static HostImportPlan WithoutHeldHosts(HostImportPlan plan, HashSet<string> held) => plan with
+    {
+        Added = plan.Added.RemoveAll(host => held.Contains(host.Name)),
+        Changed = plan.Changed.RemoveAll(change => held.Contains(change.Host.Name)),
+    };
 
     private static string AppendKeyFingerprints(InventoryHost? before, InventoryHost host, string detail) =>
         before is null || !before.HostKeys.SequenceEqual(host.HostKeys)

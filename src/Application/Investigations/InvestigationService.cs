@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
@@ -23,7 +24,7 @@ public sealed record InvestigationRequest(string Ticket, EnvironmentProfile? Pro
 /// <summary>Opens, joins and closes investigations. A ticket has at most one open investigation.</summary>
 public sealed class InvestigationService(
     IInvestigationStore investigations, ISessionIdGenerator ids, ISessionReader sessions, IClusterFormat format, ServiceAccountAuthorizer accounts,
-    TimeProvider time, IRegistryDirectory<KubernetesCluster> clusters)
+    TimeProvider time, IRegistryDirectory<KubernetesCluster> clusters, RunAuthorizer access)
 {
     private const int MaxUpdateAttempts = 5;
 
@@ -148,6 +149,9 @@ public sealed class InvestigationService(
         var profile = stored.Investigation.EnvironmentProfile;
         if (CheckScope(author.Actor, profile) is { } outOfScope)
             return new(null, outOfScope);
+        var foreign = await access.RefuseIfForeignAsync(author.Actor, stored.Investigation, cancellationToken);
+        if (foreign is not null && (request.Page ?? request.Cluster) is not null)
+            return new(null, foreign);
         if (request.Profile is not null && request.Profile != profile)
         {
             return EditResult<Investigation>.ForInvalidField(
@@ -171,7 +175,8 @@ public sealed class InvestigationService(
             PageName = request.Page is null ? before.PageName : request.PageName,
         };
         var entry = CreateAuditEntry(author, "investigation.join", stored.Investigation);
-        return new(await UpdateWithRetryAsync(author.Actor.Tenant, stored, ApplyJoin, entry, cancellationToken) ?? stored.Investigation);
+        var joined = await UpdateWithRetryAsync(author.Actor.Tenant, stored, ApplyJoin, entry, cancellationToken) ?? stored.Investigation;
+        return new(foreign is null ? joined : joined.WithoutNotes());
     }
 
     /// <summary>Creates an investigation. Returns null if a concurrent request opened one first.</summary>

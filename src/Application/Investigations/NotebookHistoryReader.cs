@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Queries;
@@ -9,7 +10,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Application.Investigations;
 
 /// <summary>Reads the runs of a notebook's blocks. Runs that have ended never change, so they are cached.</summary>
-public sealed class NotebookHistoryReader(ISessionReader sessions)
+public sealed class NotebookHistoryReader(ISessionReader sessions, RunAuthorizer access)
 {
     /// <summary>The number of commands after which an investigation accepts no more blocks, because each block reads all of them.</summary>
     public const int MaxCommands = 1000;
@@ -22,13 +23,14 @@ public sealed class NotebookHistoryReader(ISessionReader sessions)
 
     /// <summary>Returns the block runs among the newest <see cref="MaxCommands"/> commands, and whether there are older commands.</summary>
     public async Task<(NotebookHistory History, bool IsTruncated)> ReadHistoryAsync(
-        TenantId tenant, SessionId investigation, CancellationToken cancellationToken)
+        Actor actor, SessionId investigation, CancellationToken cancellationToken)
     {
         var filter = new SessionFilter { ParentId = investigation, Limit = PageSize, IncludeSteps = false };
+        filter = await access.RestrictAsync(actor, filter, cancellationToken);
         var runs = new List<BlockRun?>();
         for (var pages = 0; pages < MaxCommands / PageSize && (pages == 0 || filter.Cursor is not null); pages++)
         {
-            var page = await sessions.ListSessionsAsync(tenant, filter, cancellationToken);
+            var page = await sessions.ListSessionsAsync(actor.Tenant, filter, cancellationToken);
             foreach (var session in page.Items.Where(s => s.RunbookId == AdHocCommand.RunbookId))
                 runs.Add(await ReadRunAsync(session, cancellationToken));
             filter = filter with { Cursor = page.NextCursor };

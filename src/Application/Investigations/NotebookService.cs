@@ -37,9 +37,9 @@ public sealed class NotebookService(
     private static readonly Refusal UpgradingRefusal = Refusal.Create(
         ApiError.ClusterUpgrading, "Guided mode is unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
 
-    public async Task<Notebook> GetNotebookAsync(TenantId tenant, StoredInvestigation stored, CancellationToken cancellationToken)
+    public async Task<Notebook> GetNotebookAsync(Actor actor, StoredInvestigation stored, CancellationToken cancellationToken)
     {
-        var (history, _) = await histories.ReadHistoryAsync(tenant, stored.Investigation.InvestigationId, cancellationToken);
+        var (history, _) = await histories.ReadHistoryAsync(actor, stored.Investigation.InvestigationId, cancellationToken);
         return BuildNotebook(stored, history);
     }
 
@@ -50,7 +50,7 @@ public sealed class NotebookService(
         if (format.Level < FormatLevel.Seventh)
             return new(null, UpgradingRefusal);
         var (tenant, id) = (author.Actor.Tenant, stored.Investigation.InvestigationId);
-        var (history, _) = await histories.ReadHistoryAsync(tenant, id, cancellationToken);
+        var (history, _) = await histories.ReadHistoryAsync(author.Actor, id, cancellationToken);
         var audit = author.CreateAuditEntry(time.GetUtcNow(), "investigation.notebook", $"investigation:{id}", DescribeChange(change));
         for (var attempt = 0; attempt < MaxUpdateAttempts; attempt++)
         {
@@ -84,13 +84,13 @@ public sealed class NotebookService(
     /// <summary>Returns the command with the block's shell and the state that earlier blocks left.</summary>
     /// <param name="isPreview">Whether the command is only previewed. A preview does not wait for earlier blocks to finish.</param>
     public async Task<EditResult<AdHocCommand>> AttachBlockAsync(
-        TenantId tenant, StoredInvestigation stored, string blockId, AdHocCommand command, string? idempotencyKey,
+        Actor actor, StoredInvestigation stored, string blockId, AdHocCommand command, string? idempotencyKey,
         bool isPreview, CancellationToken cancellationToken)
     {
         if (format.Level < FormatLevel.Seventh)
             return new(null, UpgradingRefusal);
         var id = stored.Investigation.InvestigationId;
-        var (history, isTruncated) = await histories.ReadHistoryAsync(tenant, id, cancellationToken);
+        var (history, isTruncated) = await histories.ReadHistoryAsync(actor, id, cancellationToken);
         if (isTruncated)
             return EditResult<AdHocCommand>.ForInvalidField(
                 "block", $"the investigation has more than {NotebookHistoryReader.MaxCommands} commands; close it and open a new one to run more blocks");

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
@@ -12,7 +13,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Investigations;
 
 /// <summary>Drafts a Markdown runbook from the commands and comments of an investigation.</summary>
-public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentStore comments, ServiceAccountAuthorizer accounts)
+public sealed class RunbookDraftWriter(
+    ISessionReader sessions, ISessionCommentStore comments, ServiceAccountAuthorizer accounts, RunAuthorizer access)
 {
     /// <summary>The maximum number of commands in a draft. The run of each command is loaded in full.</summary>
     public const int MaxCommands = NotebookHistoryReader.MaxCommands;
@@ -24,6 +26,7 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
         var (tenant, investigation) = (actor.Tenant, stored.Investigation);
         var timeline = new List<(DateTimeOffset At, object What)>();
         var filter = new SessionFilter { ParentId = investigation.InvestigationId, Limit = PageSize, IncludeSteps = false };
+        filter = await access.RestrictAsync(actor, filter, cancellationToken);
         var listed = new List<SessionView>();
         for (var pages = 0; pages < MaxCommands / PageSize && (pages == 0 || filter.Cursor is not null); pages++)
         {
@@ -59,6 +62,7 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
     {
         var tenant = actor.Tenant;
         var filter = new SessionFilter { TicketId = ticket, Source = SessionSource.Hook, Limit = 1, IncludeSteps = false };
+        filter = await access.RestrictAsync(actor, filter, cancellationToken);
         var none = ImmutableDictionary<string, string>.Empty;
         if ((await sessions.ListSessionsAsync(tenant, filter, cancellationToken)).Items is not [var session]
             || !accounts.CanViewEnvironment(actor, session.Environment))

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Targets;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Operations;
@@ -16,8 +17,9 @@ public sealed class KubeClusterEditor(
     IRegistryDirectory<KubernetesCluster> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
-    IClusterFormat format)
-    : TargetEditor<KubernetesCluster>(KubeClusterFieldDefinitions.Kind, "kube_cluster", Messages, store, directory, credentials, time, format)
+    IClusterFormat format,
+    TargetProposer proposer)
+    : TargetEditor<KubernetesCluster>(KubeClusterFieldDefinitions.Kind, "kube_cluster", Messages, store, directory, credentials, time, format, proposer)
 {
     private static readonly RegistryMessages Messages = new(
         "a cluster", "Cluster", KubernetesCluster.MaxClustersPerTenant,

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Presets;
@@ -10,7 +11,7 @@ using Cavra.Actors.Runbooks;
 namespace Cavra.Actors.Application.Policy;
 
 /// <summary>Creates proposals to change a tenant's policy. The active policy stays in effect until an admin accepts a proposal.</summary>
-public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, PolicyDataProvider policy, TimeProvider time)
+public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, PolicyDataProvider policy, AccessListReviewer access, TimeProvider time)
 {
     /// <summary>
     /// Creates a proposal, or returns an identical existing one. Returns null if the limit of open proposals has been reached.
@@ -29,7 +30,8 @@ public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, Pol
         if (existing.Items.FirstOrDefault(p => p.State != ProposalState.Accepted
             && (p.ProposedBy, p.Revision, p.Replaces) == (actor.Subject, proposed.Revision, current.Revision)) is { } duplicate)
             return duplicate;
-        var proposal = BuildProposal(actor, proposed, current, reason);
+        var warnings = await access.FindWarningsAsync(actor.Tenant, current, proposed, cancellationToken);
+        var proposal = BuildProposal(actor, proposed, current, reason) with { Warnings = warnings.IsEmpty ? null : warnings };
         var entry = new AuditEntry(
             proposal.ProposedAt, actor.Subject, actor.Tenant, "policy.propose", proposal.ProposalId, "ok", actor.Ip, traceId,
             DescribeChange(proposal));

@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Trials;
@@ -6,7 +7,7 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.Application.Policy;
 
 /// <summary>Evaluates past runs against a candidate policy and the active one. It uses the thread pool, so grains must not call it.</summary>
-public sealed class PolicyTrialRunner(IPastSessionReader runs, PolicyDataProvider policy, TimeProvider time) : IDisposable
+public sealed class PolicyTrialRunner(IPastSessionReader runs, PolicyDataProvider policy, RunAuthorizer access, TimeProvider time) : IDisposable
 {
     private const int MaxSessions = 200_000;
     private const int PageSize = 1_000;
@@ -25,14 +26,14 @@ public sealed class PolicyTrialRunner(IPastSessionReader runs, PolicyDataProvide
 
     /// <summary>Reports the differences for runs since the given time (90 days ago by default).</summary>
     public async Task<PolicyTrialReport> RunTrialAsync(
-        TenantId tenant, PolicyData candidate, DateTimeOffset? since, CancellationToken cancellationToken)
+        Actor actor, PolicyData candidate, DateTimeOffset? since, CancellationToken cancellationToken)
     {
         var start = since ?? time.GetUtcNow() - DefaultPeriod;
         await _trialLock.WaitAsync(cancellationToken);
         try
         {
-            var trial = new PolicyTrialComparer(policy.GetForTenant(tenant), candidate);
-            return trial.BuildReport(start, isComplete: await EvaluateSessionsAsync(trial, tenant, start, cancellationToken));
+            var trial = new PolicyTrialComparer(policy.GetForTenant(actor.Tenant), candidate);
+            return trial.BuildReport(start, isComplete: await EvaluateSessionsAsync(trial, actor, start, cancellationToken));
         }
         finally
         {
@@ -42,26 +43,30 @@ public sealed class PolicyTrialRunner(IPastSessionReader runs, PolicyDataProvide
 
     /// <summary>Evaluates past sessions page by page. Returns false if a limit stopped the trial early.</summary>
     private async Task<bool> EvaluateSessionsAsync(
-        PolicyTrialComparer trial, TenantId tenant, DateTimeOffset since, CancellationToken cancellationToken)
+        PolicyTrialComparer trial, Actor actor, DateTimeOffset since, CancellationToken cancellationToken)
     {
+        var tenant = actor.Tenant;
+        var isComplete = true;
         var last = new SessionId(0);
         for (var evaluated = 0; evaluated < MaxSessions && !trial.IsTruncated; evaluated += PageSize)
         {
             var started = time.GetTimestamp();
             var page = await runs.ListSessionsAsync(tenant, since, last, PageSize, cancellationToken);
+            var visible = await access.FilterAsync(actor, page, run => run.SessionId, cancellationToken);
+            isComplete &= visible.Length == page.Length;
             var plans = await runs.GetPlansByDigestAsync(
-                tenant, [.. page.Select(r => r.PlanDigest).Distinct(StringComparer.Ordinal)], cancellationToken);
+                tenant, [.. visible.Select(r => r.PlanDigest).Distinct(StringComparer.Ordinal)], cancellationToken);
             await Task.Run(
                 () =>
                 {
-                    foreach (var run in page)
+                    foreach (var run in visible)
                     {
                         cancellationToken.ThrowIfCancellationRequested();
                         trial.AddSession(run, plans[run.PlanDigest]);
                     }
                 },
                 cancellationToken);
-            if (page.Length < PageSize) return true;
+            if (page.Length < PageSize) return isComplete;
             last = page[^1].SessionId;
             await Task.Delay(CalculatePause(time.GetElapsedTime(started)), time, cancellationToken);
         }

@@ -78,12 +78,19 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
 
     /// <summary>Computes a change from the tenant's current items and stores it atomically. Retries after a write conflict.</summary>
     protected async Task<EditResult<T>> ApplyChangeAsync(
-        ChangeAuthor author, Func<Registry<T>, (RegistryChange<T>? Change, EditResult<T> Edit)> buildChange)
+        ChangeAuthor author, Func<Registry<T>, (RegistryChange<T>? Change, EditResult<T> Edit)> buildChange, bool isReviewed = false)
     {
         await RefreshReferencedItemsAsync();
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var (change, edit) = buildChange(await store.LoadRegistryAsync(author.Actor.Tenant, CancellationToken.None));
+            var registry = await store.LoadRegistryAsync(author.Actor.Tenant, CancellationToken.None);
+            var (change, edit) = buildChange(registry);
+            if (change is not null && !isReviewed && await HoldForReviewAsync(change, registry, author) is { } held)
+            {
+                change = held.Remaining;
+                edit = new(null, held.Refusal);
+            }
+
             if (change is null) return edit;
             if (!await store.SaveAsync(change)) continue;
             await directory.PublishChangeAsync(author.Actor.Tenant);
@@ -92,6 +99,10 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
 
         return EditResult<T>.FromRefusal(ApiError.VersionConflict, $"{messages.ConcurrentChange} and try again.");
     }
+
+    /// <summary>Holds back the part of a change that needs a second admin. Returns null if there is none.</summary>
+    protected virtual Task<(RegistryChange<T>? Remaining, Refusal Refusal)?> HoldForReviewAsync(
+        RegistryChange<T> change, Registry<T> registry, ChangeAuthor author) => Task.FromResult<(RegistryChange<T>?, Refusal)?>(null);
 
     private EditResult<T>? CheckVersionConflict(string name, T? before, ChangeAuthor author) =>
         author.ExpectedVersion is { } expected && expected != (before?.Version ?? 0)

@@ -1,7 +1,10 @@
+using Cavra.Actors.Access;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Targets;
@@ -19,7 +22,8 @@ public abstract class TargetEditor<T>(
     IRegistryDirectory<T> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
-    IClusterFormat format) : RegistryEditor<T>(store, directory, time, messages)
+    IClusterFormat format,
+    TargetProposer proposer) : RegistryEditor<T>(store, directory, time, messages)
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
     public TargetKind<T> Kind => kind;
@@ -39,6 +43,30 @@ public abstract class TargetEditor<T>(
     public Task<EditResult<T>> RemoveAsync(string name, ChangeAuthor author) =>
         RemoveItemAsync(name, author, auditPrefix + ".remove", DescribeRemoval, (target, inventory) =>
             ValidateRemoval(target, inventory) is { } refusal ? new(null, refusal) : null);
+
+    /// <summary>Saves the targets of a proposal that a second admin accepts, unless one of them has changed since.</summary>
+    public async Task<Refusal?> ApplyProposalAsync(TargetProposal proposal, ChangeAuthor author) =>
+        (await ApplyChangeAsync(author, inventory => BuildProposedChange(proposal, inventory, author), isReviewed: true)).Refusal;
+
+    /// <summary>Returns those of the targets that would widen access.</summary>
+    protected Task<ImmutableArray<ProposedTarget>> FindWideningAsync(Registry<T> inventory, ImmutableArray<T> saved) =>
+        proposer.FindWideningAsync(kind, inventory, saved);
+
+    /// <inheritdoc/>
+    protected override async Task<(RegistryChange<T>? Remaining, Refusal Refusal)?> HoldForReviewAsync(
+        RegistryChange<T> change, Registry<T> registry, ChangeAuthor author)
+    {
+        var widening = await FindWideningAsync(registry, change.Saved);
+        if (widening.IsEmpty) return null;
+        var refusal = await proposer.ProposeAsync(author, AccessTarget.FromInventory(change.Saved[0]).Kind, widening);
+        var held = widening.Select(target => target.Name).ToHashSet(StringComparer.Ordinal);
+        var remaining = change with
+        {
+            Saved = change.Saved.RemoveAll(target => held.Contains(target.Name)),
+            Audit = change.Audit.RemoveAll(entry => held.Contains(entry.Object)),
+        };
+        return (remaining.Saved.IsEmpty ? null : remaining, refusal);
+    }
 
     /// <summary>Returns why a target cannot be saved in this inventory, or null. Its fields and credentials are checked separately.</summary>
     protected virtual Refusal? ValidateSave(T target, Registry<T> inventory) => null;
@@ -77,6 +105,25 @@ public abstract class TargetEditor<T>(
         }
 
         return null;
+    }
+
+    private (RegistryChange<T>?, EditResult<T>) BuildProposedChange(TargetProposal proposal, Registry<T> inventory, ChangeAuthor author)
+    {
+        var saved = new List<T>();
+        var audit = new List<AuditEntry>();
+        foreach (var proposed in proposal.Targets)
+        {
+            var before = inventory.Items.GetValueOrDefault(proposed.Name);
+            if ((before?.Version ?? 0) != proposed.Replaces)
+                return (null, EditResult<T>.FromRefusal(ApiError.VersionConflict, $"{proposed.Name} has changed since this proposal. Repeat the edit."));
+            var target = WithUpdateMetadata(JsonSerializer.Deserialize<T>(proposed.Definition, WireJson.Options)!, before, inventory, author);
+            if (ValidateCredentials(target, inventory.Tenant) is { } refusal) return (null, new(null, refusal));
+            saved.Add(target);
+            var detail = DescribeChange($"proposal {proposal.ProposalId} by {proposal.ProposedBy}", before, target);
+            audit.Add(CreateAuditEntry(author, auditPrefix + ".put", target, detail));
+        }
+
+        return (new(inventory.Tenant, inventory.Revision) { Saved = [.. saved], Audit = [.. audit] }, new(null));
     }
 
     private EditResult<T> BuildReplacement(T? before, T target, Registry<T> inventory)

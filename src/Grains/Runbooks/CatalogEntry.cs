@@ -31,6 +31,7 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
     {
         Origin = Document.Origin,
         Tags = Runbook.Tags.IsEmpty ? null : Runbook.Tags,
+        UsedRunbookIds = [.. Runbook.Uses.Select(use => use.RunbookId)],
         CredentialIds = [.. Runbook.EnumerateAllSteps().SelectMany(s => s.Step.Credentials).Select(c => c.Id).Distinct(StringComparer.Ordinal)],
     };
 

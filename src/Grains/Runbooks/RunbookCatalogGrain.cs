@@ -1,8 +1,11 @@
+using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
@@ -23,6 +26,8 @@ internal sealed partial class RunbookCatalogGrain(
     TimeProvider time,
     ILogger<RunbookCatalogGrain> log,
     IRegistryDirectory<InventoryHost> hosts,
+    IRegistryDirectory<InventoryDatabase> databases,
+    AccessMapProvider access,
     IInputFileStore files,
     IClusterFormat format,
     ISourceDirectory sources
@@ -89,6 +94,9 @@ internal sealed partial class RunbookCatalogGrain(
                 null
             );
 
+        if (command.IsTeamEdit
+            && TeamEditRules.Check(await access.GetMapAsync(Tenant), command.Actor, runbook, databases.GetItems(Tenant)) is { } forbidden)
+            return CreateRefusedReply([], forbidden);
         var current = FindLatestDocument(command.RunbookId);
         (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, command.Folders);
         if (folderRefusal is not null) return CreateRefusedReply([], folderRefusal);

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Credentials;
@@ -47,6 +48,7 @@ internal sealed class SessionPlanner(
     IClusterFormat format,
     WallClock clock,
     IOnCallDirectory onCall,
+    PlanAuthorizer access,
     IChangeRecordReader changes,
     ISourceDirectory sources,
     IRegistryDirectory<KubernetesCluster> kubeClusters,
@@ -105,6 +107,7 @@ internal sealed class SessionPlanner(
         var reply = await SelectProfileAndPlanAsync(request, entry);
         if (reply.Problems.Any(p => RegistryProblemCodes.Contains(p.Code)) && await TryFindRegistryChangesAsync())
             reply = await SelectProfileAndPlanAsync(request, entry);
+        reply = await access.AuthorizeAsync(request, entry.Runbook, reply);
         if (request is not { Command: null, Undo: null } && DatabaseAccessRules.RefuseUnlessMember(reply.Plan, request.Actor) is { } forbidden)
             return new() { Problems = [forbidden] };
         // If the subject directory is incomplete, approvers who have not called the API yet are unknown, so the quorum is not checked here.
@@ -219,7 +222,8 @@ internal sealed class SessionPlanner(
             return cached;
         var compileRequest = await CreateCompileRequestAsync(request, entry, policyData, key);
         var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
-        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, subjects.GetSubjects(tenant));
+        var approvers = await access.FilterApproversAsync(tenant, subjects.GetSubjects(tenant), compiled.Plan);
+        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, approvers);
         if (canCacheReply) plans.AddReply(key, reply);
         return reply;
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Cavra.Actors.Access;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.BreakGlass;
@@ -52,6 +53,7 @@ using Cavra.Actors.Storage.Sessions;
 using Cavra.Actors.Storage.Sources;
 using Cavra.Actors.Storage.Statistics;
 using Cavra.Actors.Storage.Targets;
+using Cavra.Actors.Storage.Teams;
 using Cavra.Actors.Storage.Workers;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
@@ -164,6 +166,10 @@ public sealed class PostgresStorage : IAsyncDisposable
     public IProposalStore<RunbookProposal> RunbookProposals { get; }
 
     public IProposalStore<PolicyProposal> PolicyProposals { get; }
+
+    public IProposalStore<TargetProposal> TargetProposals { get; private set; }
+
+    public IAccessStore AccessScopes { get; private set; }
 
     /// <summary>Reads each tenant's accepted policy.</summary>
     public IRegistryReader<AcceptedPolicy> Policies => (PostgresPolicyProposalStore)PolicyProposals;
@@ -363,7 +369,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         };
     }
 
-    [MemberNotNull(nameof(AuditSearch), nameof(Changes), nameof(Counts), nameof(PastSessions))]
+    [MemberNotNull(nameof(AuditSearch), nameof(Changes), nameof(Counts), nameof(PastSessions), nameof(AccessScopes))]
     [MemberNotNull(nameof(RunbookStatistics), nameof(CapacityHistory), nameof(HostHistory), nameof(AccountRequests))]
     private void CreateReportingReaders(StoredPlanCache plans)
     {
@@ -374,14 +380,16 @@ public sealed class PostgresStorage : IAsyncDisposable
         RunbookStatistics = new RunbookStatisticsReader(Database);
         CapacityHistory = new CapacityHistoryStore(Database);
         HostHistory = new HostHistoryStore(Database);
+        AccessScopes = new AccessStore(Database, plans);
         AccountRequests = new AccountRequestReader(Database, AuditSearch);
     }
 
-    [MemberNotNull(nameof(Hosts), nameof(KubeClusters), nameof(Databases))]
+    [MemberNotNull(nameof(Hosts), nameof(KubeClusters), nameof(Databases), nameof(TargetProposals))]
     private void CreateInventoryStores()
     {
-        Hosts = new RegistryStore<InventoryHost>(Database, "host_inventories", "hosts", "host");
-        KubeClusters = new RegistryStore<KubernetesCluster>(Database, "kube_inventories", "kube_clusters", "definition");
-        Databases = new RegistryStore<InventoryDatabase>(Database, "database_inventories", "inventory_databases", "definition");
+        Hosts = new TargetRegistryStore<InventoryHost>(Database, "host_inventories", "hosts", "host");
+        KubeClusters = new TargetRegistryStore<KubernetesCluster>(Database, "kube_inventories", "kube_clusters", "definition");
+        Databases = new TargetRegistryStore<InventoryDatabase>(Database, "database_inventories", "inventory_databases", "definition");
+        TargetProposals = new ProposalStore<TargetProposal>(Database, "target_proposals", TargetProposal.MaxOpenPerTenant);
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Notifications;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Notifications;
 using Cavra.Actors.Domain.Sessions.Views;
@@ -30,7 +31,7 @@ internal sealed partial class NotificationSender(
     RunWaitChecker waits,
     PublicUrlProvider address,
     NoticeRedactor redactor,
-    Func<IRunAudience> getAudience,
+    Func<RunAudience> getAudience,
     TimeProvider time,
     NotificationClient client,
     ILogger<NotificationSender> log
@@ -247,8 +248,10 @@ internal sealed partial class NotificationSender(
     {
         if (notice.Payload.TryGetProperty("session_id", out var session))
             return await getAudience().CanViewAsync(tenant, new(session.GetInt64()), teams, cancellationToken);
+        if (notice.Payload.TryGetProperty("schedule", out var schedule) && schedule.ValueKind == JsonValueKind.String)
+            return await getAudience().CanViewScheduleAsync(tenant, schedule.GetString()!, teams, cancellationToken);
         var runbookId = notice.GetFieldText("runbook_id");
-        return runbookId.Length == 0 || await getAudience().CanViewRunbookAsync(tenant, runbookId, teams, cancellationToken);
+        return runbookId.Length == 0 || await getAudience().CanViewRunbookAsync(tenant, runbookId, teams);
     }
 
     private async Task RecordOutcomeAsync(DeliveryRateLimiter pace, DueNotification notification, DeliveryOutcome outcome)

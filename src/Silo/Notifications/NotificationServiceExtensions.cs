@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Notifications;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Notifications;
 using Cavra.Actors.Notifications.Egress;
@@ -20,7 +21,7 @@ internal static class NotificationServiceExtensions
     public static IServiceCollection AddNotificationChannels(this IServiceCollection services) => services
         .AddHostedSingleton<INotificationChannelDirectory, NotificationChannelDirectory>()
         .AddSingleton<ChannelSecretStore>()
-        .AddSingleton<IRunAudience, OpenRunAudience>()
+        .AddSingleton<RunAudience>()
         .AddSingleton<NotificationChannelEditor>();
 
     /// <summary>Adds the services that render notifications.</summary>
@@ -44,7 +45,7 @@ internal static class NotificationServiceExtensions
             new RunWaitChecker(s.GetRequiredService<ISessionReader>, s.GetRequiredService<IGrainFactory>()),
             s.GetRequiredService<PublicUrlProvider>(),
             s.GetRequiredService<NoticeRedactor>(),
-            s.GetRequiredService<IRunAudience>,
+            s.GetRequiredService<RunAudience>,
             s.GetRequiredService<TimeProvider>(),
             s.GetRequiredKeyedService<NotificationClient>(nameof(NotificationSender)),
             s.GetRequiredService<ILogger<NotificationSender>>()));

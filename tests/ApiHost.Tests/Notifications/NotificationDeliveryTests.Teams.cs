@@ -11,7 +11,7 @@ public sealed partial class NotificationDeliveryTests
     [Fact]
     public async Task RestrictedRun_Approval_HasDetailsOnlyForItsTeam()
     {
-        var tenant = fixture.CreateRestrictedTenant();
+        var tenant = await CreateRestrictedTenantAsync();
         await tenant.SaveRunbookAsync($"rb-{Marker}", $"  - {{name: {Marker}, command: [echo, {Marker}], critical: true}}\n");
         (await AddChannelAsync(tenant, "own", new() { ["teams"] = List("payments") }))["teams"][0].GetString().ShouldBe("payments");
         await AddChannelAsync(tenant, "other", new() { ["teams"] = List("search") });
@@ -45,7 +45,7 @@ public sealed partial class NotificationDeliveryTests
     [Fact]
     public async Task RestrictedRunbook_Proposal_IsAnnouncedWithoutItsName()
     {
-        var tenant = fixture.CreateRestrictedTenant();
+        var tenant = await CreateRestrictedTenantAsync();
         await AddChannelAsync(tenant, "all", []);
         var source = $"runbook_id: rb-{Marker}\ntitle: New\nsteps:\n{CheckStep}";
 
@@ -53,5 +53,18 @@ public sealed partial class NotificationDeliveryTests
 
         await WaitForNotificationAsync(tenant, "delivered", "all");
         GetReceived(tenant, "all").ShouldHaveSingleItem().Body.ShouldNotContain(Marker);
+    }
+
+    private async Task<TestTenant> CreateRestrictedTenantAsync()
+    {
+        var tenant = CreateTenant();
+        await tenant.AcceptPolicyAsync("""
+            preset: strict
+            access:
+              - {id: view, group: payments, runbooks: [rb-marker*], can: [view]}
+              - {id: run, group: operator, runbooks: [rb-marker*], can: [run_runbooks]}
+              - {id: approve, group: sre, runbooks: [rb-marker*], can: [approve]}
+            """);
+        return tenant;
     }
 }

@@ -1,8 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Identity;
-using Cavra.Actors.Notifications;
 using Cavra.Actors.Testing.Receivers;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
@@ -69,7 +66,7 @@ public sealed class NotificationServerFixture : IAsyncLifetime
             ["Connectors:prod-file:environments:0"] = "prod",
             ["APPROVALS:SLA:DEV"] = "2s",
             ["QUESTIONS:REMIND_AFTER"] = "4s,1h",
-        }, replaceServices: services => services.AddSingleton<IRunAudience, StandInAudience>());
+        });
     }
 
     public async ValueTask DisposeAsync()
@@ -82,17 +79,4 @@ public sealed class NotificationServerFixture : IAsyncLifetime
     }
 
     internal TestTenant CreateTenant() => new(_host!, $"n{Interlocked.Increment(ref _tenantCount)}");
-
-    /// <summary>Creates a tenant whose runs and runbooks only the group <c>payments</c> may see.</summary>
-    internal TestTenant CreateRestrictedTenant() => new(_host!, $"r{Interlocked.Increment(ref _tenantCount)}");
-
-    private sealed class StandInAudience : IRunAudience
-    {
-        public Task<bool> CanViewAsync(TenantId tenant, SessionId session, IReadOnlyCollection<string> groups, CancellationToken cancellationToken) =>
-            CanViewRunbookAsync(tenant, "", groups, cancellationToken);
-
-        public Task<bool> CanViewRunbookAsync(
-            TenantId tenant, string runbookId, IReadOnlyCollection<string> groups, CancellationToken cancellationToken) =>
-            Task.FromResult(!tenant.Value.StartsWith('r') || groups.Contains("payments"));
-    }
 }

@@ -70,8 +70,7 @@ internal sealed class TestApiServer : IAsyncDisposable
 
     /// <summary>Starts a server. The given settings override the test defaults.</summary>
     public static async Task<TestApiServer> StartAsync(
-        Dictionary<string, string?>? settings = null, Func<string, string>? mapConnectionString = null, TimeProvider? clock = null,
-        Action<IServiceCollection>? replaceServices = null)
+        Dictionary<string, string?>? settings = null, Func<string, string>? mapConnectionString = null, TimeProvider? clock = null)
     {
         var testDatabase = await TestDatabase.CreateAsync();
         var folder = System.IO.Directory.CreateTempSubdirectory("cavra-api-").FullName;
@@ -93,8 +92,7 @@ internal sealed class TestApiServer : IAsyncDisposable
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
         try
         {
-            var server = await ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration, clock, replaceServices);
-            return new TestApiServer(server, testDatabase, folder);
+            return new TestApiServer(await ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration, clock), testDatabase, folder);
         }
         catch
         {

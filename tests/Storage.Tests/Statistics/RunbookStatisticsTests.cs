@@ -100,7 +100,7 @@ public sealed class RunbookStatisticsTests(StorageFixture fixture) : IClassFixtu
 
     private Task<RunbookStatistics> GetStatisticsAsync(string runbook) =>
         fixture.Storage.RunbookStatistics.GetStatisticsAsync(
-            new("demo"), runbook, Noon.AddDays(-1), [.. Enum.GetValues<TargetEnvironment>()], CancellationToken.None);
+            new("demo"), runbook, Noon.AddDays(-1), [.. Enum.GetValues<TargetEnvironment>()], null, CancellationToken.None);
 
     // Each tuple holds the session's number, state, runbook version, start in hours after noon, and duration in seconds.
     private Task<object?> InsertSessionsAsync(string runbook, string valuesSql, string tenant = "demo") =>

@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -22,7 +23,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 /// </summary>
 internal sealed class ApprovalEndpoints(
     IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer voteAuthorizer, ServiceAccountAuthorizer accountLimits,
-    ShellStateProtector shellState, TimeProvider time)
+    ShellStateProtector shellState, RunAuthorizer access, TimeProvider time)
 {
     private const int MaxHostsPerStep = 20;
 
@@ -58,8 +59,11 @@ internal sealed class ApprovalEndpoints(
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         await PaginationHelper.WritePageAsync(context, async () =>
         {
-            var page = await reader.ListInboxAsync(actor.Tenant, new(state, sessionId, withSteps), limit, cursor, context.RequestAborted);
-            var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(AddMissingEffects(i), actor)));
+            var visible = await access.ListVisibleScopesAsync(actor, context.RequestAborted);
+            var filter = new ApprovalFilter(state, sessionId, withSteps) { VisibleScopes = visible };
+            var page = await reader.ListInboxAsync(actor.Tenant, filter, limit, cursor, context.RequestAborted);
+            var permissions = await access.LoadAsync(actor.Tenant, page.Items.Select(i => i.SessionId), context.RequestAborted);
+            var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(AddMissingEffects(i), actor, permissions)));
             return page with
             {
                 Items =
@@ -122,10 +126,11 @@ internal sealed class ApprovalEndpoints(
         };
     }
 
-    private async Task<ApprovalItem> BuildCallerViewAsync(ApprovalItem item, Actor actor)
+    private async Task<ApprovalItem> BuildCallerViewAsync(ApprovalItem item, Actor actor, RunPermissions permissions)
     {
         var isOpen = item.State.IsOpen();
-        var ineligibleReason = await voteAuthorizer.GetVoteErrorCodeAsync(item, actor);
+        var ineligibleReason = await voteAuthorizer.GetVoteErrorCodeAsync(item, actor) ?? permissions.CheckApproval(actor, item.SessionId)?.Code;
+        var approvers = isOpen ? permissions.FilterApprovers(directory.GetSubjects(actor.Tenant), item.SessionId) : [];
         var visible = accountLimits.CanViewEnvironment(actor, item.Environment)
             ? item with { Steps = await shellState.DecryptStepsAsync(actor.Tenant, item.Steps) }
             : OutOfScopeRedactor.RedactApproval(item);
@@ -135,7 +140,7 @@ internal sealed class ApprovalEndpoints(
             Eligible = ineligibleReason is null,
             IneligibleReason = ineligibleReason,
             RequesterProblem = isOpen ? accountLimits.GetBlockedReason(actor.Tenant, item.RequestedBy) : null,
-            MayDecide = isOpen ? ApprovalEligibilityEvaluator.GetEligibleVoters(item, directory.GetSubjects(actor.Tenant)) : [],
+            MayDecide = ApprovalEligibilityEvaluator.GetEligibleVoters(item, approvers),
         };
     }
 }

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -16,7 +17,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.BreakGlass;
 /// </summary>
 internal sealed class BreakGlassEndpoints(
     IGrainFactory grains, IBreakGlassReader reader, IdempotentRequestExecutor idempotentRequests, EnvironmentAuthorizer environmentAuthorizer,
-    TimeProvider time)
+    RunAuthorizer runs, TimeProvider time)
 {
     private const int MaxReasonLength = 2000;
 
@@ -96,18 +97,24 @@ internal sealed class BreakGlassEndpoints(
         await PaginationHelper.WritePageAsync(context, async () =>
         {
             var page = await reader.ListGrantsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, limit, cursor, context.RequestAborted);
+            var visible = await HideOtherTeamsAsync(context, page.Items);
             return page with
             {
                 Items =
-                [.. await Task.WhenAll(page.Items.Select(i => environmentAuthorizer.RedactBreakGlassAsync(context, i.ExpireIfDue(now))))]
+                [.. await Task.WhenAll(visible.Select(i => environmentAuthorizer.RedactBreakGlassAsync(context, i.ExpireIfDue(now))))]
             };
         });
     }
 
+    // An emergency change describes its run.
+    private ValueTask<ImmutableArray<BreakGlassItem>> HideOtherTeamsAsync(HttpContext context, ImmutableArray<BreakGlassItem> items) =>
+        runs.FilterAsync(AuthenticatedCaller.FromContext(context).Actor, items, item => item.SessionId, context.RequestAborted);
+
     private async Task GetRequestAsync(HttpContext context)
     {
         if (await reader.FindByIdAsync(
-            AuthenticatedCaller.FromContext(context).Actor.Tenant, GetRouteId(context), context.RequestAborted) is { } item)
+            AuthenticatedCaller.FromContext(context).Actor.Tenant, GetRouteId(context), context.RequestAborted) is { } item
+            && await HideOtherTeamsAsync(context, [item]) is [_])
             await ApiResponseWriter.WriteJsonAsync(
                 context, StatusCodes.Status200OK, await environmentAuthorizer.RedactBreakGlassAsync(context, item.ExpireIfDue(time.GetUtcNow())));
         else

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Authorization;
@@ -13,7 +14,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 /// <summary>Handles <c>GET /api/v1/events</c>, which streams the tenant's changes as server-sent events.</summary>
 internal sealed class ChangeStreamEndpoints(
     ChangeNotificationService notifications, TokenValidator tokenValidator, IAuthorizationService authorization,
-    EnvironmentAuthorizer environmentAuthorizer, TimeProvider time,
+    EnvironmentAuthorizer environmentAuthorizer, RunAuthorizer access, TimeProvider time,
     IHostApplicationLifetime lifetime)
 {
     public const string MediaType = "text/event-stream";
@@ -63,7 +64,7 @@ internal sealed class ChangeStreamEndpoints(
             // Read missed changes before the response starts, so that a database outage can still return 503.
             var isResumed = since > 0 && await lease.TryReplayChangesAsync(DateTimeOffset.FromUnixTimeMilliseconds(since), linkedCts.Token);
             ConfigureStreamingResponse(context);
-            var writer = new ChangeStreamWriter(context, tokenValidator, authorization, environmentAuthorizer, time);
+            var writer = new ChangeStreamWriter(context, tokenValidator, authorization, environmentAuthorizer, access, time);
             await writer.WriteEventsAsync(lease.Pending, caller.TokenExpiresAt, isReset: !isResumed, linkedCts.Token);
         }
         catch (OperationCanceledException) when (context.Response.HasStarted)

@@ -1,7 +1,9 @@
 using System.Buffers;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Changes;
+using Cavra.Actors.Identity;
 using Microsoft.AspNetCore.Authorization;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
@@ -12,7 +14,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 /// </summary>
 internal sealed class ChangeStreamWriter(
     HttpContext context, TokenValidator tokenValidator, IAuthorizationService authorization, EnvironmentAuthorizer environmentAuthorizer,
-    TimeProvider time)
+    RunAuthorizer access, TimeProvider time)
 {
     // Proxies close connections that are idle for a minute. The caller's token and roles are also revalidated at this interval.
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(15);
@@ -61,8 +63,21 @@ internal sealed class ChangeStreamWriter(
         }
     }
 
-    private Task SendChangesAsync(ImmutableArray<Change> changes, bool isReset, CancellationToken cancellationToken)
+    // Only a run's ID is checked. Without an ID, a client reloads the list, which is filtered.
+    private async ValueTask<ImmutableArray<Change>> HideOtherTeamsAsync(ImmutableArray<Change> changes, CancellationToken cancellationToken)
     {
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        if (!access.IsLimited(actor)) return changes;
+        var visible = await access.FilterAsync(actor, changes, GetRun, cancellationToken);
+        return [.. visible.Select(change => GetRun(change) is null ? change with { Id = null } : change)];
+
+        static SessionId? GetRun(Change change) =>
+            change.Type == ChangeTypes.Session && long.TryParse(change.Id, CultureInfo.InvariantCulture, out var id) ? new SessionId(id) : null;
+    }
+
+    private async Task SendChangesAsync(ImmutableArray<Change> changes, bool isReset, CancellationToken cancellationToken)
+    {
+        changes = await HideOtherTeamsAsync(changes, cancellationToken);
         // Changes carry no environment, so an environment-limited account receives only the IDs that its list endpoints also show.
         var isLimited = environmentAuthorizer.IsLimited(AuthenticatedCaller.FromContext(context).Actor);
         _buffer.ResetWrittenCount();
@@ -86,7 +101,7 @@ internal sealed class ChangeStreamWriter(
         }
 
         _buffer.Write("\n\n"u8);
-        return WriteAndFlushAsync(_buffer.WrittenMemory, cancellationToken);
+        await WriteAndFlushAsync(_buffer.WrittenMemory, cancellationToken);
     }
 
     private async Task WriteAndFlushAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Investigations;
+using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
@@ -78,6 +79,12 @@ internal sealed class CommentEndpoints(
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync() || await target.ResolveId(context, false) is not { } id)
             return;
+        if (context.Features.Get<InvestigationGuest>() is not null)
+        {
+            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new Page<RunComment>([], null));
+            return;
+        }
+
         await PaginationHelper.WritePageAsync(context,
             () => comments.ListCommentsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, id, limit, cursor, context.RequestAborted));
     }

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
@@ -24,6 +25,7 @@ internal sealed class CredentialEndpoints(
     IRegistryDirectory<ImmutableArray<Credential>> directory,
     ICredentialLedger ledger,
     EnvironmentAuthorizer environmentAuthorizer,
+    RunAuthorizer runs,
     TimeProvider time
 )
 {
@@ -120,7 +122,9 @@ internal sealed class CredentialEndpoints(
         {
             var page = await ledger.ListLeasesAsync(
                 AuthenticatedCaller.FromContext(context).Actor.Tenant, filter, limit, cursor, context.RequestAborted);
-            return page with { Items = await environmentAuthorizer.FilterByReadableSessionAsync(context, page.Items, lease => lease.SessionId) };
+            var visible = await runs.FilterAsync(
+                AuthenticatedCaller.FromContext(context).Actor, page.Items, lease => lease.SessionId, context.RequestAborted);
+            return page with { Items = await environmentAuthorizer.FilterByReadableSessionAsync(context, visible, lease => lease.SessionId) };
         });
     }
 

@@ -2,11 +2,13 @@ using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
@@ -28,7 +30,7 @@ internal sealed record CredentialReference(string Kind, string Name);
 internal sealed class CredentialUsageEndpoints(
     IRegistryDirectory<ImmutableArray<Credential>> credentials, IRegistryDirectory<InventoryHost> hosts, ISourceDirectory sources,
     IRegistryDirectory<KubernetesCluster> clusters, IRegistryDirectory<InventoryDatabase> databases, IGrainFactory grains,
-    EnvironmentAuthorizer scope)
+    EnvironmentAuthorizer scope, AccessMapProvider access)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/api/v1/credentials/{id}/usage", ListUsesAsync, new RouteDoc("List the resources that refer to a credential")
@@ -51,21 +53,25 @@ internal sealed class CredentialUsageEndpoints(
         }
 
         var runbooks = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).ListRunbooksAsync();
+        var map = await access.GetMapAsync(actor.Tenant);
         CredentialReference[] uses =
         [
-            .. ListTargets(HostFieldDefinitions.Kind, hosts, actor, id),
-            .. ListTargets(KubeClusterFieldDefinitions.Kind, clusters, actor, id),
-            .. ListTargets(DatabaseFieldDefinitions.Kind, databases, actor, id),
+            .. ListTargets(HostFieldDefinitions.Kind, hosts, map, actor, id),
+            .. ListTargets(KubeClusterFieldDefinitions.Kind, clusters, map, actor, id),
+            .. ListTargets(DatabaseFieldDefinitions.Kind, databases, map, actor, id),
             .. sources.GetItems(actor.Tenant).Values.Where(s => s.Credential == id || s.KeyCredential == id)
                 .Select(s => new CredentialReference("repository", s.Name)),
-            .. runbooks.Where(r => r.CredentialIds?.Contains(id) == true).Select(r => new CredentialReference("runbook", r.RunbookId)),
+            .. runbooks.Where(r => r.CredentialIds?.Contains(id) == true && map.CanRead(actor, r))
+                .Select(r => new CredentialReference("runbook", r.RunbookId)),
         ];
         await PaginationHelper.WritePageAsync(
             context, () => Task.FromResult(PaginationHelper.CreatePage(uses, use => $"{use.Kind} {use.Name}", limit, cursor)));
     }
 
-    private IEnumerable<CredentialReference> ListTargets<T>(TargetKind<T> kind, IRegistryDirectory<T> directory, Actor actor, string id)
+    private IEnumerable<CredentialReference> ListTargets<T>(
+        TargetKind<T> kind, IRegistryDirectory<T> directory, AccessMap map, Actor actor, string id)
         where T : class, IInventoryTarget, IRegistryItem<T> => directory.GetItems(actor.Tenant).Values
         .Where(target => kind.ListCredentialIds(target).Contains(id, StringComparer.Ordinal) && scope.CanRead(actor, target.Environment))
+        .Where(target => map.CanRead(actor, target))
         .Select(target => new CredentialReference(kind.Noun, target.Name));
 }

@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Registries;
@@ -22,7 +23,8 @@ internal sealed record DatabaseGrants(string Sql);
 
 /// <summary>The endpoints for the databases in the inventory (docs/guides/databases.md).</summary>
 internal sealed class DatabaseEndpoints(
-    IRegistryDirectory<InventoryDatabase> directory, DatabaseEditor editor, EnvironmentAuthorizer scope, CreateSessionHandler sessions)
+    IRegistryDirectory<InventoryDatabase> directory, DatabaseEditor editor, EnvironmentAuthorizer scope, CreateSessionHandler sessions,
+    AccessMapProvider access)
 {
     private static readonly TargetRouteOptions<InventoryDatabase> Routes = new("/api/v1/databases", "database", "DatabaseRequest")
     {
@@ -35,7 +37,7 @@ internal sealed class DatabaseEndpoints(
         DeleteRemark = "Only the inventory entry is deleted, not its data or credentials",
     };
 
-    private readonly TargetEndpoints<InventoryDatabase> _targets = new(Routes, editor, directory, scope);
+    private readonly TargetEndpoints<InventoryDatabase> _targets = new(Routes, editor, directory, scope, access);
 
     public void Map(IEndpointRouteBuilder routes)
     {

@@ -7,6 +7,7 @@ using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
@@ -83,7 +84,8 @@ internal sealed class CreateSessionHandler(
             return view;
         }
 
-        if (!writeRefusal) return null;
+        // A stored response for the same key must not reach a caller from another team.
+        if (!writeRefusal && result.Refusal?.Code != ApiError.AccessDenied) return null;
         var refusal = result.Refusal
             ?? throw new InvalidOperationException($"the idempotency key of run {result.ExistingSessionId} has no stored response");
         // Audit only planning refusals. The session grain has already audited any refusal that it issued.

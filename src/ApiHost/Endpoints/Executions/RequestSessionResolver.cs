@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
@@ -15,8 +16,6 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// </summary>
 internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReader reader, SessionSnapshotReader snapshots)
 {
-    private const string NotFoundMessage = "The run was not found.";
-
     /// <summary>Returns the session ID in the request path. If the ID is invalid, writes a 404 response and returns null.</summary>
     public static async ValueTask<SessionId?> ParseIdOrWriteNotFoundAsync(HttpContext context)
     {
@@ -99,6 +98,6 @@ internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReade
                 .FindArchiveAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, new(id), context.RequestAborted) is { } archive)
             await ArchivedSessionResponseWriter.WriteGoneResponseAsync(context, archive, "The events");
         else
-            await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, NotFoundMessage);
+            await ProblemResponseWriter.WriteAsync(context, RunPermissions.NotFound);
     }
 }

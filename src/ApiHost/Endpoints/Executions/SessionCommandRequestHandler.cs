@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Schema;
@@ -18,7 +19,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 internal sealed class SessionCommandRequestHandler(
     IGrainFactory grains, RequestSessionResolver sessionResolver, IdempotentRequestExecutor idempotentRequests,
     ServiceAccountAuthorizer accountLimits, VoteAuthorizer voteAuthorizer, DeniedRequestAuditor audit, SessionSnapshotReader snapshots,
-    IClusterFormat format)
+    IClusterFormat format, RunAuthorizer access)
 {
     private const int MaxReasonLength = 2000;
     private const int MaxNameLength = 200;
@@ -170,7 +171,10 @@ internal sealed class SessionCommandRequestHandler(
         {
             var holder = await grains.GetGrain<IExecutionSession>(offer.HeldBySession.Value).GetViewAsync();
             if (holder is null) return takeover;
-            if (accountLimits.CheckScope(takeover.Actor, holder.RunbookId, holder.Environment) is not { } outside) continue;
+            var permissions = await access.LoadAsync(holder.TenantId, [holder.SessionId], context.RequestAborted);
+            var outside = permissions.CheckControl(takeover.Actor, holder.SessionId)
+                ?? accountLimits.CheckScope(takeover.Actor, holder.RunbookId, holder.Environment);
+            if (outside is null) continue;
             await ProblemResponseWriter.WriteAsync(context, outside);
             return null;
         }

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
@@ -18,7 +19,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// </summary>
 internal sealed class SessionQueryHandler(
     IGrainFactory grains, ISessionReader reader, RequestSessionResolver sessionResolver, IRetentionStore retention,
-    ServiceAccountAuthorizer accountLimits, SessionLeaseGapReader leaseGaps,
+    ServiceAccountAuthorizer accountLimits, SessionLeaseGapReader leaseGaps, RunAuthorizer access,
     SessionSnapshotReader snapshots, TimeProvider time)
 {
     private const int MaxHistogramIntervals = 1000;
@@ -42,7 +43,7 @@ internal sealed class SessionQueryHandler(
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         await PaginationHelper.WritePageAsync(context, async () =>
         {
-            var page = await reader.ListSessionsAsync(actor.Tenant, filter, context.RequestAborted);
+            var page = await reader.ListSessionsAsync(actor.Tenant, await RestrictAsync(context, filter), context.RequestAborted);
             return page with
             {
                 Items =
@@ -59,6 +60,7 @@ internal sealed class SessionQueryHandler(
         var query = new QueryParameterReader(context);
         var filter = ReadFilter(query);
         if (!await query.ValidateOrWriteProblemAsync()) return;
+        filter = await RestrictAsync(context, filter);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK,
             await reader.CountByStateAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, filter, context.RequestAborted));
     }
@@ -74,7 +76,7 @@ internal sealed class SessionQueryHandler(
         else if ((until - since) / interval > MaxHistogramIntervals) query.Fail<string>("interval",
             $"must divide the time range into at most {MaxHistogramIntervals} intervals");
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        filter = filter with { Since = since, Until = until };
+        filter = await RestrictAsync(context, filter with { Since = since, Until = until });
         var histogram = await reader.GetHistogramAsync(
             AuthenticatedCaller.FromContext(context).Actor.Tenant, filter, interval, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, histogram);
@@ -159,6 +161,9 @@ internal sealed class SessionQueryHandler(
             || await snapshots.ListStepHostsAsync(position, step.StepNumber, new() { Host = host }, cancellationToken) is { Total: > 0 };
         return isKnown ? null : $"Step {step.StepNumber} does not run on {host}.";
     }
+
+    private ValueTask<SessionFilter> RestrictAsync(HttpContext context, SessionFilter filter) =>
+        access.RestrictAsync(AuthenticatedCaller.FromContext(context).Actor, filter, context.RequestAborted);
 
     private static SessionFilter ReadFilter(QueryParameterReader query) => new()
     {

@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Hooks;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
@@ -22,6 +23,7 @@ internal sealed class HookEndpoints(
     HookDeliveryHandler deliveryHandler,
     HookTestHandler testHandler,
     EnvironmentAuthorizer environmentAuthorizer,
+    TriggerAuthorizer triggers,
     IGrainFactory grains
 )
 {
@@ -93,7 +95,8 @@ internal sealed class HookEndpoints(
         var readable = new List<Hook>();
         foreach (var stored in hooks.GetItems(tenant).Values)
         {
-            if (await environmentAuthorizer.CanReadAsync(AuthenticatedCaller.FromContext(context).Actor, stored.Hook))
+            if (await environmentAuthorizer.CanReadAsync(AuthenticatedCaller.FromContext(context).Actor, stored.Hook)
+                && await triggers.CanViewAsync(AuthenticatedCaller.FromContext(context).Actor, Trigger.FromHook(stored.Hook)))
                 readable.Add(AddWaitingAlertCount(stored.Hook, waitingCounts));
         }
 
@@ -155,7 +158,11 @@ internal sealed class HookEndpoints(
         var (hook, secret, version) = HookBodyReader.Read(NamedResourceHelper.GetResourceName(context), body);
         if (!body.HasErrors)
             await HookRuleProfileValidator.ValidateRulesAsync(grains, AuthenticatedCaller.GetActorWithIpAddress(context), hook, body);
-        if (await body.ValidateOrWriteProblemAsync(context))
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        if (await triggers.CheckControlAsync(actor, Trigger.FromHook(hook with { Tenant = actor.Tenant, Owner = actor.Person })) is { } refusal)
+            await ProblemResponseWriter.WriteAsync(context, refusal);
+        else
             await WriteSavedHookAsync(context, await editor.PutHookAsync(hook, secret, NamedResourceHelper.GetAuthor(context, version)));
     }
 

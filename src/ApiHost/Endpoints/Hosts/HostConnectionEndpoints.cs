@@ -7,6 +7,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
@@ -26,7 +27,7 @@ internal sealed record HostResult(string Host, HostStep Step);
 /// <summary>The endpoints that fetch a host's keys, test the connection to it, and report its latest result.</summary>
 internal sealed class HostConnectionEndpoints(
     IRegistryDirectory<InventoryHost> directory, IHostScanService scanner, CreateSessionHandler sessions, IHostHistoryReader history,
-    EnvironmentAuthorizer scope, IAuditLog audit, TimeProvider time)
+    EnvironmentAuthorizer scope, RunAuthorizer runs, IAuditLog audit, TimeProvider time)
 {
     private const int MaxHosts = 100;
 
@@ -94,7 +95,8 @@ internal sealed class HostConnectionEndpoints(
         var hosts = query.GetValues("host", MaxHosts);
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        var steps = await history.GetLatestStepsAsync(actor.Tenant, hosts, context.RequestAborted);
+        var latest = await history.GetLatestStepsAsync(actor.Tenant, hosts, context.RequestAborted);
+        var steps = await runs.FilterAsync(actor, latest.ToImmutableArray(), s => s.Step.SessionId, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new Page<HostResult>(
             [.. steps.Where(s => scope.CanRead(actor, s.Step.Environment)).Select(s => new HostResult(s.Host, s.Step))], null));
     }

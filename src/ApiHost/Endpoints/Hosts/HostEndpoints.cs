@@ -1,9 +1,11 @@
+using Cavra.Actors.Access;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Targets;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Queries;
@@ -16,7 +18,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
 /// <summary>The endpoints for the host inventory (docs/guides/hosts.md).</summary>
 internal sealed class HostEndpoints(
-    IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistoryReader history, EnvironmentAuthorizer scope)
+    IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistoryReader history, EnvironmentAuthorizer scope,
+    AccessMapProvider access, RunAuthorizer runs)
 {
     private static readonly TargetRouteOptions<InventoryHost> Routes = new("/api/v1/hosts", "host", "HostRequest")
     {
@@ -34,7 +37,7 @@ internal sealed class HostEndpoints(
         DeleteErrorCodes = [ApiError.HostInUse, ApiError.VersionConflict],
     };
 
-    private readonly TargetEndpoints<InventoryHost> _targets = new(Routes, editor, directory, scope);
+    private readonly TargetEndpoints<InventoryHost> _targets = new(Routes, editor, directory, scope, access);
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -69,8 +72,11 @@ internal sealed class HostEndpoints(
         if (selector is null) query.Fail<string>("selector", "is required");
         if (environment is null) query.Fail<string>("environment", "is required: " + WireNames<TargetEnvironment>.All);
         if (!await query.ValidateOrWriteProblemAsync() || await scope.RejectIfOutOfScopeAsync(context, environment!.Value)) return;
-        var selection = HostSelector.SelectHosts(
-            selector!, directory.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant), environment.Value);
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var map = await access.GetMapAsync(actor.Tenant);
+        var selection = HostSelector.SelectHosts(selector!, directory.GetItems(actor.Tenant), environment.Value);
+        if (selection.Hosts.FirstOrDefault(host => !map.CanRead(actor, host)) is { } hidden)
+            selection = new([], map.Check(actor, AccessPermission.RunCommands, AccessScope.ForTarget(AccessTarget.HostKind, hidden.Name))?.Detail);
         await ApiResponseWriter.WriteJsonAsync(
             context, StatusCodes.Status200OK, new HostSelectionAnswer([.. selection.Hosts.Select(h => h.Name)], selection.Problem));
     }
@@ -92,7 +98,8 @@ internal sealed class HostEndpoints(
         {
             var page = await history.ListStepsAsync(
                 actor.Tenant, NamedResourceHelper.GetResourceName(context), onlyFailed, limit, cursor, context.RequestAborted);
-            return page with { Items = [.. page.Items.Select(s => scope.CanRead(actor, s.Environment) ? s : OutOfScopeRedactor.RedactHostStep(s))] };
+            var visible = await runs.FilterAsync(actor, page.Items, step => step.SessionId, context.RequestAborted);
+            return page with { Items = [.. visible.Select(s => scope.CanRead(actor, s.Environment) ? s : OutOfScopeRedactor.RedactHostStep(s))] };
         });
     }
 
@@ -118,7 +125,7 @@ internal sealed class HostEndpoints(
             Changed = [.. plan.Changed.Select(c => new HostFieldsAnswer(c.Host.Name, c.Fields))],
             Missing = [.. plan.Missing.Select(h => h.Name)],
             Unchanged = plan.UnchangedCount,
-            Warnings = file.Warnings,
+            Warnings = [.. file.Warnings, .. plan.AccessWarnings],
         });
     }
 }

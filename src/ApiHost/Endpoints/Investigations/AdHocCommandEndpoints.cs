@@ -202,7 +202,7 @@ internal sealed partial class AdHocCommandEndpoints(
                 (null, _) => EditResult<AdHocCommand>.ForInvalidField("block", "is allowed only in an investigation"),
                 (_, null) => new(command),
                 var (stored, blockId) => await notebooks.AttachBlockAsync(
-                    actor.Tenant, stored, blockId, command, request.IdempotencyKeyValue, isPreview, context.RequestAborted),
+                    actor, stored, blockId, command, request.IdempotencyKeyValue, isPreview, context.RequestAborted),
             };
             if (prepared.Refusal is { } refusal)
             {

@@ -4,7 +4,9 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
@@ -28,6 +30,8 @@ internal sealed class InvestigationEndpoints(
     ISessionCommentStore comments,
     EvidenceReportEndpoints evidence,
     ServiceAccountAuthorizer accounts,
+    RunAuthorizer access,
+    EvidenceReportBuilder reports,
     RedactionRules redaction,
     TimeProvider time
 )
@@ -114,7 +118,10 @@ internal sealed class InvestigationEndpoints(
         {
             var page = await investigations.ListInvestigationsAsync(
                 actor.Tenant, ticketId, state is null ? null : state == "open", includesImplicit, limit, cursor, context.RequestAborted);
-            return page with { Items = [.. page.Items.Where(i => accounts.CanViewEnvironment(actor, InvestigationService.GetEnvironment(i)))] };
+            var foreign = await access.FindForeignAsync(actor, page.Items, context.RequestAborted);
+            var visible = page.Items.Where(i => !foreign.ContainsKey(i.InvestigationId) || i.People.Contains(actor.Subject))
+                .Select(i => foreign.ContainsKey(i.InvestigationId) ? i.WithoutNotes() : i);
+            return page with { Items = [.. visible.Where(i => accounts.CanViewEnvironment(actor, InvestigationService.GetEnvironment(i)))] };
         });
     }
 
@@ -164,6 +171,12 @@ internal sealed class InvestigationEndpoints(
             AuthenticatedCaller.FromContext(context).Actor.Tenant, investigation.InvestigationId, RunComment.MaxPerSession, null,
             context.RequestAborted);
         var filter = new SessionFilter { ParentId = investigation.InvestigationId, Since = investigation.OpenedAt, Until = now };
+        if (await reports.RefuseIfRunsHiddenAsync(AuthenticatedCaller.FromContext(context).Actor, filter, context.RequestAborted) is { } refusal)
+        {
+            await ProblemResponseWriter.WriteAsync(context, refusal);
+            return;
+        }
+
         await evidence.WriteArchiveResponseAsync(
             context, filter, now, $"evidence-{investigation.InvestigationId}.zip",
             manifest => manifest with { Investigation = investigation, Comments = commentPage.Items });

@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Investigations;
@@ -12,6 +13,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 /// </summary>
 internal sealed class InvestigationRouteResolver(IInvestigationStore investigations, InvestigationService service)
 {
+    public static readonly Refusal NotFound = Refusal.Create(ApiError.NotFound, "The investigation was not found.");
+
     /// <summary>
     /// Returns the investigation. If it does not exist or the caller cannot access it, writes an error response and returns null.
     /// </summary>
@@ -22,10 +25,12 @@ internal sealed class InvestigationRouteResolver(IInvestigationStore investigati
             context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0;
         if (!isValidId || await investigations.FindByIdAsync(actor.Tenant, new(id), context.RequestAborted) is not { } stored)
         {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The investigation was not found.");
+            await ProblemResponseWriter.WriteAsync(context, NotFound);
             return null;
         }
 
+        if (context.Features.Get<InvestigationGuest>() is not null)
+            stored = stored with { Investigation = stored.Investigation.WithoutNotes(), Notebook = new() };
         var refusal = service.CheckScope(actor, stored.Investigation.EnvironmentProfile);
         if (refusal is null) return stored;
         await ProblemResponseWriter.WriteAsync(context, refusal);

@@ -59,7 +59,7 @@ internal sealed class NotebookEndpoints(InvestigationRouteResolver resolver, Not
     private async Task GetNotebookAsync(HttpContext context)
     {
         if (await resolver.FindOrWriteProblemAsync(context) is not { } stored) return;
-        var notebook = await service.GetNotebookAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, stored, context.RequestAborted);
+        var notebook = await service.GetNotebookAsync(AuthenticatedCaller.FromContext(context).Actor, stored, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, notebook);
     }
 

@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Kubernetes;
 using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Registries;
@@ -17,7 +18,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Kubernetes;
 
 /// <summary>The endpoints for Kubernetes clusters (docs/guides/kubernetes-clusters.md).</summary>
 internal sealed class KubeClusterEndpoints(
-    IRegistryDirectory<KubernetesCluster> directory, KubeClusterEditor editor, EnvironmentAuthorizer scope, CreateSessionHandler sessions)
+    IRegistryDirectory<KubernetesCluster> directory, KubeClusterEditor editor, EnvironmentAuthorizer scope, CreateSessionHandler sessions,
+    AccessMapProvider access)
 {
     private const string CheckCommand = "kubectl version\nkubectl auth whoami\nkubectl auth can-i --list";
     private const int MaxTicketIdLength = 200;
@@ -33,7 +35,7 @@ internal sealed class KubeClusterEndpoints(
             DeleteRemark = "Its credential is not deleted",
         };
 
-    private readonly TargetEndpoints<KubernetesCluster> _targets = new(Routes, editor, directory, scope);
+    private readonly TargetEndpoints<KubernetesCluster> _targets = new(Routes, editor, directory, scope, access);
 
     public void Map(IEndpointRouteBuilder routes)
     {

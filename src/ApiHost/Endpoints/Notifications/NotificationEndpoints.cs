@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Notifications;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
 /// <summary>The endpoints that list and resend outgoing notifications, including dead letters.</summary>
 internal sealed class NotificationEndpoints(
-    INotificationLog notificationLog, IdempotentRequestExecutor requests, IRunAudience audience, TimeProvider time)
+    INotificationLog notificationLog, IdempotentRequestExecutor requests, RunAudience audience, TimeProvider time)
 {
     public void Map(IEndpointRouteBuilder routes)
     {

@@ -5,10 +5,12 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
@@ -18,7 +20,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.People;
 /// The endpoints that list users and their roles (docs/guides/identity-providers.md). The list includes configured users and users who were
 /// active in the last 30 days.
 /// </summary>
-internal sealed class PeopleEndpoints(ISubjectDirectory directory, ApiSettings settings, RequestSessionResolver sessions, IApprovalReader approvals)
+internal sealed class PeopleEndpoints(
+    ISubjectDirectory directory, ApiSettings settings, RequestSessionResolver sessions, IApprovalReader approvals, RunAuthorizer access)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -56,8 +59,9 @@ internal sealed class PeopleEndpoints(ISubjectDirectory directory, ApiSettings s
         var approval = openApproval is null
             ? null
             : new OpenApprovalAdapter(openApproval, view.RequestedBy, FindRequesterOwner(context, view.RequestedBy), suppliers);
+        var permissions = await access.LoadAsync(view.TenantId, [view.SessionId], context.RequestAborted);
         var people = GetHumanSubjects(context).OrderBy(p => p.Name, StringComparer.Ordinal).Take(RunPeople.MaxItems)
-            .Select(p => BuildSessionPermissions(p, view.TenantId, approval));
+            .Select(p => BuildSessionPermissions(p, view, permissions, approval));
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new RunPeople([.. people]));
     }
 
@@ -82,27 +86,33 @@ internal sealed class PeopleEndpoints(ISubjectDirectory directory, ApiSettings s
         };
     }
 
-    private static RunPerson BuildSessionPermissions(Subject subject, TenantId tenant, OpenApprovalAdapter? approval)
+    private static RunPerson BuildSessionPermissions(Subject subject, SessionView run, RunPermissions permissions, OpenApprovalAdapter? approval)
     {
-        var canControl = subject.Roles.Contains(Roles.Operator);
-        var obstacle = approval is null
-            ? null
-            : ApprovalEligibilityEvaluator.GetVoteError(
-                approval, new Actor { Subject = subject.Name, Tenant = tenant, Roles = subject.Roles, Owner = subject.Owner });
+        var actor = new Actor { Subject = subject.Name, Tenant = run.TenantId, Roles = subject.Roles, Owner = subject.Owner };
+        var controlNeed = actor.HasRole(Roles.Operator) ? DescribeMissingGroup(permissions.CheckControl(actor, run.SessionId)) : "the operator role";
+        var obstacle = approval is null ? null : ApprovalEligibilityEvaluator.GetVoteError(approval, actor);
         var need = obstacle is null ? null : DescribeApprovalObstacle(obstacle, approval!, subject.Name);
+        if (approval is not null) need ??= DescribeMissingGroup(permissions.CheckApproval(actor, run.SessionId));
         return new()
         {
             Name = subject.Name,
             NeedsToDecide = need,
-            MaySteer = canControl,
-            MayDecide = approval is null ? null : obstacle is null,
+            MaySteer = controlNeed is null,
+            MayDecide = approval is null ? null : need is null,
             Lacks =
             [
-                .. canControl ? [] : new[] { "to control the run: the operator role" },
-                .. obstacle is null ? [] : new[] { "to decide: " + need },
+                .. controlNeed is null ? [] : new[] { "to control the run: " + controlNeed },
+                .. need is null ? [] : new[] { "to decide: " + need },
             ],
         };
     }
+
+    private static string? DescribeMissingGroup(Refusal? refusal) => refusal switch
+    {
+        null => null,
+        { Cause.Names: [_, ..] groups } => "membership in " + string.Join(" or ", groups),
+        _ => "an access entry",
+    };
 
     private static string DescribeApprovalObstacle(string obstacle, OpenApprovalAdapter approval, string person) => obstacle switch
     {

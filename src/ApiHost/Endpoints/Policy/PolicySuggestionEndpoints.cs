@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Operations;
@@ -18,6 +19,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 /// <summary>Handles <c>POST /api/v1/policy/suggest</c>, which returns the policy entries that commands need. Nothing is saved.</summary>
 internal sealed class PolicySuggestionEndpoints(
     IGrainFactory grains, PolicyDataProvider policy, IClusterFormat format, IInvestigationStore investigations, NotebookService notebooks,
+    RunAuthorizer access,
     RedactionRules redaction)
 {
     private const int MaxBlocks = 200;
@@ -60,12 +62,13 @@ internal sealed class PolicySuggestionEndpoints(
     private async Task<PlanReply> PlanCommandAsync(PolicySuggestionRequest request, CancellationToken cancellationToken)
     {
         if (request.InvestigationId is not { } id) return await PlanAdHocAsync(request.Plan, request.Command);
-        var tenant = request.Plan.Actor.Tenant;
-        if (await investigations.FindByIdAsync(tenant, new(id), cancellationToken) is not { } stored)
+        var actor = request.Plan.Actor;
+        if (await investigations.FindByIdAsync(actor.Tenant, new(id), cancellationToken) is not { } stored
+            || await access.RefuseIfForeignAsync(actor, stored.Investigation, cancellationToken) is not null)
             return new() { Problems = [Refusal.Create(ApiError.NotFound, "The investigation was not found.")] };
         var command = request.Command.WithDefaultCluster(stored.Investigation.Cluster);
         var prepared = request.BlockId is { } block
-            ? await notebooks.AttachBlockAsync(tenant, stored, block, command, null, isPreview: true, cancellationToken)
+            ? await notebooks.AttachBlockAsync(actor, stored, block, command, null, isPreview: true, cancellationToken)
             : new(command);
         return prepared.Refusal is { } refusal
             ? new() { Problems = [refusal] }

@@ -35,7 +35,7 @@ internal sealed class PolicyTrialEndpoints(PolicyTrialRunner runner)
         var (text, since) = ReadTrialRequest(body);
         var trialPolicy = body.HasErrors ? null : PolicyTextValidator.ParseFromRequest(text, body, isTrial: true);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        var report = await runner.RunTrialAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, trialPolicy!, since, context.RequestAborted);
+        var report = await runner.RunTrialAsync(AuthenticatedCaller.FromContext(context).Actor, trialPolicy!, since, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, report);
     }
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Proposals;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
@@ -28,18 +29,17 @@ internal abstract class ProposalEndpointsBase<T>(IProposalStore<T> store, Propos
             QueryParameters = [new("state", "Filter by state", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<ProposalState>.All)),
                 .. QueryParameterDoc.PagingParameters],
         });
-        group.MapGet("/{id}", GetProposalAsync, new RouteDoc(getSummary) { ResponseType = typeof(T) });
+        group.MapTypedGet("/{id}", GetProposalAsync, new RouteDoc(getSummary));
     }
 
     /// <summary>Maps the accept or decline endpoint, depending on <paramref name="state"/>.</summary>
     /// <param name="codes">The error codes that are specific to this endpoint.</param>
     protected IEndpointConventionBuilder MapDecisionEndpoint(
         IEndpointRouteBuilder group, ProposalState state, string summary, params ApiError[] codes) =>
-        group.MapPost(state == ProposalState.Accepted
+        group.MapTypedPost(state == ProposalState.Accepted
             ? "/{id}/accept"
             : "/{id}/decline", context => AcceptOrDeclineProposalAsync(context, state), new RouteDoc(summary)
             {
-                ResponseType = typeof(T),
                 Body = new(DecisionSchemaName, static body => ReadNotes(body)),
                 BodyExample = DecisionExample,
                 ErrorCodes = [ApiError.ProposalDecided, .. codes],
@@ -48,6 +48,9 @@ internal abstract class ProposalEndpointsBase<T>(IProposalStore<T> store, Propos
     /// <summary>Returns the proposal in the form used in responses to propose, accept and decline requests.</summary>
     protected virtual T ToWriteResponse(T proposal) => proposal;
 
+    /// <summary>Returns those of the proposals that the caller may read.</summary>
+    protected virtual ValueTask<ImmutableArray<T>> FilterAsync(Actor actor, ImmutableArray<T> proposals) => new(proposals);
+
     private static string? ReadNotes(JsonBody body) => body.ReadMaskedString("notes", "A comment for the proposer", MaxReasonLength);
 
     private async Task ListProposalsAsync(HttpContext context)
@@ -55,33 +58,32 @@ internal abstract class ProposalEndpointsBase<T>(IProposalStore<T> store, Propos
         var query = new QueryParameterReader(context);
         var (state, limit, cursor) = (query.GetEnum<ProposalState>("state"), query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        await PaginationHelper.WritePageAsync(
-            context, () => store.ListAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, state, limit, cursor, context.RequestAborted));
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            var page = await store.ListAsync(actor.Tenant, state, limit, cursor, context.RequestAborted);
+            return page with { Items = await FilterAsync(actor, page.Items) };
+        });
     }
 
-    private async Task GetProposalAsync(HttpContext context)
+    private async Task<ApiResult<T>> GetProposalAsync(HttpContext context)
     {
-        var proposal = await FindOrWriteNotFoundAsync(context);
-        if (proposal is not null) await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, proposal);
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var stored = await store.FindAsync(actor.Tenant, NamedResourceHelper.GetResourceName(context), context.RequestAborted);
+        if (stored is not null && await FilterAsync(actor, [stored]) is [var proposal]) return proposal;
+        return Refusal.Create(ApiError.NotFound, "The proposal was not found.");
     }
 
-    private async Task AcceptOrDeclineProposalAsync(HttpContext context, ProposalState state)
+    private async Task<ApiResult<T>> AcceptOrDeclineProposalAsync(HttpContext context, ProposalState state)
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
-        if (body is null) return;
+        if (body is null) return ApiResult<T>.ProblemWritten;
         var notes = ReadNotes(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        var proposal = await FindOrWriteNotFoundAsync(context);
-        if (proposal is null) return;
+        if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<T>.ProblemWritten;
+        var found = await GetProposalAsync(context);
+        if (found.Body is not { } proposal) return found;
         var outcome = await service.DecideAsync(NamedResourceHelper.GetAuthor(context), proposal, state, notes, context.RequestAborted);
-        await NamedResourceHelper.WriteEditResultAsync(context, outcome, ToWriteResponse);
-    }
-
-    private async Task<T?> FindOrWriteNotFoundAsync(HttpContext context)
-    {
-        var id = context.Request.RouteValues["id"] as string ?? "";
-        var proposal = await store.FindAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, id, context.RequestAborted);
-        if (proposal is null) await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The proposal was not found.");
-        return proposal;
+        if (outcome.Refusal is { } refusal) return refusal;
+        return ToWriteResponse(outcome.Item!);
     }
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 
@@ -29,7 +30,8 @@ internal sealed record CatalogItem(RunbookSummary Runbook, RunbookActivity? Acti
 internal sealed record CatalogFacet(string Value, int Count);
 
 /// <summary>Handles <c>GET /api/v1/runbook-catalog</c>, the runbook list for browsing.</summary>
-internal sealed class RunbookCatalogEndpoints(IGrainFactory grains, IRunbookStatisticsReader statistics, EnvironmentAuthorizer scope)
+internal sealed class RunbookCatalogEndpoints(
+    IGrainFactory grains, IRunbookStatisticsReader statistics, EnvironmentAuthorizer scope, AccessMapProvider access, RunAuthorizer runs)
 {
     private const int MaxFacets = 200;
 
@@ -59,13 +61,16 @@ internal sealed class RunbookCatalogEndpoints(IGrainFactory grains, IRunbookStat
         var isSearch = !string.IsNullOrWhiteSpace(search.Text);
         var found = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value)
             .InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(search with { BestFirst = isSearch }));
+        var map = await access.GetMapAsync(actor.Tenant);
         var matches = found
+            .Where(r => map.CanRead(actor, r))
             .Where(r => (tag is null || r.Tags?.Contains(tag) == true) && (owner is null || r.Owner == owner)
                 && (folder is null || ListFolders(r).Contains(folder, StringComparer.Ordinal)))
             .OrderBy(r => isSearch ? "" : r.Title, StringComparer.OrdinalIgnoreCase).ToList();
         var page = matches.Skip(offset).Take(limit).ToList();
+        var visible = await runs.ListVisibleScopesAsync(actor, context.RequestAborted);
         var activity = await statistics.GetActivityAsync(
-            actor.Tenant, [.. page.Select(r => r.RunbookId)], scope.GetReadableEnvironments(actor), context.RequestAborted);
+            actor.Tenant, [.. page.Select(r => r.RunbookId)], scope.GetReadableEnvironments(actor), visible, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new CatalogPage(
             [.. page.Select(r => new CatalogItem(r, activity.GetValueOrDefault(r.RunbookId)))],
             matches.Count - offset > limit ? (offset + limit).ToString(CultureInfo.InvariantCulture) : null,

@@ -2,6 +2,8 @@ using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
@@ -14,8 +16,10 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>The endpoints that list, get, save and validate runbooks.</summary>
-internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory sources, IInputFileStore files)
+internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory sources, IInputFileStore files, AccessMapProvider access)
 {
+    public static readonly Refusal NotFound = Refusal.Create(ApiError.RunbookNotFound, "The runbook or version was not found.");
+
     private const int MaxIds = 200;
     private const int MaxFolders = 8;
     private const string MarkdownMediaType = "text/markdown";
@@ -76,7 +80,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                     SupportsIfMatch = true,
                 }
             )
-            .RequireAuthorization(AccessPolicies.Admin);
+            .RequireAuthorization(AccessPolicies.EditRunbooks);
         group.MapTypedPost(
             "/validate",
             ValidateRunbookAsync,
@@ -103,7 +107,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             if (order == "best")
             {
                 var bestMatchQuery = new RunbookQuery { Limit = limit, Text = text, Retired = retired, Ids = ids, BestFirst = true };
-                return new(await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(bestMatchQuery)), null);
+                return new(await SearchAsync(context, bestMatchQuery), null);
             }
 
             // Fetch one extra item to find out whether there is a next page.
@@ -115,9 +119,17 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                 Retired = retired,
                 Ids = ids
             };
-            return PaginationHelper.CreatePage(
-                await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(pageQuery)), r => r.RunbookId, limit, cursor);
+            return PaginationHelper.CreatePage(await SearchAsync(context, pageQuery), r => r.RunbookId, limit, cursor);
         });
+    }
+
+    private async Task<ImmutableArray<RunbookSummary>> SearchAsync(HttpContext context, RunbookQuery query)
+    {
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var map = await access.GetMapAsync(actor.Tenant);
+        var unfiltered = map.Rules.IsEmpty ? query : query with { Limit = int.MaxValue };
+        var found = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(unfiltered));
+        return [.. found.Where(runbook => map.CanRead(actor, runbook)).Take(query.Limit)];
     }
 
     private async Task<ApiResult<RunbookVersion>> GetRunbookAsync(HttpContext context)
@@ -126,7 +138,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         var version = (int?)query.GetInteger("version", null, 1, int.MaxValue);
         if (!await query.ValidateOrWriteProblemAsync()) return ApiResult<RunbookVersion>.ProblemWritten;
         var document = await GetCatalogGrain(context).GetRunbookAsync(GetRunbookId(context), version);
-        if (document is null) return Refusal.Create(ApiError.RunbookNotFound, "The runbook or version was not found.");
+        if (document is null) return NotFound;
 
         var retirement = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.GetRetirementAsync(document.RunbookId));
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
@@ -170,6 +182,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             NamingFile = file,
             ShouldReplace = shouldReplace && file is not null,
             IsCreateOnly = context.Request.Headers.IfNoneMatch == "*",
+            IsTeamEdit = !AuthenticatedCaller.FromContext(context).Actor.HasRole(Roles.Admin),
         };
         // During an upgrade, the catalog can be on a server that ignores the condition.
         if (command.IsCreateOnly && await GetCatalogGrain(context).GetRunbookAsync(command.RunbookId, null) is not null)

@@ -23,7 +23,7 @@ internal sealed class RunbookLifecycleEndpoints(IGrainFactory grains)
             {
                 ResponseType = typeof(RunbookLifeAnswer),
                 ErrorCodes = [ApiError.RunbookNotFound, ApiError.RunbookUsed],
-            }).RequireAuthorization(AccessPolicies.Admin);
+            }).RequireAuthorization(AccessPolicies.EditRunbooks);
 
         void MapStateChange(string pattern, RunbookLife targetState, string summary) =>
             group.MapPost(pattern, context => ChangeLifecycleWithReasonAsync(context, targetState), new RouteDoc(summary)
@@ -32,7 +32,7 @@ internal sealed class RunbookLifecycleEndpoints(IGrainFactory grains)
                 Body = new("RunbookLifeRequest", static body => ReadReason(body)),
                 BodyExample = """{"reason":"replaced by rb-disk-pressure-2"}""",
                 ErrorCodes = [ApiError.RunbookNotFound],
-            }).RequireAuthorization(AccessPolicies.Admin);
+            }).RequireAuthorization(AccessPolicies.EditRunbooks);
     }
 
     private async Task ChangeLifecycleWithReasonAsync(HttpContext context, RunbookLife targetState)

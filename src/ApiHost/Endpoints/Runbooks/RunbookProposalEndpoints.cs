@@ -1,9 +1,11 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Access;
 using Cavra.Actors.ApiHost.Endpoints.Proposals;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Runbooks;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Redaction;
@@ -15,7 +17,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>The endpoints for runbook proposals. Operators and AI agents propose runbooks, and admins accept or decline them.</summary>
-internal sealed class RunbookProposalEndpoints(IGrainFactory grains, IProposalStore<RunbookProposal> store, RunbookProposalService service)
+internal sealed class RunbookProposalEndpoints(
+    IGrainFactory grains, IProposalStore<RunbookProposal> store, RunbookProposalService service, AccessMapProvider access)
     : ProposalEndpointsBase<RunbookProposal>(store, service)
 {
     private const string ExampleBody = """
@@ -51,12 +54,27 @@ internal sealed class RunbookProposalEndpoints(IGrainFactory grains, IProposalSt
         MapDecisionEndpoint(group, ProposalState.Declined, "Decline a runbook proposal").RequireAuthorization(AccessPolicies.Admin);
     }
 
+    protected override async ValueTask<ImmutableArray<RunbookProposal>> FilterAsync(Actor actor, ImmutableArray<RunbookProposal> proposals)
+    {
+        var map = await access.GetMapAsync(actor.Tenant);
+        return proposals.RemoveAll(proposal => !map.CanReadDefinition(actor, AccessScope.ForRunbook(proposal.RunbookId)));
+    }
+
     private async Task ProposeRunbookAsync(HttpContext context)
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var proposal = ReadProposal(body);
-        if (!body.HasErrors) await ValidateProposedRunbookAsync(body, AuthenticatedCaller.FromContext(context).Actor.Tenant, proposal);
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var map = await access.GetMapAsync(actor.Tenant);
+        var scope = AccessScope.ForRunbook(proposal.RunbookId);
+        if (!map.CanReadDefinition(actor, scope))
+        {
+            await ProblemResponseWriter.WriteAsync(context, map.Check(actor, AccessPermission.View, scope)!);
+            return;
+        }
+
+        if (!body.HasErrors) await ValidateProposedRunbookAsync(body, actor.Tenant, proposal);
         if (await body.ValidateOrWriteProblemAsync(context))
             await NamedResourceHelper.WriteEditResultAsync(
                 context, await _service.ProposeRunbookAsync(NamedResourceHelper.GetAuthor(context), proposal));

@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Notifications;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
@@ -22,7 +23,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 /// </summary>
 internal sealed class ScheduleEndpoints(
     IGrainFactory grains, IScheduleReader reader, IdempotentRequestExecutor requests, IClusterFormat format, EnvironmentAuthorizer scope,
-    WallClock clock, INotificationChannelDirectory channels)
+    WallClock clock, INotificationChannelDirectory channels, TriggerAuthorizer triggers)
 {
     private const int UpcomingRunCount = 10;
     private const int MaxReasonLength = 1000;
@@ -99,7 +100,8 @@ internal sealed class ScheduleEndpoints(
         var visible = new List<Schedule>();
         foreach (var schedule in await reader.ListSchedulesAsync(tenant, context.RequestAborted))
         {
-            if (await scope.CanReadAsync(AuthenticatedCaller.FromContext(context).Actor, schedule.EnvironmentProfile, schedule.RunbookId))
+            if (await scope.CanReadAsync(AuthenticatedCaller.FromContext(context).Actor, schedule.EnvironmentProfile, schedule.RunbookId)
+                && await triggers.CanViewAsync(AuthenticatedCaller.FromContext(context).Actor, Trigger.FromSchedule(tenant, schedule)))
                 visible.Add(schedule);
         }
 
@@ -139,6 +141,7 @@ internal sealed class ScheduleEndpoints(
         var schedule = ReadPreviewRequest(body);
         schedule = await ScheduleProfileSelector.SelectAsync(grains, format, actor, schedule, ReadEnvironment(body, schedule));
         if (schedule.RunbookId.Length > 0 && await RejectIfOutOfScopeAsync(context, schedule)) return;
+        if (await RejectIfOtherTeamsAsync(context, schedule)) return;
         // Reuse the saved anchor if the interval is unchanged, so that the run times stay the same.
         var stored = await reader.FindByNameAsync(actor.Tenant, schedule.Name, context.RequestAborted);
         schedule = ScheduleRules.ApplyCronDaysDefault(schedule, stored) with
@@ -165,6 +168,15 @@ internal sealed class ScheduleEndpoints(
         return true;
     }
 
+    private async Task<bool> RejectIfOtherTeamsAsync(HttpContext context, Schedule requested)
+    {
+        if (requested.RunbookId.Length == 0) return false;
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var refusal = await triggers.CheckControlAsync(actor, Trigger.FromSchedule(actor.Tenant, requested with { Owner = actor.Person }));
+        if (refusal is not null) await ProblemResponseWriter.WriteAsync(context, refusal);
+        return refusal is not null;
+    }
+
     private static Schedule ReadPreviewRequest(JsonBody body) =>
         ScheduleRequestReader.Read(body.ReadName("name", "The schedule name, which is used to calculate the jitter (delay) before each run", Schedule.MaxNameLength)
             ?? "preview", body, isPreview: true);
@@ -184,6 +196,7 @@ internal sealed class ScheduleEndpoints(
         if (body is null) return;
         var (schedule, version) = ReadPutRequest(GetScheduleName(context), body);
         schedule = await ScheduleProfileSelector.SelectAsync(grains, format, actor, schedule, ReadEnvironment(body, schedule));
+        if (await RejectIfOtherTeamsAsync(context, schedule)) return;
         schedule = ScheduleRules.ApplyCronDaysDefault(schedule, await reader.FindByNameAsync(actor.Tenant, schedule.Name, context.RequestAborted));
         ScheduleRules.ValidateSchedule(actor.Tenant, schedule with { Anchor = clock.Time.GetUtcNow() }, clock.Time.GetUtcNow(), body.Fail);
         await SchedulePlanValidator.ValidatePlanAsync(grains, actor, schedule, body);

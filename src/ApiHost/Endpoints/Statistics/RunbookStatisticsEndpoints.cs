@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
@@ -12,7 +13,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 /// Handles <c>GET /api/v1/runbooks/{id}/statistics</c>, which summarizes a runbook's runs in a single response of limited size.
 /// </summary>
 internal sealed class RunbookStatisticsEndpoints(
-    IRunbookStatisticsReader statistics, IGrainFactory grains, EnvironmentAuthorizer scope, TimeProvider time)
+    IRunbookStatisticsReader statistics, IGrainFactory grains, EnvironmentAuthorizer scope, RunAuthorizer runs, TimeProvider time)
 {
     private const int DefaultDays = 30;
     private const int MaxDays = 366;
@@ -45,7 +46,8 @@ internal sealed class RunbookStatisticsEndpoints(
 
         var since = time.GetUtcNow() - TimeSpan.FromDays(days);
         var environments = scope.GetReadableEnvironments(AuthenticatedCaller.FromContext(context).Actor);
-        await ApiResponseWriter.WriteJsonAsync(
-            context, StatusCodes.Status200OK, await statistics.GetStatisticsAsync(tenant, runbookId, since, environments, context.RequestAborted));
+        var visible = await runs.ListVisibleScopesAsync(AuthenticatedCaller.FromContext(context).Actor, context.RequestAborted);
+        var numbers = await statistics.GetStatisticsAsync(tenant, runbookId, since, environments, visible, context.RequestAborted);
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, numbers);
     }
 }

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Targets;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Sessions;
@@ -13,7 +14,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Targets;
 
 /// <summary>The routes that list, get, replace and delete the targets of one kind. Any role can read them. Only admins can change them.</summary>
 internal sealed class TargetEndpoints<T>(
-    TargetRouteOptions<T> options, TargetEditor<T> editor, IRegistryDirectory<T> directory, EnvironmentAuthorizer scope)
+    TargetRouteOptions<T> options, TargetEditor<T> editor, IRegistryDirectory<T> directory, EnvironmentAuthorizer scope, AccessMapProvider access)
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
     public static QueryParameterDoc EnvironmentParameter =>
@@ -36,7 +37,7 @@ internal sealed class TargetEndpoints<T>(
         {
             Body = new(options.RequestName, body => TargetRequestReader.Read(editor.Kind, "", body)),
             BodyExample = options.BodyExample,
-            ErrorCodes = options.PutErrorCodes,
+            ErrorCodes = [.. options.PutErrorCodes, ApiError.SecondAdminRequired],
         }).RequireAuthorization(AccessPolicies.Admin);
         var deleteRemark = options.DeleteRemark is null ? "" : ". " + options.DeleteRemark;
         group.MapTypedDelete("/{id}", DeleteAsync, new RouteDoc($"Delete a {options.Noun}{deleteRemark}")
@@ -55,9 +56,11 @@ internal sealed class TargetEndpoints<T>(
         var cursor = query.Cursor;
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var map = await access.GetMapAsync(actor.Tenant);
         var readable = scope.GetReadableEnvironments(actor);
         var targets = directory.GetItems(actor.Tenant).Values
-            .Where(t => readable.Contains(t.Environment) && (environment is null || t.Environment == environment) && matches(t));
+            .Where(t => readable.Contains(t.Environment) && (environment is null || t.Environment == environment) && matches(t))
+            .Where(t => map.CanRead(actor, t));
         await PaginationHelper.WritePageAsync(
             context, () => Task.FromResult(PaginationHelper.CreatePage(targets, t => t.Name, limit, cursor, options.NameOrder)));
     }

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
@@ -20,7 +21,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 /// </summary>
 internal sealed class WorkerEndpoints(
     IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, ISessionReader sessions,
-    PolicyDataProvider policy, IWorkerKeyStore keys, IClusterFormat format)
+    PolicyDataProvider policy, IWorkerKeyStore keys, IClusterFormat format, RunAuthorizer runs)
 {
     private const int MaxReasonLength = 2000;
     private static readonly RequestBodyDoc ReasonBodyDoc = new("WorkerReason", static body => ReadReason(body));
@@ -196,13 +197,16 @@ internal sealed class WorkerEndpoints(
     /// <summary>Removes other tenants' run IDs from shared workers. The load still counts every run.</summary>
     private async Task<ImmutableArray<WorkerView>> HideOtherTenantsSessionsAsync(HttpContext context, ImmutableArray<WorkerView> workers)
     {
-        SessionId[] ids = [.. workers.Where(w => w.IsShared()).SelectMany(w => w.Sessions.Union(w.Assignments.Select(a => a.SessionId)))];
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var isLimited = runs.IsLimited(actor);
+        SessionId[] ids =
+            [.. workers.Where(w => isLimited || w.IsShared()).SelectMany(w => w.Sessions.Union(w.Assignments.Select(a => a.SessionId)))];
         if (ids.Length == 0) return workers;
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        var own = (await sessions.FilterByTenantAsync(tenant, ids, context.RequestAborted)).ToHashSet();
+        var inTenant = await sessions.FilterByTenantAsync(actor.Tenant, ids, context.RequestAborted);
+        var own = (await runs.FilterAsync(actor, inTenant.ToImmutableArray(), id => id, context.RequestAborted)).ToHashSet();
         return
         [
-            .. workers.Select(w => !w.IsShared() ? w : w with
+            .. workers.Select(w => !isLimited && !w.IsShared() ? w : w with
             {
                 Sessions = [.. w.Sessions.Where(own.Contains)],
                 Assignments = [.. w.Assignments.Where(a => own.Contains(a.SessionId))],

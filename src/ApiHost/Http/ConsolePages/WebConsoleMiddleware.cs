@@ -42,6 +42,7 @@ internal sealed class WebConsoleMiddleware(RequestDelegate next, ConsoleAssetSto
         "agents",
         "people",
         "policy",
+        "access",
         "break-glass",
         "settings",
         "operations",

@@ -1,7 +1,10 @@
+using Cavra.Actors.Access;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Authorization;
 
@@ -11,7 +14,8 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// Evaluates the requirements of <see cref="AccessPolicies"/> in a fixed order: AI agents must not be stopped, the caller must be a person
 /// where required, and the caller must have a required role. The first failure determines the response and the audit entry.
 /// </summary>
-internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts, IGrainFactory grains) : IAuthorizationHandler
+internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts, IGrainFactory grains, PolicyDataProvider policy)
+    : IAuthorizationHandler
 {
     private const int MaxListedGroups = 50;
 
@@ -53,11 +57,16 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
         foreach (var requirement in requirements.OfType<RoleRequirement>().Reverse())
         {
             if (requirement.Roles.Any(role => actor.HasRole(role)) || await IsAllowedByBreakGlassAsync(requirement, actor)) continue;
+            if (requirement.AllowsTeamEditors && IsTeamEditor(actor)) continue;
             return new(this, ApiError.Forbidden, $"This action requires one of these roles: {string.Join(", ", requirement.Roles)}.{ExplainMissingRole(actor)}");
         }
 
         return null;
     }
+
+    // An AI agent proposes runbooks instead.
+    private bool IsTeamEditor(Actor actor) => actor.Source != SessionSource.Agent
+        && policy.GetForTenant(actor.Tenant).AccessRules.Any(rule => rule.HasMember(actor) && rule.Entry.Can.Contains(AccessPermission.EditRunbooks));
 
     // A user without a role cannot even call `/api/v1/me`, so this is the only place where they can see which groups their token has.
     private static string ExplainMissingRole(Actor actor)

@@ -36,6 +36,9 @@ internal static class AccessPolicies
     /// <summary>Requires the admin role.</summary>
     public static AuthorizationPolicy Admin { get; } = RequireRoles(Roles.Admin);
 
+    /// <summary>Allows admins, and teams that may edit their runbooks.</summary>
+    public static AuthorizationPolicy EditRunbooks { get; } = RequireToken(new RoleRequirement([Roles.Admin]) { AllowsTeamEditors = true });
+
     /// <summary>Requires the auditor role.</summary>
     public static AuthorizationPolicy Auditor { get; } = RequireRoles(Roles.Auditor);
 

@@ -4,7 +4,11 @@ using Microsoft.AspNetCore.Authorization;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>Requires one of <paramref name="Roles"/>, or <paramref name="BreakGlassRole"/> while break-glass is active in the tenant.</summary>
-internal sealed record RoleRequirement(ImmutableArray<string> Roles, string? BreakGlassRole = null) : IAuthorizationRequirement;
+internal sealed record RoleRequirement(ImmutableArray<string> Roles, string? BreakGlassRole = null) : IAuthorizationRequirement
+{
+    /// <summary>Whether an access entry with <c>edit_runbooks</c> can replace the role. The endpoint must check that it covers the runbook.</summary>
+    public bool AllowsTeamEditors { get; init; }
+}
 
 /// <summary>Denies service accounts and AI agents, regardless of their roles.</summary>
 internal sealed record HumanCallerRequirement : IAuthorizationRequirement;

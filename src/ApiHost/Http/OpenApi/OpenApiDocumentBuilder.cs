@@ -76,6 +76,7 @@ internal static class OpenApiDocumentBuilder
         ("session_id", typeof(int)),
         ("runbook_id", typeof(string)),
         ("break_glass_id", typeof(string)),
+        ("proposal_id", typeof(string)),
         ("credentials", typeof(string)),
         ("environments", typeof(string)),
         ("decided_by", typeof(string)),

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
@@ -95,6 +96,7 @@ internal static class DocumentedRouteExtensions
     {
         var route = routes.MapMethods(pattern, [method], handler).WithMetadata(doc);
         route.Add(SessionEnvironmentGuard.ApplyToEndpoint);
+        route.Add(TeamAccessGuard.ApplyToEndpoint);
         return route;
     }
 }

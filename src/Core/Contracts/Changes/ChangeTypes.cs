@@ -27,6 +27,7 @@ public static class ChangeTypes
         ["feature_flag"] = "flag",
         ["break_glass"] = "break_glass",
         ["policy"] = "policy",
+        ["access"] = "policy",
         ["assurance"] = "assurance",
         ["source"] = "source",
     }.ToFrozenDictionary(StringComparer.Ordinal);

@@ -62,6 +62,9 @@ public sealed record Investigation
 
     /// <summary>A summary of the result.</summary>
     public string? Outcome { get; init; }
+
+    /// <summary>Returns the view for a participant from another team, who can run commands under the ticket but not read the notes.</summary>
+    public Investigation WithoutNotes() => this with { Reason = null, PageName = null, Page = null, Outcome = null, Cluster = null };
 }
 
 /// <summary>An investigation with its row version.</summary>

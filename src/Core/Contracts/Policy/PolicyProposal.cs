@@ -37,6 +37,10 @@ public sealed record PolicyProposal : Proposal
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonPropertyOrder(6)] public ImmutableArray<string>? Effects { get; init; }
 
+    /// <summary>Likely mistakes in the proposed access list, such as an entry that matches nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonPropertyOrder(6)] public ImmutableArray<string>? Warnings { get; init; }
+
     /// <summary>Whether this is the first preset of a new tenant, which one admin can choose alone; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     [JsonPropertyOrder(6)] public bool IsInitialChoice { get; init; }

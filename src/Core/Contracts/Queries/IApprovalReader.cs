@@ -20,4 +20,8 @@ public interface IApprovalReader
 /// <param name="State"><c>open</c>, <c>decided</c> or <c>all</c>.</param>
 /// <param name="Session">The session to filter by, or null for all sessions.</param>
 /// <param name="IncludeFindings">Whether to include the output of the preceding steps.</param>
-public sealed record ApprovalFilter(string State = "open", SessionId? Session = null, bool IncludeFindings = true);
+public sealed record ApprovalFilter(string State = "open", SessionId? Session = null, bool IncludeFindings = true)
+{
+    /// <summary>The IDs of the access scopes whose runs the caller may view, or null for all runs.</summary>
+    public IReadOnlyList<long>? VisibleScopes { get; init; }
+}

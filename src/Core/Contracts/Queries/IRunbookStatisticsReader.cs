@@ -8,11 +8,13 @@ public interface IRunbookStatisticsReader
 {
     /// <summary>Returns statistics for the sessions requested since the given time.</summary>
     Task<RunbookStatistics> GetStatisticsAsync(
-        TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken);
+        TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments,
+        IReadOnlyList<long>? visibleScopes, CancellationToken cancellationToken);
 
     /// <summary>Returns the recent runs of each runbook, by runbook ID. Runbooks that have never run are omitted.</summary>
     Task<IReadOnlyDictionary<string, RunbookActivity>> GetActivityAsync(
-        TenantId tenant, IReadOnlyList<string> runbookIds, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken);
+        TenantId tenant, IReadOnlyList<string> runbookIds, ImmutableArray<TargetEnvironment> environments,
+        IReadOnlyList<long>? visibleScopes, CancellationToken cancellationToken);
 }
 
 /// <summary>A summary of the last 20 runs of a runbook.</summary>

@@ -106,6 +106,9 @@ public sealed record SessionFilter
     /// <summary>Whether to include steps and approvals.</summary>
     public bool IncludeSteps { get; init; } = true;
 
+    /// <summary>The IDs of the access scopes whose runs the caller may view, or null for all runs.</summary>
+    public IReadOnlyList<long>? VisibleScopes { get; init; }
+
     public SessionState? State { get; init; }
     public string? TicketId { get; init; }
     public TargetEnvironment? Environment { get; init; }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Access;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -103,4 +104,7 @@ public sealed record PlanReply
 
     /// <summary>The runbook's settings that the plan does not follow. Unset if a silo of an earlier release built the plan.</summary>
     [Id(5)] public ImmutableArray<string> Warnings { get; init; }
+
+    /// <summary>The scope of the plan, if the access list withholds the plan from the requester.</summary>
+    [Id(20)] public AccessScope? DeniedScope { get; init; }
 }

@@ -28,6 +28,9 @@ public sealed record RunbookSummary(
 
     /// <summary>The credentials that the steps use. Not included in API responses.</summary>
     [Id(131), JsonIgnore] public ImmutableArray<string>? CredentialIds { get; init; }
+
+    /// <summary>The runbooks whose steps this one contains.</summary>
+    [Id(132), JsonIgnore] public ImmutableArray<string>? UsedRunbookIds { get; init; }
 }
 
 /// <summary>A stored runbook version, with its original text and its canonical JSON.</summary>
@@ -78,6 +81,9 @@ public sealed record PutRunbook(Actor Actor, string RunbookId, string Text, stri
 
     /// <summary>Whether the request fails if the runbook exists.</summary>
     [Id(10)] public bool IsCreateOnly { get; init; }
+
+    /// <summary>Whether the author lacks the admin role, and relies on an access entry.</summary>
+    [Id(11)] public bool IsTeamEdit { get; init; }
 
     public Refusal CreateExistsRefusal() =>
         Refusal.Create(ApiError.VersionConflict, $"The runbook {RunbookId} already exists. Choose another ID, or edit that runbook.");

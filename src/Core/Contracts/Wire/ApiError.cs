@@ -145,6 +145,8 @@ public sealed record ApiError
     public static readonly ApiError DatabaseInvalid = Declare("database_invalid", 422, "A step cannot use its database");
     public static readonly ApiError DatabasesFull = Declare("databases_full", 422, "Database limit reached");
     public static readonly ApiError DatabaseForbidden = Declare("database_forbidden", 403, "Not in a group that can query the database");
+    public static readonly ApiError AccessDenied = Declare("access_denied", 403, "The target or runbook belongs to another team");
+    public static readonly ApiError SecondAdminRequired = Declare("second_admin_required", 409, "The change is waiting for a second admin");
     public static readonly ApiError NoResult = Declare("no_result", 404, "The step has no stored SQL result");
     public static readonly ApiError WorkerPolicyDenied = Declare("worker_policy_denied", 422, "Denied by the policy of every eligible worker");
     public static readonly ApiError PolicyDenied = Declare("policy_denied", 422, "Denied by policy");

@@ -89,4 +89,10 @@ public static class CauseKinds
 
     /// <summary>The named requirements deny the request, and at least one of them is not a freeze.</summary>
     public const string Requirement = "requirement";
+
+    /// <summary>The access list does not allow the action. The names are the groups that may take it.</summary>
+    public const string RestrictedToGroups = "restricted_to_groups";
+
+    /// <summary>An inventory change would widen access. The names are the targets that were not saved.</summary>
+    public const string WidensAccess = "widens_access";
 }

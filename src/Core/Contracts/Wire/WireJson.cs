@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json.Serialization;
+using Cavra.Actors.Access;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
@@ -87,6 +88,8 @@ public static class WireJson
 [JsonSerializable(typeof(RunbookProposal))]
 [JsonSerializable(typeof(PolicyProposal))]
 [JsonSerializable(typeof(ImmutableArray<PolicyProposal>))]
+[JsonSerializable(typeof(TargetProposal))]
+[JsonSerializable(typeof(AccessTarget))]
 [JsonSerializable(typeof(LeaseNote))]
 [JsonSerializable(typeof(ImmutableArray<LeaseNote>))]
 [JsonSerializable(typeof(CredentialRun))]

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Access;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
@@ -12,7 +13,12 @@ public static class ProposalNotificationBuilder
 {
     public static OutboxRow BuildOpenedRow(TenantId tenant, Proposal proposal)
     {
-        var kind = proposal is RunbookProposal ? "runbook" : "policy";
+        var (kind, link) = proposal switch
+        {
+            RunbookProposal => ("runbook", "/agents"),
+            TargetProposal => ("access", "/access"),
+            _ => ("policy", "/policy"),
+        };
         var payload = new JsonObject
         {
             ["event"] = NotificationEventTypes.ProposalOpened,
@@ -22,7 +28,7 @@ public static class ProposalNotificationBuilder
             ["proposed_by"] = proposal.ProposedBy,
             ["next_command"] = $"cavra {kind} proposal show {proposal.ProposalId}",
             ["at"] = WireTimeFormatter.FormatTimestamp(proposal.ProposedAt),
-            ["link"] = proposal is RunbookProposal ? "/agents" : "/policy",
+            ["link"] = link,
         };
         if (proposal is RunbookProposal runbook) payload["runbook_id"] = runbook.RunbookId;
         const string Type = NotificationEventTypes.ProposalOpened;

@@ -50,6 +50,9 @@ public sealed record HostImportPlan
     /// <summary>The number of hosts in the file that do not change.</summary>
     public int UnchangedCount { get; init; }
 
+    /// <summary>The changes that need a second admin, because they widen access.</summary>
+    public ImmutableArray<string> AccessWarnings { get; init; } = [];
+
     /// <summary>The errors that prevent the import. If there are any, the other lists are empty.</summary>
     public ImmutableArray<string> Problems { get; init; } = [];
 }

@@ -30,6 +30,7 @@ public static class EffectivePolicyFormatter
             ("rules", new RawList(1, [.. PolicyYamlWriter.GetItems(own, "rules"), .. GetPresetRules(policy, shipped)])),
             ("requirements", Merge("requirements")),
             ("emergencies", Merge("emergencies")),
+            ("access", Merge("access")),
         ];
         return Header + PresetSwitcher.FormatPolicy(policy.Preset)
             + string.Concat(sections.Select(section => PolicyYamlWriter.FormatSection(section.Name, section.Value)));

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -204,6 +205,9 @@ public sealed class PolicyData
 
     internal ImmutableArray<EmergencyRule> Emergencies { get; init; } = [];
 
+    /// <summary>The access list, which releases before format level 9 cannot read.</summary>
+    public ImmutableArray<AccessRule> AccessRules { get; internal init; } = [];
+
     /// <summary>The IDs, or ID prefixes followed by <c>*</c>, of the runbooks that always use <c>prod-critical</c> in prod.</summary>
     public ImmutableArray<string> CriticalRunbooks { get; internal init; } = [];
 
@@ -243,7 +247,12 @@ public sealed class PolicyData
     /// Creates a policy that denies everything. It replaces an accepted policy that this release cannot read when no earlier version is
     /// available, so that nothing the accepted policy forbids becomes allowed.
     /// </summary>
-    public static PolicyData CreateDenyAll(string text, string problem) => new(ComputeRevision(text)) { Text = text, DenyAllReason = problem };
+    public static PolicyData CreateDenyAll(string text, string problem) => new(ComputeRevision(text))
+    {
+        Text = text,
+        DenyAllReason = problem,
+        AccessRules = text.Contains(AccessRuleReader.Section + ":", StringComparison.Ordinal) ? [AccessRule.CloseAll] : [],
+    };
 
     /// <summary>Parses a policy. Returns null if it has any errors or warnings.</summary>
     /// <param name="problems">The problems found, each with its line and column.</param>

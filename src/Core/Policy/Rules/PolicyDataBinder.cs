@@ -3,6 +3,7 @@ using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
 
@@ -30,6 +31,7 @@ internal static class PolicyDataBinder
             Rules = BindCommandRules(reader, problems),
             Requirements = RequirementReader.Read(reader, problems, unsatisfiable),
             Emergencies = EmergencyRuleReader.Read(reader, problems, unsatisfiable),
+            AccessRules = AccessRuleReader.Read(reader, problems),
             Warnings = unsatisfiable.ToSortedList(),
             CriticalRunbooks = reader.GetStringList("critical_runbooks"),
             ReadAutoApprovalProfiles = BindProfiles(reader, "reading_asks_nobody"),

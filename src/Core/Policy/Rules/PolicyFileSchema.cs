@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Reading;
@@ -131,6 +132,7 @@ internal static class PolicyFileSchema
         new FieldShape("rules", new ListShape("The command rules.", Rule, 0, 500), true),
         new FieldShape("requirements", new ListShape(
             "Approval requirements and restrictions based on the requester, target and time.", RequirementShape, 0, 100)),
+        AccessRuleReader.Field,
         new FieldShape("emergencies", new ListShape(
             "The emergency changes that an on-call engineer can make without a second approver. Default: none.", EmergencyShape, 0, 100)));
 

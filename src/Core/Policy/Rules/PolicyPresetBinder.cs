@@ -16,7 +16,7 @@ internal static class PolicyPresetBinder
 
     // Any other field counts as loosening, so that a field of a later release is never accepted by accident.
     private static readonly string[] TighteningFields =
-        ["version", "preset", "settings", "credential_files", "denied_hosts", "rules", "requirements", "blast_radius", "critical_runbooks"];
+        ["version", "preset", "settings", "credential_files", "denied_hosts", "rules", "requirements", "blast_radius", "critical_runbooks", "access"];
 
     /// <summary>Returns the complete policy. A file without a preset is returned unchanged.</summary>
     /// <param name="own">The entries of the file itself.</param>
@@ -55,6 +55,7 @@ internal static class PolicyPresetBinder
             Rules = [.. own.Rules, .. shipped.Rules.SelectMany(rule => AdaptRule(rule with { IsFromPreset = true }, settings))],
             Requirements = own.Requirements,
             Emergencies = own.Emergencies,
+            AccessRules = own.AccessRules,
             Warnings = own.Warnings,
             CriticalRunbooks = own.CriticalRunbooks,
             ReadAutoApprovalProfiles = own.ReadAutoApprovalProfiles,

@@ -37,14 +37,18 @@ public sealed record LabelSelectorTerm(string Key, bool IsNegated, ImmutableArra
         return terms.Length > 0 && terms.All(t => t is not null) ? [.. terms.OfType<LabelSelectorTerm>()] : null;
     }
 
-    public bool MatchesHost(InventoryHost host)
+    public bool MatchesHost(InventoryHost host) => MatchesTarget(host.Name, host.Labels);
+
+    /// <summary>Returns whether a target of any kind meets the condition.</summary>
+    public bool MatchesTarget(string name, ImmutableSortedDictionary<string, string> labels)
     {
-        var text = GetLabelText(host);
+        var text = GetLabelText(name, labels);
         return (text is not null && Values.Any(v => ContainsValue(text, v))) != IsNegated;
     }
 
     /// <summary>Returns the host's values for this term's label key.</summary>
-    public IEnumerable<string> GetLabelValues(InventoryHost host) => GetLabelText(host)?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+    public IEnumerable<string> GetLabelValues(InventoryHost host) =>
+        GetLabelText(host.Name, host.Labels)?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     /// <inheritdoc/>
     public override string ToString() => $"{Key}{(IsNegated ? "!=" : "=")}{string.Join('|', Values)}";
@@ -59,6 +63,9 @@ public sealed record LabelSelectorTerm(string Key, bool IsNegated, ImmutableArra
         bool Matches(string part) => isPrefix ? part.StartsWith(expected, StringComparison.Ordinal) : part == expected;
     }
 
-    private string? GetLabelText(InventoryHost host) => Key != NameKey ? host.Labels.GetValueOrDefault(Key)
-        : host.Labels.TryGetValue(AliasKey, out var aliases) ? $"{host.Name} {aliases}" : host.Name;
+    private string? GetLabelText(string name, ImmutableSortedDictionary<string, string> labels)
+    {
+        if (Key != NameKey) return labels.GetValueOrDefault(Key);
+        return labels.TryGetValue(AliasKey, out var aliases) ? $"{name} {aliases}" : name;
+    }
 }

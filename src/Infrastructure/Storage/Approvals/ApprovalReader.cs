@@ -3,6 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Storage.Teams;
 using Npgsql;
 
 namespace Cavra.Actors.Storage.Approvals;
@@ -15,16 +16,19 @@ internal sealed class ApprovalReader(DatabaseExecutor database) : IApprovalReade
         FROM approval_tasks a WHERE a.tenant_id = $1
         """;
 
-    private const string SelectPageSql = $"{SelectTasksSql} AND ($5::bigint IS NULL OR a.session_id = $5)";
+    private static readonly string SelectPageSql = $"""
+        {SelectTasksSql} AND ($5::bigint IS NULL OR a.session_id = $5)
+        AND {AccessScopeSql.BuildCondition("$6", "(SELECT r.scope_id FROM execution_sessions r WHERE r.session_id = a.session_id)")}
+        """;
 
     // Open tasks are sorted by earliest expiry. All other lists are sorted newest first.
-    private const string SelectOpenSql = $"""
+    private static readonly string SelectOpenSql = $"""
         {SelectPageSql} AND a.undecided AND ($2::timestamptz IS NULL OR (a.expires_at, a.approval_id) > ($2, $3::text))
         ORDER BY a.expires_at, a.approval_id LIMIT $4
         """;
 
-    private const string SelectNewestSql = $"""
-        {SelectPageSql} AND ($6 OR NOT a.undecided) AND ($2::timestamptz IS NULL OR (a.requested_at, a.approval_id) < ($2, $3::text))
+    private static readonly string SelectNewestSql = $"""
+        {SelectPageSql} AND ($7 OR NOT a.undecided) AND ($2::timestamptz IS NULL OR (a.requested_at, a.approval_id) < ($2, $3::text))
         ORDER BY a.requested_at DESC, a.approval_id DESC LIMIT $4
         """;
 
@@ -42,7 +46,7 @@ internal sealed class ApprovalReader(DatabaseExecutor database) : IApprovalReade
         List<object?> parameters =
         [
             tenant.Value, new NpgsqlParameter<DateTime?> { TypedValue = cursorTime }, key?[1], limit + 1,
-            new NpgsqlParameter<long?> { TypedValue = filter.Session?.Value },
+            new NpgsqlParameter<long?> { TypedValue = filter.Session?.Value }, AccessScopeSql.CreateParameter(filter.VisibleScopes),
         ];
         var isOpen = filter.State == "open";
         if (!isOpen) parameters.Add(filter.State == "all");

@@ -1,4 +1,6 @@
+using Cavra.Actors.Access;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Storage.Teams;
 using Cavra.Actors.Wire;
 using Npgsql;
 using NpgsqlTypes;
@@ -17,6 +19,7 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
     private readonly PlanStepRowSet _planSteps = new();
     private readonly List<(string Tenant, string Digest)> _newPlans = [];
     private readonly List<(string Tenant, string Digest, LargePlanStream Json)> _largePlans = [];
+    private readonly Dictionary<(string Tenant, string Id), AccessScope> _newScopes = [];
 
     /// <summary>Commits the group and returns the IDs of the sessions whose appends are now durable.</summary>
     internal async Task<HashSet<long>> SendBatchAsync(
@@ -30,6 +33,7 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
         AddKeyExpiryCommand(batch, _changes.IdempotencyKeys);
         AddKeyExpiryCommand(batch, _creates.IdempotencyKeys);
         if (_newPlans.Count > 0) AddPlanCommands(batch);
+        if (_newScopes.Count > 0) batch.BatchCommands.Add(AccessScopeSql.CreateInsertCommand([.. _newScopes.Select(s => (s.Key.Tenant, s.Value))]));
         // Send updates before inserts, so that a ticket released by one session can be claimed by a new session in the same transaction.
         if (!_changes.IsEmpty) batch.BatchCommands.Add(_changes.BuildCommand());
         if (!_creates.IsEmpty) batch.BatchCommands.Add(_creates.BuildCommand());
@@ -45,6 +49,7 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
             while (await reader.NextResultAsync(cancellationToken));
         }
         foreach (var plan in _newPlans) knownPlans.Add(plan);
+        foreach (var scope in _newScopes.Keys) knownPlans.Add(scope);
         // Release the rows of a large plan now, because the lane may stay idle.
         ClearPlans();
         return committedIds;
@@ -58,7 +63,10 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
         foreach (var item in pending)
         {
             (item.IsCreate ? _creates : _changes).AddCommit(item);
-            if (item.Commit.Plan is { } plan) AddPlanIfNew(item.Commit.Tenant.Value, item.Commit.Row.Static?.PlanDigest ?? plan.Digest, plan);
+            if (item.Commit.Plan is not { } plan) continue;
+            AddPlanIfNew(item.Commit.Tenant.Value, item.Commit.Row.Static?.PlanDigest ?? plan.Digest, plan);
+            var scopeKey = (item.Commit.Tenant.Value, $"scope {item.ScopeId}");
+            if (!knownPlans.Contains(scopeKey)) _newScopes[scopeKey] = AccessScope.ForPlan(plan);
         }
     }
 
@@ -78,6 +86,7 @@ internal sealed class CommitBatchSender(StoredPlanTracker knownPlans, StorageOpt
         _plans.Clear();
         _planSteps.Clear();
         _newPlans.Clear();
+        _newScopes.Clear();
     }
 
     private void AddPlanCommands(NpgsqlBatch batch)

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Cavra.Actors.Access;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 
@@ -12,6 +13,7 @@ internal sealed class PendingCommit
     internal PendingCommit(SessionCommit commit, long expiresAt)
     {
         Commit = commit;
+        ScopeId = commit.Plan is { } plan ? AccessScope.ForPlan(plan).ComputeId() : null;
         ExpiresAt = expiresAt;
         NewSeq = commit.ExpectedSeq + commit.Events.Length;
         HeadHash = commit.Events.IsEmpty ? null : ImmutableCollectionsMarshal.AsArray(commit.Events[^1].Hash);
@@ -19,6 +21,9 @@ internal sealed class PendingCommit
     }
 
     internal SessionCommit Commit { get; }
+
+    /// <summary>The access scope of a new run.</summary>
+    internal long? ScopeId { get; }
 
     internal long NewSeq { get; }
 

@@ -57,6 +57,7 @@ internal sealed class NewSessionRowSet : ChangedSessionRowSet
         AddTextColumn("source_name", p => GetStaticRow(p).Origin?.Name);
         AddTextColumn("source_reason", p => GetStaticRow(p).Origin?.Reason);
         AddBigintColumn("parent_id", p => GetStaticRow(p).ParentId?.Value);
+        AddBigintColumn("scope_id", p => p.ScopeId);
     }
 
     private static SessionStaticRow GetStaticRow(PendingCommit pending) => pending.Commit.Row.Static!;

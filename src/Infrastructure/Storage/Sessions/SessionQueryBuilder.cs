@@ -4,6 +4,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Storage.Schema;
+using Cavra.Actors.Storage.Teams;
 using Cavra.Actors.Wire;
 using Npgsql;
 
@@ -46,13 +47,13 @@ internal sealed class SessionQueryBuilder
     internal static bool UsesScanWindow(SessionFilter filter) =>
         // Few sessions are active or belong to one ticket or investigation, so those filters need no window.
         !IsActiveState(filter.State) && filter.TicketId is null && filter.ParentId is null
-            && (filter.Text is not null || GetIndexedTerms(filter).Count() > 1);
+            && (filter.Text is not null || filter.VisibleScopes is not null || GetIndexedTerms(filter).Count() > 1);
 
     /// <summary>Builds the query for a page, newest first. It reads one extra row to detect whether another page exists.</summary>
     internal static NpgsqlBatchCommand BuildPageCommand(string columns, TenantId tenant, SessionFilter filter, int scanWindow)
     {
         var query = new SessionQueryBuilder(tenant, filter, scanWindow);
-        return query.CompleteCommand(query.BuildFilteredSelect(columns, GetTextSearchTerms(filter), filter.Limit + 1));
+        return query.CompleteCommand(query.BuildFilteredSelect(columns, GetUnindexedTerms(filter), filter.Limit + 1));
     }
 
     /// <summary>Builds the query for the last session of a full scan window. It returns no row if the list ends within the window.</summary>
@@ -67,8 +68,8 @@ internal sealed class SessionQueryBuilder
     {
         var query = new SessionQueryBuilder(tenant, filter, scanWindow);
         var activeSql = query.BuildWhereClause(
-            [new("live"), .. ReplaceWorkerCondition(ActiveWorkerCondition, GetIndexedTerms(filter)), .. GetTextSearchTerms(filter)]);
-        var finishedSql = query.BuildFilteredSelect("state", [new("NOT live"), .. GetTextSearchTerms(filter)], maxFinished);
+            [new("live"), .. ReplaceWorkerCondition(ActiveWorkerCondition, GetIndexedTerms(filter)), .. GetUnindexedTerms(filter)]);
+        var finishedSql = query.BuildFilteredSelect("state", [new("NOT live"), .. GetUnindexedTerms(filter)], maxFinished);
         return query.CompleteCommand($"""
             SELECT state, count(*)::int, true FROM {Table} WHERE {activeSql} GROUP BY state
             UNION ALL SELECT state, count(*)::int, false FROM ({finishedSql}) newest GROUP BY state
@@ -85,9 +86,9 @@ internal sealed class SessionQueryBuilder
         const string Columns = "created_at, ended_state AS state";
         var query = new SessionQueryBuilder(tenant, filter, scanWindow);
         var activeSql = query.BuildWhereClause(
-            [new("live"), .. ReplaceWorkerCondition(ActiveWorkerCondition, GetIndexedTerms(filter)), .. GetTextSearchTerms(filter)]);
+            [new("live"), .. ReplaceWorkerCondition(ActiveWorkerCondition, GetIndexedTerms(filter)), .. GetUnindexedTerms(filter)]);
         var finishedSql = IsFiltered(filter)
-            ? query.BuildFilteredSelect(Columns, [new("NOT live"), .. GetTextSearchTerms(filter)], maxFinished)
+            ? query.BuildFilteredSelect(Columns, [new("NOT live"), .. GetUnindexedTerms(filter)], maxFinished)
             : string.Join(" UNION ALL ", FinishedStates.Select(
                 s => $"({query.BuildNewestFirstSelect(Columns, [CreateFinishedStateTerm(s)], query.AddParameter(maxFinished))})"));
         var (width, origin) = (query.AddParameter(interval), query.AddParameter(filter.Since!.Value.UtcDateTime));
@@ -100,7 +101,8 @@ internal sealed class SessionQueryBuilder
     }
 
     /// <summary>Returns whether the filter has any condition other than a time range.</summary>
-    internal static bool IsFiltered(SessionFilter filter) => filter.Text is not null || filter.Host is not null || GetIndexedTerms(filter).Any();
+    internal static bool IsFiltered(SessionFilter filter) =>
+        filter.Text is not null || filter.VisibleScopes is not null || filter.Host is not null || GetIndexedTerms(filter).Any();
 
     private static bool IsActiveState(SessionState? state) =>
         state is not (null or SessionState.Completed or SessionState.Failed or SessionState.Cancelled);
@@ -166,11 +168,13 @@ internal sealed class SessionQueryBuilder
 
     private static SessionFilterTerm CreateFinishedStateTerm(SessionState state) => new("ended_state =", WireNames<SessionState>.GetName(state));
 
-    // Escapes LIKE wildcards so that user input is matched literally.
-    private static IEnumerable<SessionFilterTerm> GetTextSearchTerms(SessionFilter filter)
+    private static IEnumerable<SessionFilterTerm> GetUnindexedTerms(SessionFilter filter)
     {
+        if (filter.VisibleScopes is { } scopes)
+            yield return new(AccessScopeSql.BuildCondition(ValuePlaceholder), scopes.ToArray());
         if (filter.Text is not { } text)
             yield break;
+        // Escape LIKE wildcards so that user input is matched literally.
         var escaped = text.Replace("\\", "\\\\", StringComparison.Ordinal)
             .Replace("%", "\\%", StringComparison.Ordinal)
             .Replace("_", "\\_", StringComparison.Ordinal);

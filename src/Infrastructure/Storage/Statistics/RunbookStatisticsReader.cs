@@ -3,6 +3,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Storage.Teams;
 using Cavra.Actors.Wire;
 using Npgsql;
 
@@ -15,8 +16,9 @@ internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunb
     private const int MaxListedSessions = 200;
     private const int MaxSessionsForStepStats = 1000;
 
-    private const string FromSessionsSql = """
+    private static readonly string FromSessionsSql = $"""
         FROM execution_sessions WHERE tenant_id = $1 AND runbook_id = $2 AND created_at >= $3 AND environment = ANY($4)
+            AND {AccessScopeSql.BuildCondition("$5")}
         """;
 
     // Duration is measured from the first step, which excludes time in the queue. A retry overwrites the step's start time, so the run's
@@ -29,42 +31,43 @@ internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunb
         """;
 
     // The row with a null day contains the totals.
-    private const string SelectDailyStatsSql = $"""
+    private static readonly string SelectDailyStatsSql = $"""
         SELECT day, count(*)::int, (count(*) FILTER (WHERE state = 'completed'))::int, (count(*) FILTER (WHERE state = 'failed'))::int,
             (count(*) FILTER (WHERE state = 'cancelled'))::int,
             percentile_disc(0.5) WITHIN GROUP (ORDER BY ms) FILTER (WHERE state = 'completed'),
             percentile_disc(0.95) WITHIN GROUP (ORDER BY ms) FILTER (WHERE state = 'completed')
         FROM (
             SELECT state, (created_at AT TIME ZONE 'UTC')::date AS day, {DurationMsSql} AS ms
-            FROM (SELECT * {FromSessionsSql} ORDER BY session_id DESC LIMIT $5) s) newest
+            FROM (SELECT * {FromSessionsSql} ORDER BY session_id DESC LIMIT $6) s) newest
         GROUP BY GROUPING SETS ((), (day)) ORDER BY day NULLS FIRST
         """;
 
-    private const string SelectNewestSql = $"""
+    private static readonly string SelectNewestSql = $"""
         SELECT session_id, runbook_version, state, created_at, {DurationMsSql}, (
             SELECT coalesce(sum(execution_ms), 0)::bigint FROM execution_steps t WHERE t.session_id = s.session_id AND t.tenant_id = $1)
-        FROM (SELECT * {FromSessionsSql} AND completed_at IS NOT NULL ORDER BY session_id DESC LIMIT $5) s ORDER BY session_id
+        FROM (SELECT * {FromSessionsSql} AND completed_at IS NOT NULL ORDER BY session_id DESC LIMIT $6) s ORDER BY session_id
         """;
 
     // Steps in a runbook can share a name, so they are matched across runs by name and occurrence.
-    private const string SelectStepStatsSql = $"""
+    private static readonly string SelectStepStatsSql = $"""
         SELECT (array_agg(step_number ORDER BY session_id DESC))[1] AS number, name, (count(*) FILTER (WHERE started_at IS NOT NULL))::int,
             (count(*) FILTER (WHERE outcome IN ('failed', 'unknown')))::int, (count(*) FILTER (WHERE outcome = 'succeeded' AND attempt > 1))::int,
             percentile_disc(0.5) WITHIN GROUP (ORDER BY execution_ms), percentile_disc(0.95) WITHIN GROUP (ORDER BY execution_ms)
         FROM (
             SELECT t.*, row_number() OVER (PARTITION BY session_id, name ORDER BY step_number) AS place
-            FROM (SELECT session_id {FromSessionsSql} ORDER BY session_id DESC LIMIT $5) newest
+            FROM (SELECT session_id {FromSessionsSql} ORDER BY session_id DESC LIMIT $6) newest
             JOIN execution_steps t USING (session_id) WHERE t.tenant_id = $1) steps
-        GROUP BY name, place ORDER BY number, name LIMIT $6
+        GROUP BY name, place ORDER BY number, name LIMIT $7
         """;
 
-    private const string SelectActivitySql = """
+    private static readonly string SelectActivitySql = $"""
         SELECT wanted.id, (array_agg(session_id ORDER BY created_at DESC, session_id DESC))[1],
             (array_agg(state ORDER BY created_at DESC, session_id DESC))[1], max(created_at),
             (count(*) FILTER (WHERE state = 'completed'))::int, (count(*) FILTER (WHERE state = 'failed'))::int
         FROM unnest($2::text[]) AS wanted (id) CROSS JOIN LATERAL (
             SELECT session_id, state, created_at FROM execution_sessions
-            WHERE tenant_id = $1 AND runbook_id = wanted.id AND environment = ANY($3) ORDER BY created_at DESC, session_id DESC LIMIT 20) recent
+            WHERE tenant_id = $1 AND runbook_id = wanted.id AND environment = ANY($3) AND {AccessScopeSql.BuildCondition("$4")}
+            ORDER BY created_at DESC, session_id DESC LIMIT 20) recent
         GROUP BY wanted.id
         """;
 
@@ -72,7 +75,8 @@ internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunb
     private const int MaxSteps = 500;
 
     public async Task<RunbookStatistics> GetStatisticsAsync(
-        TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken)
+        TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments,
+        IReadOnlyList<long>? visibleScopes, CancellationToken cancellationToken)
     {
         string[] environmentNames = [.. environments.Select(e => e.ToWireName())];
         var days = await QueryRowsAsync(SelectDailyStatsSql, ReadDailyStatistics, MaxCountedSessions + 1);
@@ -91,17 +95,21 @@ internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunb
         Task<ImmutableArray<T>> QueryRowsAsync<T>(string statement, Func<NpgsqlDataReader, T> mapRow, params object[] limits) =>
             database.QueryAsTenantAsync(
             tenant,
-            DatabaseExecutor.CreateCommand(statement, [tenant.Value, runbookId, since.UtcDateTime, environmentNames, .. limits]),
+            DatabaseExecutor.CreateCommand(
+                    statement,
+                    [tenant.Value, runbookId, since.UtcDateTime, environmentNames, AccessScopeSql.CreateParameter(visibleScopes), .. limits]),
             (reader, token) => ResultSetReader.ReadAllAsync(reader, mapRow, token),
             cancellationToken
         );
     }
 
     public async Task<IReadOnlyDictionary<string, RunbookActivity>> GetActivityAsync(
-        TenantId tenant, IReadOnlyList<string> runbookIds, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken)
+        TenantId tenant, IReadOnlyList<string> runbookIds, ImmutableArray<TargetEnvironment> environments,
+        IReadOnlyList<long>? visibleScopes, CancellationToken cancellationToken)
     {
         var command = DatabaseExecutor.CreateCommand(
-            SelectActivitySql, tenant.Value, runbookIds.ToArray(), environments.Select(e => e.ToWireName()).ToArray());
+            SelectActivitySql, tenant.Value, runbookIds.ToArray(), environments.Select(e => e.ToWireName()).ToArray(),
+            AccessScopeSql.CreateParameter(visibleScopes));
         var rows = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadActivity), cancellationToken);
         return rows.ToDictionary(StringComparer.Ordinal);
     }

@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
@@ -22,6 +23,7 @@ internal sealed class EventSocketHandler(
     IAuthorizationService authorization,
     DeniedRequestAuditor audit,
     ServiceAccountAuthorizer accountLimits,
+    RunAuthorizer access,
     ISessionReader reader,
     SessionFeedService feeds,
     ApiSettings settings,
@@ -98,7 +100,8 @@ internal sealed class EventSocketHandler(
         try
         {
             var head = await reader.GetSessionHeadAsync(caller.Actor.Tenant, new SessionId(sessionId), context.RequestAborted);
-            if (head is null) return EventSocketCloseReason.NotFound;
+            if (head is null || !await access.CanViewAsync(caller.Actor, head.SessionId, context.RequestAborted))
+                return EventSocketCloseReason.NotFound;
             if (accountLimits.CheckScope(caller.Actor, null, head.Environment) is { } refusal)
             {
                 await audit.RecordForbiddenAsync(context, caller.Actor, refusal.Code, refusal.Detail);
@@ -110,11 +113,32 @@ internal sealed class EventSocketHandler(
             await using var lease = await feeds.AcquireFeedAsync(head);
             using var tokenWatch = tokenValidator.WatchToken(caller);
             var cursor = new SessionEventCursor(lease.Feed, reader, time, lastEventId);
-            return await connection.RelayEventsAsync(lease.Feed, cursor, caller.TokenExpiresAt, tokenWatch.Rejected, lifetime.ApplicationStopping);
+            using var rejected = CancellationTokenSource.CreateLinkedTokenSource(tokenWatch.Rejected);
+            var relay = connection.RelayEventsAsync(lease.Feed, cursor, caller.TokenExpiresAt, rejected.Token, lifetime.ApplicationStopping);
+            if (await IsAccessLostAsync(relay, caller.Actor, head.SessionId)) await rejected.CancelAsync();
+            return await relay;
         }
         catch (Exception e) when (TransientErrorDetector.IsTransient(e))
         {
             return EventSocketCloseReason.TryAgainLater;
+        }
+    }
+
+    // Waits until the relay ends or the run becomes hidden from the caller.
+    private async Task<bool> IsAccessLostAsync(Task relay, Actor actor, SessionId run)
+    {
+        while (true)
+        {
+            await relay.WaitAsync(KeepAliveInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (relay.IsCompleted) return false;
+            try
+            {
+                if (!await access.CanViewAsync(actor, run, CancellationToken.None)) return true;
+            }
+            catch (Exception e) when (TransientErrorDetector.IsTransient(e))
+            {
+                // No events are stored while the database is unavailable, so the next check is early enough.
+            }
         }
     }
 }
