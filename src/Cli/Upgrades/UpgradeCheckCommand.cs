@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Client;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Wire;
 using ExecutionsGetOptions = Cavra.Actors.Client.Models.ExecutionsGetOptions;
 using PolicyInForce = Cavra.Actors.Client.Models.PolicyInForce;
 using PolicyKeepingValues = Cavra.Actors.Client.Models.PolicyKeepingValues;
@@ -96,7 +97,7 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
                 if (findings.Count > MaxFindingsPerItem)
                     Add(kind, id, new("more", $"{findings.Count - MaxFindingsPerItem} more findings are not listed."));
             }
-            catch (CliFailureException error) when (error.Details.Status is 404 or 409 or 422)
+            catch (CliFailureException error) when (error.Details.Status is 404 or 409 or 422 || error.Code == ApiError.AccessDenied)
             {
                 Add(kind, id, UpgradeFinding.CreateUnchecked(error.Details.Detail));
             }

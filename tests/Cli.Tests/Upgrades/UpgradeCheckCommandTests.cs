@@ -34,6 +34,18 @@ public sealed class UpgradeCheckCommandTests
     }
 
     [Theory]
+    [InlineData("SCHEDULE-nightly", "schedule_ticket")]
+    [InlineData("CHG-7", "")]
+    public async Task Check_ScheduledChange_IsListedWithoutRealTicket(string ticket, string expected)
+    {
+        var schedules = $$"""{"items":[{"name":"nightly","runbook_id":"rb-a","environment_profile":"prod-standard","ticket_id":"{{ticket}}"}]}""";
+        await using var api = await StartAsync(Store(Restart), FormatPreview("1 of approver"), schedules: schedules);
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+    }
+
+    [Theory]
     [InlineData("[curl, 'http://app/health']", null, "", "")]
     [InlineData("[curl, 'http://app/cache/flush']", null, "approval_changed", "(flush)")]
     [InlineData("[nginx, -t, -c, /etc/nginx/new.conf]", null, "approval_changed", "nginx")]
@@ -206,7 +218,8 @@ public sealed class UpgradeCheckCommandTests
         .AddResponse("GET /api/v1/executions?limit=200&steps=false&state=waiting_for_approval", """{"items":[{"session_id":7}]}""");
 
     /// <param name="preview">The server's preview of the runbook, or null to leave the runbook out of the list.</param>
-    private static async Task<StandInApi> StartAsync(string stored, string? preview, int format = 7, string policy = Shipped) =>
+    private static async Task<StandInApi> StartAsync(
+        string stored, string? preview, int format = 7, string policy = Shipped, string schedules = Empty) =>
         (await StandInApi.StartAsync())
             .AddResponse("GET /api/v1/policy", policy)
             .AddResponse("GET /api/v1/cluster", $$"""{"format":{{format}},"newest":{{format}} }""")
@@ -214,7 +227,7 @@ public sealed class UpgradeCheckCommandTests
             .AddResponse("GET /api/v1/hosts", $$"""{"items":[{{FormatHost("web-1")}},{{FormatHost("web-2")}}]}""")
             .AddResponse("GET /api/v1/databases", """{"items":[]}""")
             .AddResponse("GET /api/v1/kube-clusters", """{"items":[{"name":"main","environment":"prod","server":"https://192.0.2.1"}]}""")
-            .AddResponse("GET /api/v1/schedules", Empty)
+            .AddResponse("GET /api/v1/schedules", schedules)
             .AddResponse("GET /api/v1/executions", Empty)
             .AddResponse("GET /api/v1/policy/proposals", Empty)
             .AddResponse("GET /api/v1/runbooks", preview is null ? Empty : """{"items":[{"runbook_id":"rb-a"}]}""")
