@@ -34,6 +34,7 @@ using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Schedules;
 using Cavra.Actors.Cli.Setup;
 using Cavra.Actors.Cli.Sources;
+using Cavra.Actors.Cli.Teams;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tokens;
 using Cavra.Actors.Cli.Upgrades;
@@ -65,6 +66,7 @@ internal static class CliApplication
         ("doctor", DoctorCommand.Create),
         ("runbook", RunbookCommands.Create),
         ("policy", PolicyCommands.Create),
+        ("access", AccessCommands.Create),
         ("credential", CredentialCommands.Create),
         ("host", HostCommands.Create),
         ("kube", KubeCommands.Create),

@@ -81,7 +81,7 @@ internal static class PolicyPresetCommand
         foreach (var sentence in option.Description) printer.PrintWrapped(sentence, "  ");
     }
 
-    private static void PrintWarnings(CliOutputPrinter printer, IEnumerable<string> warnings)
+    internal static void PrintWarnings(CliOutputPrinter printer, IEnumerable<string> warnings)
     {
         foreach (var warning in warnings) printer.PrintStatus("warning: " + warning);
     }

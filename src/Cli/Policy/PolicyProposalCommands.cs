@@ -59,8 +59,14 @@ internal sealed class PolicyProposalCommands() : ProposalCommands<PolicyProposal
     {
         var proposal = await call.Client.Policy.Proposals.PostAsync(
             new PolicyProposalRequest { Data = text, Reason = reason }, call.CancellationToken);
-        return call.Printer.PrintResponse(proposal, () => PrintWaitingProposal(call.Printer, proposal.ProposalId));
+        return PrintNewProposal(call.Printer, proposal);
     }
+
+    internal static int PrintNewProposal(CliOutputPrinter printer, PolicyProposal proposal) => printer.PrintResponse(proposal, () =>
+    {
+        PolicyPresetCommand.PrintWarnings(printer, proposal.Warnings);
+        PrintWaitingProposal(printer, proposal.ProposalId);
+    });
 
     internal static void PrintWaitingProposal(CliOutputPrinter printer, string id)
     {
@@ -104,6 +110,7 @@ internal sealed class PolicyProposalCommands() : ProposalCommands<PolicyProposal
     {
         call.Printer.PrintStatus($"{proposal.State}, proposed by {proposal.ProposedBy}: {proposal.Reason}");
         PolicyPresetCommand.PrintPresetChange(call.Printer, proposal);
+        PolicyPresetCommand.PrintWarnings(call.Printer, proposal.Warnings);
         var showsText = call.GetValue(_text);
         call.Printer.WriteLines(showsText ? proposal.Data : UnifiedDiffFormatter.FormatDiff(proposal.Former, proposal.Data));
         if (!showsText) await PrintPastRunsAsync(call, proposal);

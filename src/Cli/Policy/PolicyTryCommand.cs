@@ -52,7 +52,7 @@ internal static class PolicyTryCommand
         if (call.Printer.TryPrintJson(report)) return ExitCodes.Ok;
         var check = await call.Client.Policy.Check.PostAsync(new PolicyText { Data = text }, call.CancellationToken);
         call.Printer.PrintLine($"{report.Runs} runs since {report.Since.ToLocalTimeText()}"
-            + (report.Complete ? "" : " (only the oldest runs were evaluated)")
+            + (report.Complete ? "" : " (only the oldest runs that you can view were evaluated)")
             + (report.Unknown == 0 ? "" : $"; {report.Unknown} could not be evaluated because data is missing"));
         call.Printer.PrintTable(
             report.Changes,
