@@ -152,6 +152,7 @@ const audit = createRoute({
   component: lazyRouteComponent(() => patiently(() => import('./audit/AuditPage')), 'AuditPage'),
 })
 const policy = createRoute({ getParentRoute: () => root, path: '/policy', validateSearch: reading({ tab: text, line: whole }), component: lazyRouteComponent(() => patiently(() => import('./policy/PolicyPage')), 'PolicyPage') })
+const access = createRoute({ getParentRoute: () => root, path: '/access', component: lazyRouteComponent(() => patiently(() => import('./access/AccessPage')), 'AccessPage') })
 const assurance = createRoute({
   getParentRoute: () => root,
   path: '/assurance',
@@ -163,7 +164,7 @@ export const router = createRouter({
   // Any web server shows the demo, also one that knows a single page.
   ...(isDemo ? { history: createHashHistory() } : {}),
   basepath: base,
-  routeTree: root.addChildren([home, sessions, start, compare, session, investigations, investigation, approvals, workers, hosts, host, clusters, cluster, databases, database, credentials, notifications, onCall, retention, schedules, hooks, sources, accounts, agents, people, runbooks, runbook, glass, settings, operations, policy, audit, assurance]),
+  routeTree: root.addChildren([home, sessions, start, compare, session, investigations, investigation, approvals, workers, hosts, host, clusters, cluster, databases, database, credentials, notifications, onCall, retention, schedules, hooks, sources, accounts, agents, people, runbooks, runbook, glass, settings, operations, policy, access, audit, assurance]),
   parseSearch,
   stringifySearch,
   defaultPreload: 'intent',

@@ -84,6 +84,25 @@ public sealed class AdministrationPageTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task AccessEntry_ThatMatchesNothing_IsProposedWithWarning()
+    {
+        await using var admin = await fixture.SignInAsync("admin");
+        var page = admin.Page;
+        await page.GotoAsync("/access");
+        await ClickAsync(page, "Add entry");
+        await page.GetByLabel("Group", new() { Exact = true }).FillAsync("payments");
+        await page.GetByLabel("Targets", new() { Exact = true }).FillAsync("team=paymnets");
+
+        await ConfirmAsync(page, "Propose");
+
+        var proposal = page.Locator(".proposals > li", new() { HasText = "team=paymnets" });
+        await proposal.GetByRole(AriaRole.Button, new() { Name = "Withdraw" }).ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Textbox).FillAsync("a typo");
+        await ConfirmAsync(page, "Withdraw");
+        await proposal.WaitForAsync(new() { State = WaitForSelectorState.Detached });
+    }
+
+    [Fact]
     public async Task Approval_OnDevelopmentInstance_OffersSwitchToApprover()
     {
         await using var person = await fixture.SignInAsync("operator");

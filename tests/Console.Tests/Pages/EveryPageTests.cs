@@ -26,7 +26,7 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
         ("/runbooks/rb-gated?edit=1", "editor"), ("/hosts", "hosts"), ("/clusters", "clusters"),
         ("/databases", "databases"), ("/accounts", "accounts"),
         ("/accounts?name=disk-triage-of-the-payments-team", "account"), ("/accounts?name=ci", "account-disabled"), ("/break-glass", "break-glass"),
-        ("/settings", "settings"), ("/people", "people"), ("/agents", "agents"), ("/policy", "policy"), ("/sources", "sources"),
+        ("/settings", "settings"), ("/people", "people"), ("/agents", "agents"), ("/policy", "policy"), ("/access", "teams"), ("/sources", "sources"),
         ("/notifications", "notifications"), ("/operations", "advanced"),
     ];
 

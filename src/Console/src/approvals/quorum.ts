@@ -20,6 +20,7 @@ const obstacles: Record<string, string> = {
   forbidden: 'You need the approver role to approve or reject.',
   self_approval: 'Another approver must review this step, because you started the run or gave an answer that the step depends on.',
   already_voted: 'You have already voted. Waiting for more approvals.',
+  access_denied: 'Your group can view this run, but cannot approve it.',
   not_eligible: 'You are not in a group that can approve this request.',
 }
 

@@ -174,6 +174,8 @@ const lists: Record<string, (query: Query) => Answer> = {
   me: () => ({ json: me }),
   'runbook-proposals': (q) => page([], q),
   policy: () => ({ json: policy }),
+  access: () => ({ json: { items: [] } }),
+  'target-proposals': (q) => page([], q),
   investigations: (q) => page([], q),
   'break-glass': (q) => page(breakGlass, q),
   'feature-flags': (q) => page(flags, q),

@@ -17,7 +17,7 @@ export function PastRuns({ text, isReady }: { text: string; isReady: boolean }) 
   return (
     <div className="stack">
       <p className="small muted">
-        Evaluated {count(report.runs, 'run')} from the last 90 days{!report.complete && ' (only the oldest runs were evaluated)'}
+        Evaluated {count(report.runs, 'run')} from the last 90 days{!report.complete && ' (only the oldest runs that you can view were evaluated)'}
         {report.unknown > 0 && `; ${count(report.unknown, 'run')} could not be evaluated because data is missing`}
       </p>
       {report.changes.length === 0 && (

@@ -16,7 +16,7 @@ export const Sentences = ({ sentences }: { sentences: readonly string[] }) => (
   </ul>
 )
 
-const Warnings = ({ warnings }: { warnings: readonly string[] }) =>
+export const Warnings = ({ warnings }: { warnings: readonly string[] }) =>
   warnings.map((warning) => (
     <Note key={warning} tone="wait">
       {warning}

@@ -9,7 +9,7 @@ import { confirm } from '../shell/confirm'
 import { UserText } from '../workspace/UserText'
 import { Changes } from './Changes'
 import { PastRuns } from './PastRuns'
-import { Sentences } from './Presets'
+import { Sentences, Warnings } from './Presets'
 import { useOpenProposals, useProposal } from './usePolicy'
 
 /** Changes that wait for a second admin. */
@@ -80,6 +80,7 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
           <Sentences sentences={proposal.effects ?? []} />
         </>
       )}
+      <Warnings warnings={proposal.warnings ?? []} />
       {isFromMySource && <p className="muted">Another admin must accept this proposal because it came from a repository that you added or edited.</p>}
       {isOutdated && (
         <Note tone="wait" icon="waiting">

@@ -1,5 +1,6 @@
 import { getRouteApi, Link } from '@tanstack/react-router'
 import { useRef } from 'react'
+import { useCanEditRunbook } from '../access/useAccess'
 import { useRunbook } from '../api/queries'
 import { useMe } from '../api/session'
 import { Icon } from '../design/Icon'
@@ -37,6 +38,7 @@ export function RunbookPage() {
   const { tab, version, against, edit } = route.useSearch()
   const navigate = route.useNavigate()
   const me = useMe()
+  const canEdit = useCanEditRunbook(edit === 'new' ? undefined : id)
   const newest = useRunbook(id)
   const missing = newest.error !== null && !newest.data
   // While a runbook that does not exist yet is asked for again, it has neither data nor an error; the editor must not go away for that.
@@ -44,7 +46,7 @@ export function RunbookPage() {
   if (newest.data || missing) known.current = id
   // A new runbook starts from a template even if its placeholder ID is taken.
   const edited = edit === 'new' ? undefined : newest.data
-  if (edit && me.can('admin') && known.current === id)
+  if (edit && canEdit && known.current === id)
     return (
       <Editor
         key={id}
@@ -73,8 +75,8 @@ export function RunbookPage() {
           <UserText>{newest.data.runbook.title}</UserText>
         </h1>
         {!retired && <Pin id={id} title={newest.data.runbook.title} words />}
-        {me.can('admin') && !retired && <Retire runbook={{ runbook_id: id, title: newest.data.runbook.title, retired: null }} />}
-        {me.can('admin') && (
+        {canEdit && !retired && <Retire runbook={{ runbook_id: id, title: newest.data.runbook.title, retired: null }} />}
+        {canEdit && (
           <button type="button" className="button" onClick={() => void navigate({ search: { edit: '1' } })}>
             Edit
           </button>

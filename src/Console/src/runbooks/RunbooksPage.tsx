@@ -1,5 +1,6 @@
 import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query'
 import { getRouteApi, Link } from '@tanstack/react-router'
+import { useCanEditRunbook } from '../access/useAccess'
 import { get } from '../api/request'
 import { useMe } from '../api/session'
 import type { Runbook } from '../api/shapes'
@@ -32,7 +33,7 @@ export function RunbooksPage() {
     getNextPageParam: (last) => last.next_cursor,
     placeholderData: keepPreviousData,
   })
-  const me = useMe()
+  const canEdit = useCanEditRunbook()
   if (catalog.error && !catalog.data) return <PageProblem error={catalog.error} reset={() => void catalog.refetch()} />
   const first = catalog.data?.pages[0]
   const items = catalog.data?.pages.flatMap((page) => page.items) ?? []
@@ -41,7 +42,7 @@ export function RunbooksPage() {
     <div className="page">
       <div className="page-title">
         <h1>Runbooks</h1>
-        {me.can('admin') && (
+        {canEdit && (
           <Link to="/runbooks/$id" params={{ id: 'rb-new' }} search={{ edit: 'new' }} className="button primary">
             <Icon name="plus" /> New runbook
           </Link>
@@ -138,7 +139,8 @@ const columns: Column<CatalogItem>[] = [
 
 function Actions({ runbook }: { runbook: Runbook }) {
   const me = useMe()
-  if (runbook.retired) return me.can('admin') && <Retire runbook={runbook} />
+  const canEdit = useCanEditRunbook(runbook.runbook_id)
+  if (runbook.retired) return canEdit && <Retire runbook={runbook} />
   return (
     me.can('operator') && (
       <Link to="/executions/new" search={{ runbook: runbook.runbook_id }} className="button small" aria-label={`Start ${runbook.title}`}>

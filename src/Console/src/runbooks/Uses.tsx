@@ -1,8 +1,8 @@
 import { Link } from '@tanstack/react-router'
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
+import { useCanEditRunbook } from '../access/useAccess'
 import { storeRunbook } from '../api/queries'
-import { useMe } from '../api/session'
 import type { RunbookText, RunbookUse } from '../api/shapes'
 import { Note } from '../design/Mark'
 import { toast } from '../shell/toasts'
@@ -32,7 +32,7 @@ export const Uses = ({ uses }: { uses: readonly RunbookUse[] }) => (
 
 /** Says that used runbooks have newer versions; an admin takes them here. */
 export function NewerUses({ text }: { text: RunbookText }) {
-  const me = useMe()
+  const canEdit = useCanEditRunbook(text.runbook_id)
   const queries = useQueryClient()
   const [busy, setBusy] = useState(false)
   const { direct, indirect } = newerOf(text.uses)
@@ -61,7 +61,7 @@ export function NewerUses({ text }: { text: RunbookText }) {
           of <span className="mono">{u.runbook_id}</span>.
         </div>
       ))}
-      {direct.length > 0 && me.can('admin') && (
+      {direct.length > 0 && canEdit && (
         <button type="button" className="link" disabled={busy} onClick={() => void take()}>
           Update to latest versions
         </button>

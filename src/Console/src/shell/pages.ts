@@ -55,6 +55,7 @@ export const areas: readonly Area[] = [
     pages: [
       { group: 'You', to: '/settings', name: 'General', icon: 'settings', key: 'o' },
       { group: 'Access', to: '/policy', name: 'Policy', icon: 'policy', key: 'y', roles: ['admin', 'auditor'] },
+      { group: 'Access', to: '/access', name: 'Teams', icon: 'accounts', key: 'j' },
       { group: 'Access', to: '/people', name: 'People', icon: 'person', key: 'p' },
       { group: 'Access', to: '/accounts', name: 'Service accounts', icon: 'badge', key: 'u' },
       { group: 'Access', to: '/agents', name: 'AI agents', icon: 'agents', key: 'i' },
