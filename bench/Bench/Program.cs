@@ -16,6 +16,7 @@ IScenario[] optional =
 [
     new FleetComparisonScenario(), new TenantGrainsScenario(), new ClusterThroughputScenario(), new SiloFailoverScenario(),
     new StreamFailoverScenario(), new ServerRestartScenario(), new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(),
+    new TeamAccessScenario(),
     new IdleUsageScenario(), new KubernetesProxyScenario(), new RepeatedCommandScenario(), new PlaybookScenario(), new SqlQueryScenario(),
 ];
 
