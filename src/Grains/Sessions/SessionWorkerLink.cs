@@ -115,7 +115,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
         if (session.Run is not { } run)
             return [];
         var isSent = _commandSent == (run.Key, SessionFrameFactory.ShouldHoldCommand(session, run));
-        ImmutableArray<SessionFrame> frames = isSent ? [] : [SessionFrameFactory.CreateCommandFrame(session, run)];
+        ImmutableArray<SessionFrame> frames = isSent ? [] : [AddSendTime(SessionFrameFactory.CreateCommandFrame(session, run))];
         return run.Stop is { } stop && _stopSent != run.Key
             ? frames.Add(SessionFrameFactory.CreateCancelFrame(session, run.Key.Assignment, stop.Reason, run.Key.Step))
             : frames;
@@ -137,4 +137,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
                     break;
             }
     }
+
+    private CommandFrame AddSendTime(CommandFrame frame) =>
+        frame.ApprovalRequestedAt is null ? frame : frame with { SentAt = context.Time.GetUtcNow() };
 }

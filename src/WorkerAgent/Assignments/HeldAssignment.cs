@@ -92,6 +92,9 @@ internal sealed class ActiveStepExecution(StepKey key) : IDisposable
     /// <summary>Whether the result has been sent. The server may then send the next command before this execution is cleaned up.</summary>
     internal volatile bool IsReported;
 
+    /// <summary>The monotonic timestamp at which the command arrived.</summary>
+    internal long ReceivedTimestamp { get; set; }
+
     /// <summary>Stops the step from starting on more hosts. Cancels it entirely if it is still waiting for a slot.</summary>
     internal void RequestPause()
     {

@@ -41,6 +41,7 @@ internal sealed partial class StepRunner(
     internal async Task RunAndReportAsync(AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveStepExecution execution)
     {
         using var logScope = logger.BeginScope(new StepLogScope(assignment, step, command));
+        execution.ReceivedTimestamp = time.GetTimestamp();
         if (await RunWhenSlotIsFreeAsync(assignment, step, command, execution) is not { } end
             || (execution.IsAbandoned && end.Reason == StepReason.Cancelled))
             return;
@@ -147,6 +148,7 @@ internal sealed partial class StepRunner(
                 AcceptedConflictId = command.AcceptedConflictId,
                 ChangeScope = command.ChangeScope,
                 ApprovalRequestedAt = command.ApprovalRequestedAt,
+                GetServerTime = command.SentAt is { } sentAt ? () => sentAt + time.GetElapsedTime(execution.ReceivedTimestamp) : null,
                 Uploader = files.CreateArtifactUploader(command, step!, time),
                 EarlierSteps = execution.EarlierSteps,
                 LaterSteps = execution.LaterSteps,

@@ -42,7 +42,7 @@ internal sealed class ChangeRunner(
             invocation = invocation with { Step = step with { ApprovedPreview = current.Preview } };
         }
 
-        return await new InstalledSourceChecker(commands, time).CheckAsync(invocation, cancellationToken)
+        return await new InstalledSourceChecker(commands).CheckAsync(invocation, cancellationToken)
             ?? await DispatchAsync(invocation, cancellationToken);
     }
 

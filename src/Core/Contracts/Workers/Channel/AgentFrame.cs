@@ -178,6 +178,9 @@ public sealed record CommandFrame : SessionFrame
 
     /// <summary>For an ad hoc command, the time after which the files that it installs must not have changed.</summary>
     [Id(45), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? ApprovalRequestedAt { get; init; }
+
+    /// <summary>The server's time when it sent the frame. Set together with the time of the approval request.</summary>
+    [Id(46), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? SentAt { get; init; }
 }
 
 /// <summary>A step's rollback.</summary>
