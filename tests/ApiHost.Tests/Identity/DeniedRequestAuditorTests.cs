@@ -26,7 +26,8 @@ public sealed class DeniedRequestAuditorTests(ApiFixture fixture)
     public async Task Audit_FloodOfForbiddenRequests_LimitsEntriesAndAggregatesRest()
     {
         var tenant = fixture.CreateTenant();
-        for (var i = 0; i < DeniedRequestAuditor.MaxEntriesPerMinute + 5; i++)
+        // The periodic flush can reset the count once during the flood.
+        for (var i = 0; i < (2 * DeniedRequestAuditor.MaxEntriesPerMinute) + 5; i++)
             await tenant.Viewer.PutAsync("/api/v1/feature-flags/ui.task_workspace.enabled", new { enabled = true });
         await fixture.Host.Api.Services.GetRequiredService<DeniedRequestAuditor>().FlushAggregatedEntriesAsync();
         var rows = await ListAuditEntriesAsync(tenant);
