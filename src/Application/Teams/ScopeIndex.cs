@@ -60,8 +60,20 @@ internal sealed class ScopeIndex(TenantId tenant, IAccessStore store, AccessMapP
         {
             if (_backfill is { IsFaulted: false }) return _backfillWait;
             _backfill = store.AddMissingScopesAsync(tenant, CancellationToken.None);
-            _backfillWait = Task.WhenAny(_backfill, Task.Delay(BackfillTimeout, time)).Unwrap();
+            _backfillWait = WaitBrieflyAsync(_backfill);
             return _backfillWait;
+        }
+    }
+
+    private async Task WaitBrieflyAsync(Task backfill)
+    {
+        try
+        {
+            await backfill.WaitAsync(BackfillTimeout, time);
+        }
+        catch (TimeoutException)
+        {
+            // It continues in the background.
         }
     }
 }
