@@ -53,6 +53,24 @@ public sealed class PrivateDiffTests(SandboxFixture sandbox, ChangeHostsFixture 
         }
     }
 
+    [SshHostsTheory]
+    [InlineData("@/hidden/a", true)]
+    [InlineData("@/hidden/a @/b", false)]
+    public async Task Preview_AfterStepInPrivateDirectory_IsShownUnlessTheyShareFiles(string earlierFiles, bool isShown)
+    {
+        await using var rig = new HostChangeRig(sandbox, await fixture.GetHostsAsync(), "gnu");
+        await rig.ShellAsync("mkdir -m 700 hidden; echo old >hidden/a; echo old >b");
+        var steps = new[] { earlierFiles, "@/b" }.Select(files => HostChangeRig.FormatStep("sed -i s/old/new/ " + files, "preview: auto"));
+        rig.Plan("root", steps).ShouldBeNull();
+        await rig.RunAsync(1);
+
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+
+        rig.Output.Contains("-old\n+new\n", StringComparison.Ordinal).ShouldBe(isShown, rig.Output);
+        (await rig.RunAsync(3)).Detail.ShouldBeNull();
+        if (isShown) (await rig.RunAsync(4)).Detail.ShouldBeNull();
+    }
+
     private async Task<HostChangeRig> StartAsync(string host, string setup, string command)
     {
         var rig = new HostChangeRig(sandbox, await fixture.GetHostsAsync(), host);

@@ -24,8 +24,10 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
         var simulator = new FileOperationSimulator(tree, accounts, contents);
         try
         {
+            var earlierSteps = new EarlierStepSimulator(simulator);
             foreach (var earlier in changes.Where(change => change.Number < owner.Number && step.ChangeScope!.Steps.Contains(change.Number)))
-                await simulator.ApplyAsync(HostCommandAnalyzer.Analyze(earlier, earlier.Command).Operations, cancellationToken);
+                await earlierSteps.ApplyAsync(earlier, cancellationToken);
+            earlierSteps.ThrowIfPathsAreUnknown(owner);
             tree.BeginStep(accounts.Login);
             var before = tree.TakeSnapshot();
             var operations = HostCommandAnalyzer.Analyze(owner, owner.Command).Operations;
