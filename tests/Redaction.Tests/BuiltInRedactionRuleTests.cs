@@ -88,6 +88,7 @@ public sealed class BuiltInRedactionRuleTests
     [InlineData("PGPASSWORD=hunter2 psql", "PGPASSWORD=*** psql")]
     [InlineData("user=bob pass=hunter2 x", "user=bob pass=*** x")]
     [InlineData("sqlplus -s scott/hunter2@db", "sqlplus -s scott/***@db")]
+    [InlineData("url=jdbc:oracle:thin:scott/hunter2@db:1521/x", "url=jdbc:oracle:thin:scott/***@db:1521/x")]
     public void Redact_PasswordInArguments_IsMasked(string text, string expected) => AssertRedactsTo(text, expected);
 
     [Theory]
@@ -103,6 +104,7 @@ public sealed class BuiltInRedactionRuleTests
     [InlineData("curl x; docker run -u 1000:1000 x")]
     [InlineData("mongosh -p --host x")]
     [InlineData("sqlplus / as sysdba")]
+    [InlineData("jdbc:oracle:thin:@db:1521/x")]
     [InlineData("pass=12 fail=0")]
     public void Redact_HarmlessArguments_AreUnchanged(string text) => AssertRedactsTo(text, text);
 

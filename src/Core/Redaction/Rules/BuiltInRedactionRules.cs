@@ -55,6 +55,7 @@ internal static class BuiltInRedactionRules
         ("authorization", @"(?i)\b(?:bearer )[ ]{0,3}([A-Za-z0-9._~+/=-]{16,})"),
         ("cookie", @"(?i)(?:cookie:)[ \t]{0,8}([^""'\r\n]+)"),
         ("url_password", @"(?:://)[^\s/@:""'<>]{0,128}:([^\s/@""'<>]{1,256})@"),
+        ("url_password", @"(?:jdbc:oracle:thin:|jdbc:oracle:oci:)[A-Za-z0-9_$#.]{1,128}/([^\s@]{1,256})@"),
         ("aws_access_key", "(?:AKIA|ASIA|ABIA|ACCA)[0-9A-Z]{16}"),
         ("cavra_token", @"\b(?:cavra_)[0-9A-Za-z]{40,}"),
         ("github_token", "(?:ghp_|gho_|ghu_|ghs_|ghr_)[A-Za-z0-9]{30,}"),
