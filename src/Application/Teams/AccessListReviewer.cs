@@ -30,6 +30,7 @@ public sealed class AccessListReviewer(
             [.. targets.Select(target => AccessScope.ForTarget(target.Kind, target.Name)), .. runbooks.Select(id => AccessScope.ForRunbook(id))];
 
         var warnings = FindUnmatched(after, targets, runbooks).Concat(FindUnapprovable(after, items, subjects.GetSubjects(tenant))).ToList();
+        warnings.AddRange(FindEmptyGroups(after, subjects.GetSubjects(tenant)));
         var opened = items.Where(item => !before.GetGrant(AccessPermission.View, item).IsOpen && after.GetGrant(AccessPermission.View, item).IsOpen);
         if (Summarize(opened) is { } names) warnings.Add($"This opens {names} to everyone, including past runs.");
 
@@ -53,6 +54,10 @@ public sealed class AccessListReviewer(
                 yield return $"The entry {rule.Entry.Id} matches no runbook with '{pattern}'.";
         }
     }
+
+    private static IEnumerable<string> FindEmptyGroups(AccessMap map, ImmutableArray<Subject> people) => map.ListGroups(UInt128.MaxValue)
+        .Where(group => !people.Any(person => person.Roles.Contains(group) || (person.Name == group && person.Owner is not null)))
+        .Select(group => $"No member of the group '{group}' has signed in recently. Check its spelling.");
 
     private static IEnumerable<string> FindUnapprovable(AccessMap map, List<AccessScope> items, ImmutableArray<Subject> people)
     {

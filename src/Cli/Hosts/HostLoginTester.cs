@@ -41,7 +41,7 @@ internal sealed class HostLoginTester(ApiCommandContext call, string name, strin
         catch (CliFailureException error)
         {
             // These refusals concern the test, and say nothing against the host.
-            var status = ApiError.IsAnyOf(error.Code, ApiError.TicketBusy, ApiError.QuorumUnsatisfiable)
+            var status = ApiError.IsAnyOf(error.Code, ApiError.TicketBusy, ApiError.QuorumUnsatisfiable, ApiError.AccessDenied)
                 ? HostSetupResult.Untested
                 : HostSetupResult.Failed;
             return new(status, $"the login was not tested: {error.Message.Split('\n')[0]} To test it later: {TestCommand}");

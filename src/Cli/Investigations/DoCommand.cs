@@ -126,11 +126,18 @@ internal sealed class DoCommand
         }
 
         var session = await StartCommandAsync(call, parent, CreateRequest(call, command, inputs));
-        if (parent is null && GetTicket(call) is { } opened)
+        if (parent is null && GetTicket(call) is { } opened && await HasOpenedInvestigationAsync(call, session))
             call.Printer.PrintStatus($"opened an investigation for {opened}, which also records your commands without --ticket. "
                 + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(opened)} --close TEXT");
         WarnIfClusterIsMissing(call, session, command);
         return await WatchCommandAsync(call, session, piped is null ? stdin : null);
+    }
+
+    // The ticket can have an investigation that was hidden, because it belongs to another team.
+    private static async Task<bool> HasOpenedInvestigationAsync(ApiCommandContext call, SessionView session)
+    {
+        var open = await InvestigationResolver.FindLatestForTicketAsync(call, session.TicketId, openOnly: true);
+        return open is null || open.OpenedBy == session.RequestedBy;
     }
 
     /// <summary>Catches <c>cavra do HOST COMMAND</c>, as typed for ssh, which would ask for approval to run the host's name on a worker.</summary>

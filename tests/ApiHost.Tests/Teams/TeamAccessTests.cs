@@ -45,6 +45,28 @@ public sealed class TeamAccessTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task Run_BehindOtherTeamsLock_IsNotToldWhyThatRunPaused()
+    {
+        const string Step = "command: [/bin/touch, /tmp/a], targets: [db-1], confidence_score: 0.99, on_failure: pause";
+        var teams = await CreateAsync(fixture);
+        await teams.Tenant.SaveRunbookAsync("rb-pay-lock", $"  - {{name: {MarkedTeam.RunMarker}, {Step}}}\n");
+        await teams.Tenant.SaveRunbookAsync("rb-lock", $"  - {{{Step}}}\n");
+        await using var worker = await teams.Tenant.ConnectWorkerAsync();
+        var holder = await Expect(teams.Member.PostAsync("/api/v1/executions", new { runbook_id = "rb-pay-lock", environment = "dev" }));
+        await worker.AcceptNextAssignmentAsync();
+        await worker.SendStepResultAsync(await worker.ReceiveFrameAsync("session.command"), "failed", 1);
+        await teams.Member.WaitForStateAsync(holder["session_id"].GetInt64(), "paused");
+        _ = worker.CompleteAllCommandsAsync();
+        var path = $"/api/v1/executions/{await teams.Tenant.StartSessionAsync("rb-lock")}/why";
+        await Wait.UntilAsync(async () => (await teams.Member.GetAsync(path)).Text.Contains(MarkedTeam.RunMarker, StringComparison.Ordinal));
+
+        var why = await Expect(teams.Outsider.GetAsync(path));
+
+        why.Text.ShouldNotContain(MarkedTeam.RunMarker);
+        why.Text.ShouldNotContain("takeover_offers");
+    }
+
+    [Fact]
     public async Task RunsOfEarlierRelease_AreFilteredInFullPages()
     {
         var teams = await CreateAsync(fixture, "preset: team\n");
@@ -183,7 +205,8 @@ public sealed class TeamAccessTests(ApiFixture fixture)
 
         var run = await RunAsync(teams.Outsider, "uptime", "web-1", "INC-1");
 
-        (await ListAsync(teams.Outsider, "investigations", "reason")).ShouldBe([""]);
+        (await ListAsync(teams.Outsider, "investigations", "reason")).ShouldBeEmpty();
+        (await ListAsync(teams.Outsider, "investigations?ticket_id=INC-1", "reason")).ShouldBe([""]);
         (await ListAsync(teams.Outsider, $"investigations/{id}/comments", "text")).ShouldBeEmpty();
         (await ListAsync(teams.Outsider, $"executions?parent_id={id}", "session_id")).ShouldBe([$"{run}"]);
         (await ListAsync(teams.Lead, $"investigations/{id}/comments", "text")).ShouldBe(["ours"]);
@@ -197,10 +220,10 @@ public sealed class TeamAccessTests(ApiFixture fixture)
         await Expect(SaveRunbookAsync(teams.Lead, "rb-look", ReadStep));
         await Expect(teams.Outsider.PutAsync("/api/v1/schedules/theirs", new { runbook_id = "rb-look", cron = "0 3 1 1 *" }));
 
-        var typo = await Expect(teams.Lead.PostAsync("/api/v1/access", new { group = "payments", targets = "team=paymnets" }));
+        var typo = await Expect(teams.Lead.PostAsync("/api/v1/access", new { group = "pyments", targets = "team=paymnets" }));
         var narrow = await Expect(teams.Lead.PostAsync("/api/v1/access", new { group = "payments", targets = "pay-*", can = new[] { "view" } }));
 
-        typo["warnings"].ToString().ShouldContain("paymnets");
+        typo["warnings"].ToString().ShouldMention("paymnets ... pyments");
         narrow["warnings"].ToString().ShouldMention("approve ... pay-1 ... schedule:theirs");
         await Expect(teams.OutsideAdmin.PostAsync($"/api/v1/policy/proposals/{narrow["proposal_id"]}/accept", new { }));
         (await ListAsync(teams.Outsider, "access-explanation?target=pay-1&user=paula", "allowed")).ShouldBe(["True", "False", "False"]);

@@ -113,7 +113,20 @@ internal sealed class SessionQueryHandler(
         var explanation = await grains.GetGrain<IExecutionSession>(id.Value).ExplainWaitAsync();
         if (explanation is null || explanation.TenantId != AuthenticatedCaller.FromContext(context).Actor.Tenant)
             await RequestSessionResolver.WriteNotFoundOrArchivedAsync(context);
-        else await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, explanation);
+        else await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, await HideOtherTeamsAsync(context, explanation));
+    }
+
+    // The explanation says why a lock's holder is paused, and offers to take its lock.
+    private async Task<WhyView> HideOtherTeamsAsync(HttpContext context, WhyView why)
+    {
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var offers = why.TakeoverOffers.IsDefault ? [] : why.TakeoverOffers;
+        var holders = why.Locks.Select(held => held.HeldBySession).Concat(offers.Select(offer => offer.HeldBySession));
+        var permissions = await access.LoadAsync(actor.Tenant, holders, context.RequestAborted);
+        if (offers.Any(offer => permissions.CheckControl(actor, offer.HeldBySession) is not null))
+            why = why with { TakeoverOffers = default };
+        var hidden = why.Locks.FirstOrDefault(held => !permissions.CanView(actor, held.HeldBySession));
+        return hidden is null ? why : why with { WaitingFor = $"target {hidden.Target}, locked by run {hidden.HeldBySession} of another team" };
     }
 
     /// <summary>

@@ -119,7 +119,8 @@ internal sealed class InvestigationEndpoints(
             var page = await investigations.ListInvestigationsAsync(
                 actor.Tenant, ticketId, state is null ? null : state == "open", includesImplicit, limit, cursor, context.RequestAborted);
             var foreign = await access.FindForeignAsync(actor, page.Items, context.RequestAborted);
-            var visible = page.Items.Where(i => !foreign.ContainsKey(i.InvestigationId) || i.People.Contains(actor.Subject))
+            // A guest finds it only by its ticket. Otherwise the CLI would keep filing commands where the guest cannot close them.
+            var visible = page.Items.Where(i => !foreign.ContainsKey(i.InvestigationId) || (ticketId is not null && i.People.Contains(actor.Subject)))
                 .Select(i => foreign.ContainsKey(i.InvestigationId) ? i.WithoutNotes() : i);
             return page with { Items = [.. visible.Where(i => accounts.CanViewEnvironment(actor, InvestigationService.GetEnvironment(i)))] };
         });
