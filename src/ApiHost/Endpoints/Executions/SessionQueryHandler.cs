@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
