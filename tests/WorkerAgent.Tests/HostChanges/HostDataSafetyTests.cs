@@ -145,7 +145,8 @@ public sealed class HostDataSafetyTests(SandboxFixture sandbox, ChangeHostsFixtu
                 long.Parse(await rig.ShellAsync("touch clock; stat -c %Z clock"), CultureInfo.InvariantCulture) > requestedAt.ToUnixTimeSeconds());
             await rig.ShellAsync(meanwhile);
 
-            var result = await rig.RunAsync(1, step => step with { ApprovalRequestedAt = requestedAt, GetServerTime = TimeProvider.System.GetUtcNow });
+            var result = await rig.RunAsync(
+                1, step => step with { ApprovalRequestedAt = requestedAt, GetServerTime = TimeProvider.System.GetUtcNow });
 
             result.Reason.ShouldBe(expected == "old" ? StepReason.DigestMismatch : null, $"{host}: {result.Detail}");
             (await rig.ShellAsync("cat a")).Trim().ShouldBe(expected, host);
