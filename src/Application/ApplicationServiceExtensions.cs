@@ -35,5 +35,6 @@ public static class ApplicationServiceExtensions
         .AddSingleton<RunbookProposalService>()
         .AddSingleton<SampleRunbookLoader>()
         .AddSingleton<TargetProposalService>()
+        .AddSingleton<GrantService>()
         .AddSingleton<VoteAuthorizer>();
 }

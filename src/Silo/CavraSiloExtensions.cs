@@ -161,6 +161,7 @@ public static class CavraSiloExtensions
         services.AddStore<ITargetActionReader>(s => s.Targets);
         services.AddStore(s => s.Recovery);
         services.AddStore(s => s.Approvals);
+        services.AddStore(s => s.Grants);
         services.AddStore(s => s.Workers);
         services.AddStore(s => s.Runbooks);
         services.AddProposalStores();

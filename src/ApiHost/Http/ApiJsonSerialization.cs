@@ -32,6 +32,7 @@ using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Importers.Inventories;
@@ -108,6 +109,8 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(PresetChoice))]
 [JsonSerializable(typeof(PresetOverview))]
 [JsonSerializable(typeof(AccessList))]
+[JsonSerializable(typeof(Grant))]
+[JsonSerializable(typeof(Page<Grant>))]
 [JsonSerializable(typeof(AccessExplanation))]
 [JsonSerializable(typeof(Page<TargetProposal>))]
 [JsonSerializable(typeof(Page<PolicyProposal>))]

@@ -4,6 +4,7 @@ using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
@@ -25,15 +26,17 @@ public sealed class SqlResultService(
 
     /// <summary>Returns a page of the step's latest attempt or rollback, if the reader is allowed to see it. Every request is audited.</summary>
     /// <param name="databases">The current inventory. A server that only runs a worker has none, and only stores pages.</param>
+    /// <param name="grant">The grant that approved the run, whose voters count as the run's approvers.</param>
     public async Task<EditResult<SqlResultPage>> ReadPageAsync(
         IRegistryDirectory<InventoryDatabase> databases, ChangeAuthor reader, SessionId run, StepView step, int page, bool isRollback,
-        CancellationToken cancellationToken)
+        Grant? grant, CancellationToken cancellationToken)
     {
         if (step.Database is not { } database)
             return EditResult<SqlResultPage>.FromRefusal(ApiError.NoResult, $"Step {step.StepNumber} does not use a database.");
         var actor = reader.Actor;
         await databases.RefreshAsync(cancellationToken);
         var isAllowed = DatabaseAccessRules.CanSeeResults(actor, database, databases.GetItems(actor.Tenant).GetValueOrDefault(database.Name))
+            || (grant is not null && !actor.IsProgram && grant.Votes.Any(vote => vote.By == actor.Subject))
             || (await approvals.ListBySessionAsync(actor.Tenant, run, cancellationToken)).Any(item => DatabaseAccessRules.IsApprover(actor, item));
         var entry = reader.CreateAuditEntry(time.GetUtcNow(), "sql_result.read", $"session:{run}", $"{database.Name}: step {step.StepNumber}, page {page}");
         await audit.WriteEntryAsync(isAllowed ? entry : entry with { Outcome = ApiError.DatabaseForbidden }, cancellationToken);

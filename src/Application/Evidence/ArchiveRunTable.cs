@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.Grants;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -39,7 +40,7 @@ internal sealed class ArchiveRunTable : IAsyncDisposable
             WireTimeFormatter.FormatTimestamp(session.CreatedAt),
             session.CompletedAt is { } ended ? WireTimeFormatter.FormatTimestamp(ended) : "",
             WireNames<SessionState>.GetName(session.State),
-            FormatApprovers(bundle.Approvals, emergencyId),
+            FormatApprovers(bundle.Approvals, emergencyId, bundle.Replayed?.Grant),
             bundle.Break is { } broken ? $"broken at event {broken.EventId}: {broken.Reason}" : "intact",
             bundle.File,
             string.Join(' ', steps.SelectMany(s => s.Hosts.IsDefault ? [] : s.Hosts).Select(h => h.Host).Distinct(StringComparer.Ordinal)));
@@ -52,9 +53,10 @@ internal sealed class ArchiveRunTable : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _text.DisposeAsync();
 
-    private static string FormatApprovers(IEnumerable<ApprovalView> approvals, string? emergencyId)
+    private static string FormatApprovers(IEnumerable<ApprovalView> approvals, string? emergencyId, Grant? grant)
     {
         var votes = approvals.SelectMany(a => a.Votes.Where(v => v.Approved).Select(v => FormatVoter(a.Quorum, v)));
+        if (grant is not null) votes = votes.Concat(grant.Votes.Select(v => $"{v.By} ({v.Role}) under {grant.GrantId}"));
         return string.Join("; ", votes.Prepend(ApprovalAuthorityFormatter.FormatBypassNotice(emergencyId)).OfType<string>().Distinct());
     }
 

@@ -73,11 +73,11 @@ public sealed class EvidenceReportBuilder(
     /// <summary>Returns a refusal if the archive would lack another team's runs, because its manifest claims to be complete.</summary>
     public async Task<Refusal?> RefuseIfRunsHiddenAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
     {
-        if (!access.IsLimited(actor)) return null;
+        if (!await access.CanHideRunsAsync(actor, cancellationToken)) return null;
         var total = await CountSessionsAsync(actor.Tenant, filter, cancellationToken);
         var visible = await CountSessionsAsync(actor.Tenant, await access.RestrictAsync(actor, filter, cancellationToken), cancellationToken);
         if (visible >= total) return null;
-        return Refusal.Create(ApiError.AccessDenied, "Only an auditor can export this, because it includes other teams' runs. Export your runs one by one.");
+        return Refusal.Create(ApiError.AccessDenied, "Only an auditor can export this, because it includes other teams' runs or private reads. Export your runs one by one.");
     }
 
     /// <summary>Returns the number of matching runs, or null if there are too many to count.</summary>
@@ -195,14 +195,18 @@ public sealed class EvidenceReportBuilder(
             : session;
 
     /// <summary>
-    /// Adds each step's hosts and their results, which run lists omit. They are replayed from the events, so the hash chain must be intact.
+    /// Adds the grant and each step's host results, which run lists omit. They are replayed from the events, so the hash chain must be intact.
     /// </summary>
     private async Task<SessionView> AddHostResultsAsync(SessionView session, EvidenceHead head, CancellationToken cancellationToken)
     {
-        // Skip the replay for a plan without hosts. The replay returns null if retention has removed the events.
-        if (!head.HasHosts
+        // Skip the replay for a plan without hosts or a grant. The replay returns null if retention has removed the events.
+        if ((!head.HasHosts && session.RunbookId != AdHocCommand.RunbookId)
             || await sessions.GetViewAtEventAsync(session.TenantId, session.SessionId, session.LastEventSeq, cancellationToken) is not { } replayed)
             return session;
-        return session with { Steps = [.. session.Steps.Zip(replayed.Steps, (step, full) => step with { Hosts = full.Hosts })] };
+        return session with
+        {
+            Steps = [.. session.Steps.Zip(replayed.Steps, (step, full) => step with { Hosts = full.Hosts })],
+            Grant = replayed.Grant,
+        };
     }
 }

@@ -84,6 +84,9 @@ public sealed class PolicyProposalService(
         if (clusterFormat.Level < FormatLevel.Ninth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _)?.AccessRules is [_, ..])
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read the policy's `access` list. Upgrade them first; see GET /api/v1/cluster.");
+        if (clusterFormat.Level < FormatLevel.Ninth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { NamesReadGrants: true })
+            return Refusal.Create(ApiError.ClusterUpgrading,
+                "Older servers and workers cannot read the setting `read_grants`. Upgrade them first; see GET /api/v1/cluster.");
         if (clusterFormat.Level < FormatLevel.Seventh && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { DeclaresTools: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read the policy's `tools` section. Upgrade them first; see GET /api/v1/cluster.");

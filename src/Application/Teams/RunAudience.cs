@@ -7,8 +7,12 @@ namespace Cavra.Actors.Application.Teams;
 /// <summary>Decides whether the members of some groups may see a notification's subject. Anyone may see an unrestricted one.</summary>
 public sealed class RunAudience(AccessMapProvider maps, RunAuthorizer runs, TriggerAuthorizer triggers, IScheduleReader schedules)
 {
-    public ValueTask<bool> CanViewAsync(TenantId tenant, SessionId run, ImmutableArray<string> groups, CancellationToken cancellationToken) =>
-        runs.CanViewAsync(CreateMember(tenant, groups), run, cancellationToken);
+    public async ValueTask<bool> CanViewAsync(TenantId tenant, SessionId run, ImmutableArray<string> groups, CancellationToken cancellationToken) =>
+        (await runs.LoadAsync(tenant, [run], cancellationToken)).CanView(CreateMember(tenant, groups), run);
+
+    /// <summary>A private run is announced like any other, so that approvers hear of it, but without its output.</summary>
+    public async ValueTask<bool> IsPrivateAsync(TenantId tenant, SessionId run, CancellationToken cancellationToken) =>
+        (await runs.LoadAsync(tenant, [run], cancellationToken)).IsPrivate(run);
 
     public async Task<bool> CanViewRunbookAsync(TenantId tenant, string runbookId, ImmutableArray<string> groups) =>
         (await maps.GetMapAsync(tenant)).CanReadDefinition(CreateMember(tenant, groups), AccessScope.ForRunbook(runbookId));

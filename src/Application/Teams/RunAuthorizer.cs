@@ -10,39 +10,49 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Teams;
 
 /// <summary>Applies the access list to stored runs and investigations, using the current entries and labels.</summary>
-public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, TimeProvider time)
+public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, RunPrivacy privacy, TimeProvider time)
 {
     private readonly ConcurrentDictionary<TenantId, ScopeIndex> _indexes = new();
 
-    /// <summary>Returns whether any run can be hidden from the actor.</summary>
+    /// <summary>Returns whether the access list can hide anything from the actor.</summary>
     public bool IsLimited(Actor actor) => maps.HasEntries(actor.Tenant) && !actor.HasRole(Roles.Auditor);
+
+    /// <summary>Returns whether any run can be hidden from the actor, by the access list or because it is private.</summary>
+    public async ValueTask<bool> CanHideRunsAsync(Actor actor, CancellationToken cancellationToken) =>
+        IsLimited(actor) || (!actor.HasRole(Roles.Auditor) && await privacy.IsInUseAsync(actor.Tenant, cancellationToken));
 
     /// <summary>Loads the scopes of some runs, to decide on actions on them.</summary>
     public async ValueTask<RunPermissions> LoadAsync(TenantId tenant, IEnumerable<SessionId> runs, CancellationToken cancellationToken)
     {
-        if (!maps.HasEntries(tenant)) return RunPermissions.Open;
+        if (!maps.HasEntries(tenant) && !await privacy.IsInUseAsync(tenant, cancellationToken)) return RunPermissions.Open;
         var scopes = await store.GetScopesAsync(tenant, runs, cancellationToken);
         return new(await maps.GetMapForAsync(tenant, scopes.Values), scopes);
     }
 
     public async ValueTask<bool> CanViewAsync(Actor actor, SessionId run, CancellationToken cancellationToken) =>
-        !IsLimited(actor) || (await LoadAsync(actor.Tenant, [run], cancellationToken)).CanView(actor, run);
+        await FilterAsync<SessionId>(actor, [run], id => id, cancellationToken) is [_];
+
+    public async ValueTask<bool> CanViewAsync(Actor actor, SessionId run, RunPermissions permissions, CancellationToken cancellationToken) =>
+        permissions.CanView(actor, run)
+        && (!permissions.IsPrivate(run) || permissions.Matches(run, await privacy.CreateFilterAsync(actor, cancellationToken)));
 
     /// <summary>Removes the items that belong to hidden runs.</summary>
     /// <param name="getRun">Returns an item's run, or null if it has none.</param>
     public async ValueTask<ImmutableArray<T>> FilterAsync<T>(
         Actor actor, ImmutableArray<T> items, Func<T, SessionId?> getRun, CancellationToken cancellationToken)
     {
-        if (items.IsEmpty || !IsLimited(actor)) return items;
+        if (items.IsEmpty || !await CanHideRunsAsync(actor, cancellationToken)) return items;
         var permissions = await LoadAsync(actor.Tenant, items.Select(getRun).OfType<SessionId>(), cancellationToken);
-        return items.RemoveAll(item => getRun(item) is { } run && !permissions.CanView(actor, run));
+        var filter = await privacy.CreateFilterAsync(actor, cancellationToken);
+        return items.RemoveAll(item => getRun(item) is { } run && !(permissions.CanView(actor, run) && permissions.Matches(run, filter)));
     }
 
     /// <summary>Returns the value of <see cref="SessionFilter.VisibleScopes"/> for the actor.</summary>
     public async ValueTask<IReadOnlyList<long>?> ListVisibleScopesAsync(Actor actor, CancellationToken cancellationToken)
     {
-        if (!IsLimited(actor)) return null;
-        return await _indexes.GetOrAdd(actor.Tenant, tenant => new(tenant, store, maps, time)).ListVisibleAsync(actor, cancellationToken);
+        if (!await CanHideRunsAsync(actor, cancellationToken)) return null;
+        var filter = await privacy.CreateFilterAsync(actor, cancellationToken);
+        return await _indexes.GetOrAdd(actor.Tenant, tenant => new(tenant, store, maps, time)).ListVisibleAsync(actor, filter, cancellationToken);
     }
 
     public async ValueTask<SessionFilter> RestrictAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken) =>

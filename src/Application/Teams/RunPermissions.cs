@@ -15,6 +15,11 @@ public sealed class RunPermissions(AccessMap map, IReadOnlyDictionary<SessionId,
     /// <summary>The refusal for a run that does not exist or is hidden.</summary>
     public static Refusal NotFound { get; } = Refusal.Create(ApiError.NotFound, "The run was not found.");
 
+    public bool IsPrivate(SessionId run) => scopes.GetValueOrDefault(run)?.PrivateTo is not null;
+
+    internal bool Matches(SessionId run, Func<AccessMap, AccessScope, bool> filter) => !scopes.TryGetValue(run, out var scope) || filter(map, scope);
+
+    /// <summary>Applies only the access list. <see cref="RunAuthorizer"/> also hides private runs.</summary>
     public bool CanView(Actor actor, SessionId run) => map.Rules.IsEmpty
         || actor.HasRole(Roles.Auditor)
         || (scopes.TryGetValue(run, out var scope) && map.Allows(actor, AccessPermission.View, scope));

@@ -19,7 +19,8 @@ internal sealed class ScopeIndex(TenantId tenant, IAccessStore store, AccessMapP
     private Task _backfillWait = Task.CompletedTask;
     private long _position;
 
-    public async Task<IReadOnlyList<long>> ListVisibleAsync(Actor actor, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<long>> ListVisibleAsync(
+        Actor actor, Func<AccessMap, AccessScope, bool> filter, CancellationToken cancellationToken)
     {
         await WaitForBackfillAsync();
         var (added, position) = await store.ListScopesAsync(tenant, Volatile.Read(ref _position), cancellationToken);
@@ -33,10 +34,10 @@ internal sealed class ScopeIndex(TenantId tenant, IAccessStore store, AccessMapP
         }
 
         // This map knows the targets of all scopes so far, including those that concurrent requests have added.
-        return SelectVisible(await maps.GetMapAsync(tenant), actor, count);
+        return SelectVisible(await maps.GetMapAsync(tenant), actor, filter, count);
     }
 
-    private List<long> SelectVisible(AccessMap map, Actor actor, int count)
+    private List<long> SelectVisible(AccessMap map, Actor actor, Func<AccessMap, AccessScope, bool> filter, int count)
     {
         var memberships = map.GetMemberships(actor);
         var visible = new List<long>();
@@ -47,7 +48,7 @@ internal sealed class ScopeIndex(TenantId tenant, IAccessStore store, AccessMapP
             for (var index = 0; index < count; index++)
             {
                 if (index == _grants.Count) _grants.Add(map.GetGrant(AccessPermission.View, _scopes[index].Scope));
-                if (_grants[index].Admits(memberships)) visible.Add(_scopes[index].Id);
+                if (_grants[index].Admits(memberships) && filter(map, _scopes[index].Scope)) visible.Add(_scopes[index].Id);
             }
         }
 

@@ -222,6 +222,8 @@ internal sealed class SessionPlanner(
             return cached;
         var compileRequest = await CreateCompileRequestAsync(request, entry, policyData, key);
         var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
+        if (request is { Command: not null, Emergency: null } && compiled.Plan is { } plan && ShouldOfferReadGrants(policyData))
+            compiled = compiled with { Plan = await threads.RunAsync(tenant, () => new ReadGrantPlanner(compileRequest).Apply(plan, request.Actor)) };
         var approvers = await access.FilterApproversAsync(tenant, subjects.GetSubjects(tenant), compiled.Plan);
         var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, approvers);
         if (canCacheReply) plans.AddReply(key, reply);
@@ -290,6 +292,8 @@ internal sealed class SessionPlanner(
             Databases = _databases,
             FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
         };
+
+    private bool ShouldOfferReadGrants(PolicyData data) => data.Settings.ShouldOfferReadGrants && format.Level >= FormatLevel.Ninth;
 
     private Task<CompiledPlan> RunCompilerAsync(CompileRequest request) => threads.RunAsync(tenant, () => PlanCompiler.Compile(request));
 

@@ -9,6 +9,7 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grains.Sessions.Telemetry;
 using Cavra.Actors.Grains.Workers;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
@@ -60,6 +61,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         SessionOptions options,
         ILogger<ExecutionSession> log,
         IStepCheckSource stepChecks,
+        IGrantStore grants,
         IClusterFormat format,
         ShellStateProtector protector,
         IExternalPolicyEngine secondEvaluator,
@@ -73,7 +75,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     {
         (_format, _publisher, _stepChecks) = (format, publisher, stepChecks);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
-        _stored = new(_context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, format, protector, stepChecks);
+        _stored = new(_context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, format, protector, stepChecks, grants);
         _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);
@@ -124,6 +126,12 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
             return [.. frames.Select(_ => new FrameReceipt(false, false, ApiError.NotFound))];
         _targets.RecordOrphanResults(frames);
         var decisionContext = _stored.CreateDecisionContext("worker:" + worker.Value);
+        if (frames.Any(frame => frame is PreflightFrame or StepResultFrame))
+        {
+            if (await _stored.TryAddGrantsAsync(decisionContext) is not { } withGrants) return CreateResendReceipts(frames);
+            decisionContext = withGrants;
+        }
+
         var batch = ReportedFrameBatch.FromFrames(session, worker, decisionContext, session.TraceId, frames);
         if (SessionTargetLocks.NeedsLocks(batch.Session) && await _targets.RequestLocksAsync(batch.Session) is { } reply)
             batch = ReportedFrameBatch.FromFrames(_stored.Current, worker, decisionContext with { Targets = reply }, session.TraceId, frames);
@@ -146,6 +154,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } attempt || attempt.Key != key)
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not waiting to start on this worker") };
+        if (await _stored.RefuseIfGrantEndedAsync() is { } ended) return new() { Refusal = ended };
         var step = session.Plan.Steps[run.StepNumber - 1];
         return new()
         {
@@ -168,6 +177,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         // starts.
         if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Stop: null } attempt || attempt.Key != key)
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
+        if (await _stored.RefuseIfGrantEndedAsync() is { } ended) return new() { Refusal = ended };
         var step = session.Plan.Steps[run.StepNumber - 1];
         if (StepTarget.ForStep(step).SshDestinations.FirstOrDefault(h => h.Name == host) is not { } plannedHost)
             return new() { Refusal = Refusal.Create(ApiError.NoSuchHost, "the step does not run on this host") };

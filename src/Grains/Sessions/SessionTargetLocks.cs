@@ -43,6 +43,7 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     /// <summary>Evaluates an input. If the result is to wait for targets, requests the locks and evaluates the input again.</summary>
     public async ValueTask<SessionDecision> DecideWithLocksAsync(SessionInput input, DecisionContext decisionContext)
     {
+        decisionContext = await stored.TryAddGrantsAsync(decisionContext) ?? decisionContext;
         if (input is SessionInput.CommandReceived(var command) && stored.Current is { } paused && LockTakeoverRules.MustReacquire(paused, command))
             return await ReacquireAndDecideAsync(paused, input, decisionContext);
         var decision = SessionMachine.HandleInput(stored.Current, input, decisionContext);

@@ -107,7 +107,7 @@ internal sealed class SessionVoteHandler(
     private static ApprovalBallot ToBallot(DecideStep vote) =>
         new(vote.Actor, vote.Approved, vote.Notes, vote.ApproverRole, vote.Digest,
             vote.TraceId)
-        { BreakGlass = vote.BreakGlass, Mark = ComputeIdempotencyHash(vote) };
+        { BreakGlass = vote.BreakGlass, Mark = ComputeIdempotencyHash(vote), GrantSeconds = vote.GrantSeconds };
 
     private static string? ComputeIdempotencyHash(DecideStep vote) =>
         vote.Idempotency is { } mark

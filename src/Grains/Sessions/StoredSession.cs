@@ -3,9 +3,11 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grains.Sessions.Telemetry;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -18,9 +20,13 @@ internal sealed partial class StoredSession(
     bool hasSecondEvaluator,
     IClusterFormat format,
     ShellStateProtector protector,
-    IStepCheckSource stepChecks
+    IStepCheckSource stepChecks,
+    IGrantStore grants
 )
 {
+    // A read that only an older grant covers asks for approval.
+    private const int MaxGrantsPerHolder = 200;
+
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
     private ImmutableArray<byte> _lastHash;
     private Task<bool>? _loading;
@@ -104,6 +110,33 @@ internal sealed partial class StoredSession(
             WallClockTime = context.WallClockNow,
         };
         return tenant is null ? decisionContext : stepChecks.AddToContext(decisionContext, tenant.Value);
+    }
+
+    /// <summary>
+    /// Adds the requester's grants if one could approve the run. They are never cached, so that a revocation applies on every server at once.
+    /// Returns null if they cannot be read.
+    /// </summary>
+    public async ValueTask<DecisionContext?> TryAddGrantsAsync(DecisionContext decisionContext)
+    {
+        if (Current is not { Ended: false, Plan.GrantScope: not null } session) return decisionContext;
+        var filter = new GrantFilter { Holder = session.RequestedBy, OpenAt = decisionContext.Now };
+        try
+        {
+            var page = await grants.ListAsync(session.Tenant, filter, MaxGrantsPerHolder, null, CancellationToken.None);
+            return decisionContext with { Grants = page.Items };
+        }
+        catch (StoreUnavailableException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Refuses to start a step whose grant ended while the step was waiting on its worker.</summary>
+    public async ValueTask<Refusal?> RefuseIfGrantEndedAsync()
+    {
+        if (Current is not { Grant: not null, Run: { Started: false } attempt } session) return null;
+        if (await TryAddGrantsAsync(CreateDecisionContext("system")) is not { } current) return SessionCommandHandler.StoreUnavailableRefusal;
+        return GrantRules.HasLostGrant(session, attempt.Key.Step, current) ? Refusal.Create(ApiError.ApprovalExpired, GrantRules.Ended.Reason) : null;
     }
 
     /// <summary>

@@ -11,6 +11,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sources;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Investigations;
@@ -158,6 +159,8 @@ public sealed class PostgresStorage : IAsyncDisposable
     public IApprovalStore Approvals { get; }
 
     public IApprovalReader ApprovalReader { get; }
+
+    public IGrantStore Grants => field ??= new GrantStore(Database);
 
     public IWorkerStore Workers { get; }
 

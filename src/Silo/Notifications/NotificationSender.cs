@@ -236,6 +236,9 @@ internal sealed partial class NotificationSender(
                 ? await ApprovalDetailsLoader.LoadDetailsAsync(getApprovals(), getApprovalReader(), payload.RootElement, time.GetUtcNow())
                 : null,
         };
+        if (notice.Details is { PriorStepOutputs.IsEmpty: false } details
+            && await getAudience().IsPrivateAsync(notification.Tenant, new(notice.Payload.GetProperty("session_id").GetInt64()), cancellationToken))
+            notice = notice with { Details = details with { PriorStepOutputs = [] } };
         if (!await CanViewAsync(notification.Tenant, notice, provider.Teams, cancellationToken)) notice = RestrictedNoticeBuilder.Build(notice);
         return provider.Provider.BuildRequest(provider, redactor.RedactNotice(notice)) is { } request
             ? await client.DeliverAsync(provider, request, cancellationToken, isRetry: notification.Attempt > 1, progress: notification.Progress)

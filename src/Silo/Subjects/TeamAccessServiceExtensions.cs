@@ -13,6 +13,7 @@ internal static class TeamAccessServiceExtensions
         .AddSingleton<AccessListReviewer>()
         .AddSingleton<PlanAuthorizer>()
         .AddSingleton<RunAuthorizer>()
+        .AddSingleton<RunPrivacy>()
         .AddSingleton<TargetProposer>()
         .AddSingleton<TriggerAuthorizer>();
 }

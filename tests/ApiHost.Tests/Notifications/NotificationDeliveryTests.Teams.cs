@@ -1,4 +1,6 @@
+using Cavra.Actors.ApiHost.Tests.Approvals;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.ApiHost.Tests.Teams;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
@@ -53,6 +55,23 @@ public sealed partial class NotificationDeliveryTests
 
         await WaitForNotificationAsync(tenant, "delivered", "all");
         GetReceived(tenant, "all").ShouldHaveSingleItem().Body.ShouldNotContain(Marker);
+    }
+
+    [Fact]
+    public async Task PrivateRead_Approval_NamesThePeriodButShowsNoOutput()
+    {
+        await using var site = await GrantScenario.CreateAsync(CreateTenant());
+        var read = new { command = GrantScenario.Read, hosts = List("pay-1") };
+
+        var run = await site.StartRequestAsync(new { command = "uptime", read.hosts, then = new[] { read } });
+        await site.FinishAsync(await site.Worker.ReceiveFrameAsync("session.command"));
+
+        var received = fixture.Receiver;
+        await TwoTeams.Wait.UntilAsync(() => Task.FromResult(received.Requests.Any(n => n.Path == "/room" && CreateSessionFilter(run)(n))));
+        var body = received.Requests.First(n => n.Path == "/room" && CreateSessionFilter(run)(n)).Body;
+        body.ShouldContain("paula as root on pay-1");
+        body.ShouldNotContain(MarkedTeam.RunMarker);
+        (await site.Approver.GetAsync("/api/v1/approvals")).Text.ShouldContain(MarkedTeam.RunMarker);
     }
 
     private async Task<TestTenant> CreateRestrictedTenantAsync()

@@ -2,8 +2,10 @@ using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Tests.Approvals;
 using Cavra.Actors.ApiHost.Tests.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Application.Teams;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using ModelContextProtocol.Client;
@@ -62,6 +64,32 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
         (await FindMarkerAsync(teams.Outsider, [.. routes, .. reads], marked, MarkedTeam.RunMarker, MarkedTeam.DefinitionMarker)).ShouldBeEmpty();
         routes.RemoveAll(route => ServerWideRoutes.Any(part => route.Path.Contains(part, StringComparison.Ordinal)));
         (await FindMarkerAsync(teams.OutsideAdmin, [.. routes, .. reads], marked, MarkedTeam.RunMarker)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task PrivilegedRead_IsHiddenFromColleagues_AlsoAfterTheSettingIsRemoved()
+    {
+        await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant());
+        var marked = new MarkedTeam(site.Teams, site.Worker);
+        marked.Ids["grants"] = [await site.GrantAsync()];
+        var run = await site.StartAsync();
+        await site.CompleteAsync(run);
+        marked.Runs.Add(run);
+        marked.Ids["executions"] = [$"{run}"];
+        marked.Ids["investigations"] = await TwoTeams.ListAsync(site.Teams.Member, "investigations?implicit=true", "investigation_id");
+        var tenant = site.Teams.Tenant;
+        await tenant.AcceptPolicyAsync("preset: team");
+        var colleague = tenant.CreateClient("carl", "viewer", "operator", "admin");
+
+        var reads = ListRoutes().FindAll(route => route.Method == "GET");
+        (await FindMarkerAsync(colleague, reads, marked, MarkedTeam.RunMarker)).ShouldBeEmpty();
+        (await FindMarkerInToolsAsync(colleague, marked, onlyReads: true)).ShouldBeEmpty();
+        using var socket = await EventSocketClient.ConnectAsync(fixture.Host, run, colleague.Token);
+        (await socket.ReadNextEventAsync()).ShouldBeNull();
+        foreach (var reader in new[] { site.Teams.Member, site.Teams.Outsider, tenant.CreateClient("aud", "auditor") })
+            (await reader.GetAsync($"/api/v1/executions/{run}/events")).Text.ShouldContain(MarkedTeam.RunMarker);
+        var afterRestart = ActivatorUtilities.CreateInstance<RunPrivacy>(fixture.Host.Api.Services);
+        (await afterRestart.IsInUseAsync(new(tenant.Name), CancellationToken.None)).ShouldBeTrue();
     }
 
     [Fact]

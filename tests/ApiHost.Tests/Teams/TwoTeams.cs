@@ -29,9 +29,11 @@ internal sealed class TwoTeams(TestTenant tenant)
 
     public TestApiClient OutsideAdmin { get; } = tenant.CreateClient("wanda", "operator", "approver", "admin", "web");
 
-    public static async Task<TwoTeams> CreateAsync(ApiFixture fixture, string policy = Entries)
+    public static Task<TwoTeams> CreateAsync(ApiFixture fixture, string policy = Entries) => CreateAsync(fixture.CreateTenant(), policy);
+
+    public static async Task<TwoTeams> CreateAsync(TestTenant tenant, string policy)
     {
-        var teams = new TwoTeams(fixture.CreateTenant());
+        var teams = new TwoTeams(tenant);
         var key = ArtifactTestSession.CreateBinaryContent("not a key"u8.ToArray());
         await Expect(teams.Lead.SendAsync(HttpMethod.Put, "/api/v1/credentials/cred-ssh?scope=prod", key));
         foreach (var (name, team) in new[] { ("pay-1", "payments"), ("web-1", "web"), ("lb-1", "edge") })

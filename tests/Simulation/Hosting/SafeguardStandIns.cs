@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grains.Sessions;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
@@ -18,6 +19,7 @@ internal static class SafeguardStandIns
 {
     public static IServiceCollection AddSafeguardStandIns(this IServiceCollection services) => services
         .AddSingleton<IStepCheckSource>(new NoStepChecks())
+        .AddSingleton<IGrantStore>(new NoGrants())
         .AddSingleton<IClusterFormat>(new NewestFormat())
         .AddSingleton<IWorkerKeyStore>(new NoRetiredKeys())
         .AddSingleton<IExternalPolicyEngine>(new NoExternalPolicyEngine())
@@ -31,6 +33,14 @@ internal static class SafeguardStandIns
         public DecisionContext AddToContext(DecisionContext context, TenantId tenant) => context;
 
         public ValueTask<bool> TryCatchUpAsync(SessionCommand command) => new(true);
+    }
+
+    private sealed class NoGrants : IGrantStore
+    {
+        public Task<Page<Grant>> ListAsync(TenantId tenant, GrantFilter filter, int limit, string? cursor, CancellationToken cancellationToken) =>
+            Task.FromResult(new Page<Grant>([], null));
+
+        public Task SaveRevocationAsync(TenantId tenant, Grant revoked, AuditEntry audit) => throw new NotSupportedException();
     }
 
     private sealed class NoChangeRecords : IChangeRecordReader

@@ -31,10 +31,11 @@ internal sealed class SqlResultEndpoints(RequestSessionResolver sessions, SqlRes
         var page = (int)(query.GetInteger("page", null, 1, SavedObject.MaxPerRun) ?? 1);
         var isRollback = query.GetBoolean("rollback");
         if (!await query.ValidateOrWriteProblemAsync() || await RequestSessionResolver.GetPositionOrWriteNotFoundAsync(context) is not { } position
-            || await sessions.GetStepOrWriteProblemAsync(context, position) is not { } step)
+            || await sessions.GetStepOrWriteProblemAsync(context, position) is not { } step
+            || await sessions.GetBriefViewOrWriteNotFoundAsync(context) is not { } run)
             return ApiResult<SqlResultPage>.ProblemWritten;
         var reader = NamedResourceHelper.GetAuthor(context);
-        var result = await results.ReadPageAsync(databases, reader, position.Session, step, page, isRollback, context.RequestAborted);
+        var result = await results.ReadPageAsync(databases, reader, position.Session, step, page, isRollback, run.Grant, context.RequestAborted);
         context.Response.Headers.CacheControl = "no-store";
         return new() { Body = result.Item, Refusal = result.Refusal };
     }

@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Schema;
@@ -38,6 +39,8 @@ internal sealed class SessionCommandRequestHandler(
             ? new ApprovalId(id)
             : null,
         Digest = body.ReadName("digest", "The digest (hash) of the steps that you reviewed, as shown in the approval", MaxNameLength),
+        GrantSeconds = body.ReadInt32("grant_seconds",
+            "Also approves the request's 'grant_scope' for this period, usually 3600. Without it, only this request is approved", 1, Grant.MaxSeconds),
     };
 
     public static GiveDirective ReadDirectiveCommand(JsonBody body, Actor actor) =>

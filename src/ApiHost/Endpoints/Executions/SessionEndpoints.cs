@@ -119,7 +119,7 @@ internal sealed class SessionEndpoints(
             [
                 ApiError.SelfApproval, ApiError.RoleNotHeld, ApiError.NotEligible, ApiError.NoSuchStep, ApiError.AlreadyDecided,
                 ApiError.NotAwaitingApproval, ApiError.DigestMismatch,
-                ApiError.AlreadyVoted, ApiError.ApprovalExpired, ApiError.AlreadyEnded,
+                ApiError.AlreadyVoted, ApiError.ApprovalExpired, ApiError.AlreadyEnded, ApiError.GrantNotOffered,
             ],
         }).RequireAuthorization(AccessPolicies.Vote);
         MapCommand(group, "directive", SessionCommandRequestHandler.ReadDirectiveCommand, new("Resume, retry, roll back or cancel a paused run")

@@ -25,10 +25,11 @@ internal sealed class TeamAccessGuard(
     IHookDirectory hooks, IGrainFactory grains)
 {
     private const string IdSegment = "/{id}";
+    private const string RunCollection = "/api/v1/executions";
 
     private static readonly Dictionary<string, Func<TeamAccessGuard, GuardedRequest, Task<Refusal?>>> ChecksByCollection = new(StringComparer.Ordinal)
     {
-        ["/api/v1/executions"] = (guard, request) => guard.CheckRunAsync(request),
+        [RunCollection] = (guard, request) => guard.CheckRunAsync(request),
         ["/api/v1/investigations"] = (guard, request) => guard.CheckInvestigationAsync(request),
         ["/api/v1/runbooks"] = (guard, request) => guard.CheckRunbookAsync(request),
         ["/api/v1/hosts"] = (guard, request) => guard.CheckTargetAsync(request, AccessTarget.HostKind),
@@ -49,21 +50,25 @@ internal sealed class TeamAccessGuard(
         endpoint.Metadata.Add(guard);
         endpoint.RequestDelegate = async context =>
         {
-            if (guard.IsActive(context) && await check(guard, new(context, action)) is { } refusal)
+            if (await guard.IsActiveAsync(context, collection) && await check(guard, new(context, action)) is { } refusal)
                 await ProblemResponseWriter.WriteAsync(context, refusal);
             else
                 await next(context);
         };
     }
 
-    private bool IsActive(HttpContext context) => maps.HasEntries(AuthenticatedCaller.FromContext(context).Actor.Tenant);
+    private async ValueTask<bool> IsActiveAsync(HttpContext context, string collection)
+    {
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        return maps.HasEntries(actor.Tenant) || (collection == RunCollection && await runs.CanHideRunsAsync(actor, context.RequestAborted));
+    }
 
     private async Task<Refusal?> CheckRunAsync(GuardedRequest request)
     {
         if (request.Number is not { } run) return RunPermissions.NotFound;
         var actor = request.Actor;
         var permissions = await runs.LoadAsync(actor.Tenant, [run], request.Context.RequestAborted);
-        if (!permissions.CanView(actor, run)) return RunPermissions.NotFound;
+        if (!await runs.CanViewAsync(actor, run, permissions, request.Context.RequestAborted)) return RunPermissions.NotFound;
         return request.Action switch
         {
             _ when request.IsRead => null,

@@ -27,6 +27,9 @@ internal static class AccessPolicies
     /// </summary>
     public static AuthorizationPolicy Vote { get; } = RequireToken(new HumanCallerRequirement(), new RoleRequirement([Roles.Approver], Roles.Admin));
 
+    /// <summary>Requires a human approver.</summary>
+    public static AuthorizationPolicy HumanApprover { get; } = RequireHumanWithRoles(Roles.Approver);
+
     /// <summary>Requires a human operator, for actions that accept, acknowledge or schedule something in the operator's own name.</summary>
     public static AuthorizationPolicy HumanOperator { get; } = RequireHumanWithRoles(Roles.Operator);
 

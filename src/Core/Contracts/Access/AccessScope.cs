@@ -14,6 +14,9 @@ public sealed record AccessScope(ImmutableArray<string> Runbooks, ImmutableArray
 {
     private static readonly ConditionalWeakTable<SessionPlan, AccessScope> ByPlan = [];
 
+    /// <inheritdoc cref="SessionPlan.PrivateTo"/>
+    [Id(2)] public string? PrivateTo { get; init; }
+
     /// <summary>The permission that is needed to start or control a run with this scope.</summary>
     public AccessPermission RunPermission => Runbooks.IsEmpty ? AccessPermission.RunCommands : AccessPermission.RunRunbooks;
 
@@ -25,8 +28,12 @@ public sealed record AccessScope(ImmutableArray<string> Runbooks, ImmutableArray
     public static AccessScope ForPlan(SessionPlan plan) => ByPlan.GetValue(plan, Collect);
 
     /// <summary>Computes the ID under which the scope is stored.</summary>
-    public long ComputeId() =>
-        BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Runbooks.Concat(Targets)))));
+    public long ComputeId()
+    {
+        var text = string.Join('\n', Runbooks.Concat(Targets));
+        if (PrivateTo is not null) text += "\0" + PrivateTo;
+        return BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
 
     private static AccessScope Collect(SessionPlan plan)
     {
@@ -34,7 +41,7 @@ public sealed record AccessScope(ImmutableArray<string> Runbooks, ImmutableArray
             .Select(source => source.RunbookId).Prepend(plan.RunbookId)
             .Where(id => id is not (AdHocCommand.RunbookId or PlannedUndo.RunbookId));
         var targets = plan.Steps.SelectMany(ListTargets).Distinct().Select(target => AccessTarget.CreateKey(target.Kind, target.Name));
-        return new([.. runbooks.Distinct(StringComparer.Ordinal)], [.. targets.Order(StringComparer.Ordinal)]);
+        return new([.. runbooks.Distinct(StringComparer.Ordinal)], [.. targets.Order(StringComparer.Ordinal)]) { PrivateTo = plan.PrivateTo };
     }
 
     private static IEnumerable<(string Kind, string Name)> ListTargets(PlannedStep step)

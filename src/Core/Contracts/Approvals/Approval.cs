@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -139,6 +140,9 @@ public sealed record ApprovalRequest
 
     /// <summary>The IDs of the runbooks that the covered steps are included from, or whose changes they undo. Default: none.</summary>
     [Id(26), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> SourceRunbooks { get; init; }
+
+    /// <summary>The later runs that approvers are asked to cover too.</summary>
+    [Id(27), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantScope? GrantScope { get; init; }
 
     /// <summary>
     /// Returns true if the approval is valid on the given worker. Automatic approvals are valid on every worker because policy would reach

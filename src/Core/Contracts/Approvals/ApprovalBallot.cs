@@ -16,6 +16,9 @@ public sealed record ApprovalBallot(Actor Actor, bool Approved, string? Notes, s
 
     /// <summary>A hash of the request's idempotency key, route and body; null if the request has no key.</summary>
     [Id(7)] public string? Mark { get; init; }
+
+    /// <summary>The period of the grant that the voter gives, or null to decide only on this request.</summary>
+    [Id(8)] public int? GrantSeconds { get; init; }
 }
 
 /// <summary>The result of a vote: the updated approval task and, if the vote was refused, the reason.</summary>

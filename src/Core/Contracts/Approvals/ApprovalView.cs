@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -52,6 +53,12 @@ public record ApprovalView
     /// <summary>All steps that the approval covers. Present only if the brief form lists just some of their numbers (additive).</summary>
     [Id(70), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public CoveredSteps? Covers { get; init; }
 
+    /// <summary>The later runs that a vote with <c>grant_seconds</c> also approves (additive).</summary>
+    [Id(71), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantScope? GrantScope { get; init; }
+
+    /// <summary>The grant that this approval gave (additive).</summary>
+    [Id(72), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? GrantId { get; init; }
+
     public ApprovalView() { }
 
     [SetsRequiredMembers]
@@ -68,6 +75,8 @@ public record ApprovalView
         RequestedAt = request.RequestedAt;
         ExpiresAt = request.ExpiresAt;
         EscalatedFrom = request.EscalatedFrom;
+        GrantScope = request.GrantScope;
+        GrantId = Grant.FromApproval(approval)?.GrantId;
     }
 }
 
@@ -89,6 +98,9 @@ public sealed record ApprovalVote(string By, string Role, bool Approved, string?
     /// only with the approval task.
     /// </summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Mark { get; init; }
+
+    /// <summary>The period that the voter granted; absent if the vote covers only this request (additive).</summary>
+    [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? GrantSeconds { get; init; }
 }
 
 /// <summary>

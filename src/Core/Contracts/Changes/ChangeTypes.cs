@@ -16,6 +16,7 @@ public static class ChangeTypes
         ["session"] = Session,
         ["run"] = Session,
         ["approval"] = "approval",
+        ["grant"] = "approval",
         ["worker"] = Worker,
         ["host"] = "host",
         ["kube_cluster"] = "kube_cluster",

@@ -84,6 +84,9 @@ public sealed record DecideStep : SessionCommand
 
     /// <summary>The ticket's active break-glass, if an admin votes under one.</summary>
     [Id(6)] public string? BreakGlass { get; init; }
+
+    /// <summary>The period of the grant that the voter gives, or null to decide only on this request.</summary>
+    [Id(7)] public int? GrantSeconds { get; init; }
 }
 
 /// <summary>Tells a paused run to resume, retry, roll back or cancel.</summary>

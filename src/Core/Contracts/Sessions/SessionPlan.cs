@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks;
 
@@ -78,6 +79,12 @@ public sealed record SessionPlan
 
     /// <summary>The preset of the policy that was evaluated; absent if the policy names none.</summary>
     [Id(16), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? PolicyPreset { get; init; }
+
+    /// <summary>What a grant must cover to approve the run; absent if no grant can.</summary>
+    [Id(17), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantScope? GrantScope { get; init; }
+
+    /// <summary>The requester, if only that user, approvers and auditors may see the run.</summary>
+    [Id(18), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? PrivateTo { get; init; }
 
     /// <summary>Returns whether a plan has so many steps and hosts that its JSON is likely to exceed 100 KB.</summary>
     public static bool IsLarge(ImmutableArray<PlannedStep> steps)

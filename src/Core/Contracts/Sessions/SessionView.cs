@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 
@@ -106,6 +107,9 @@ public sealed record SessionView
 
     /// <summary>True while the run waits for a lock that another run holds (additive).</summary>
     [Id(163), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool WaitsForLock { get; init; }
+
+    /// <summary>The latest grant that approved a step of this run. Absent in lists (additive).</summary>
+    [Id(170), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public Grant? Grant { get; init; }
 
     /// <summary>The event that paused the run, or null if it is not paused. Not part of the API.</summary>
     [Id(161), JsonIgnore] public long? PauseEventId { get; init; }

@@ -8,6 +8,7 @@ using Cavra.Actors.Comments;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Investigations;
@@ -84,6 +85,7 @@ public static class WireJson
 [JsonSerializable(typeof(AuditEntry))]
 [JsonSerializable(typeof(Page<SessionView>))]
 [JsonSerializable(typeof(Page<ApprovalItem>))]
+[JsonSerializable(typeof(Page<Grant>))]
 [JsonSerializable(typeof(Page<AuditEntry>))]
 [JsonSerializable(typeof(RunbookProposal))]
 [JsonSerializable(typeof(PolicyProposal))]

@@ -106,6 +106,8 @@ internal static class ApprovalMachine
             return Refusal.Create(ApiError.RoleNotHeld, $"Your token does not have the role {role}.");
         if (ballot.Digest is { } digest && !string.Equals(digest, request.Digest, StringComparison.OrdinalIgnoreCase))
             return Refusal.Create(ApiError.DigestMismatch, "The steps have changed since you viewed this approval. Reload it and review them again.");
+        if (ballot.GrantSeconds is not null && (request.GrantScope is null || !ballot.Approved))
+            return Refusal.Create(ApiError.GrantNotOffered, "You can grant a period only when you approve a request that asks for one.");
         if (ApprovalEligibilityEvaluator.HasVoted(approval, actor))
             return Refusal.Create(ApiError.AlreadyVoted, "You have already voted on this approval.");
         return IsBreakGlassVote(ballot) || ApprovalEligibilityEvaluator.WouldVoteCount(approval, actor, ballot.Approved)
@@ -119,14 +121,14 @@ internal static class ApprovalMachine
         var ballot = command.Ballot;
         if (IsBreakGlassVote(ballot))
         {
-            // One admin's vote replaces the quorum. It is flagged as break-glass in the vote, the events and the audit log.
+            // One admin's vote replaces the quorum. It is flagged as break-glass in the vote, the events and the audit log. It gives no grant.
             var adminVote = CreateVote(ballot, AdminRole, command.Now) with { BreakGlass = ballot.BreakGlass };
             return new([new ApprovalEvent.Voted(adminVote), new ApprovalEvent.Decided(ballot.Approved, command.Now)]);
         }
 
         var quorumRoles = QuorumExpression.Parse(approval.Request.Quorum).Alternatives.SelectMany(a => a).Select(c => c.Role);
         var role = ballot.ApproverRole ?? quorumRoles.FirstOrDefault(ballot.Actor.HasRole) ?? QuorumEvaluator.ApproverRole;
-        var voted = new ApprovalEvent.Voted(CreateVote(ballot, role, command.Now));
+        var voted = new ApprovalEvent.Voted(CreateVote(ballot, role, command.Now) with { GrantSeconds = ballot.GrantSeconds });
         if (!ballot.Approved) return new([voted, new ApprovalEvent.Decided(false, command.Now)]);
         return ApprovalEligibilityEvaluator.IsQuorumMet(ApplyEvent(approval, voted))
             ? new([voted, new ApprovalEvent.Decided(true, command.Now)])

@@ -2,6 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Notifications;
 using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
@@ -40,6 +41,8 @@ internal static class ApprovalProjection
                 now, actor.Subject, approval.Request.Tenant, action, approval.Request.ApprovalId.Value, "ok", actor.Ip, traceId, detail));
         }
 
+        if (Grant.FromApproval(approval) is { } grant)
+            rows.Add(new(now, actor.Subject, approval.Request.Tenant, "grant.create", grant.GrantId, "ok", actor.Ip, traceId, grant.Describe()));
         return rows;
     }
 
@@ -74,6 +77,7 @@ internal static class ApprovalProjection
             json.WriteString("title", request.Title);
             json.WriteString("environment", request.Environment.ToWireName());
             json.WriteString("quorum", request.Quorum);
+            if (request.GrantScope is { } scope) json.WriteString("grant_summary", scope.Summary);
             json.WriteStartArray("step_numbers");
             foreach (var step in request.StepNumbers) json.WriteNumberValue(step);
             json.WriteEndArray();

@@ -159,6 +159,9 @@ public sealed class PolicyData
     /// <summary>The preset's settings, with the changes that the policy makes to them.</summary>
     public PolicySettings Settings { get; internal init; } = PolicySettings.Strict;
 
+    /// <summary>Whether the file sets <c>read_grants</c> to any value, which needs format level 9.</summary>
+    public bool NamesReadGrants { get; internal init; }
+
     /// <summary>Whether the policy names a preset and only tightens it, so that it allows nothing that the preset alone would not.</summary>
     public bool OnlyTightensPreset { get; internal init; }
 

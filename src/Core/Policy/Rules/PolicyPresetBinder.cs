@@ -39,8 +39,11 @@ internal static class PolicyPresetBinder
             Preset = name,
             PresetLine = presetLine,
             Settings = settings,
+            NamesReadGrants = file.GetMap("settings")?.HasField("read_grants") == true,
             OnlyTightensPreset = root.Fields.All(f => TighteningFields.Contains(f.Name))
-                && PolicySettingCatalog.IsAtLeastAsStrict(settings, preset.Settings) && IsAtLeastAsStrict(thresholds, shipped.BlastThresholds!),
+                // To a worker, a granted read is an approved step like any other.
+                && PolicySettingCatalog.IsAtLeastAsStrict(settings with { ShouldOfferReadGrants = false }, preset.Settings)
+                && IsAtLeastAsStrict(thresholds, shipped.BlastThresholds!),
             Source = source,
             Text = own.Text,
             AllowListLine = file.HasField("allow") ? own.AllowListLine : presetLine,

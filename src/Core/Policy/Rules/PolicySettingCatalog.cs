@@ -10,6 +10,8 @@ public static class PolicySettingCatalog
     [
         new("reads", "approval_in_prod", "automatic", "Whether proven reads and enforced previews run without approval.",
             s => s.ShouldAutoApproveReads, (s, value) => s with { ShouldAutoApproveReads = value }),
+        new("read_grants", "never", "offer", "Whether one approval can cover a period of reads as another user or in a database.",
+            s => s.ShouldOfferReadGrants, (s, value) => s with { ShouldOfferReadGrants = value }),
         new("approvals", "per_step_in_prod", "once_per_run", "How often a run asks for approval if it requests no approval mode.",
             s => s.ShouldApproveOnce, (s, value) => s with { ShouldApproveOnce = value }),
         new("unknown_programs", "deny", "one_approval", "What happens to a command that is not on the allow-list.",

@@ -14,7 +14,7 @@ internal static class SensitiveReadRule
 
     public const string CredentialRuleId = "reads.credential-file";
 
-    private static readonly FrozenSet<string> DatabaseClients = FrozenSet.ToFrozenSet(
+    internal static readonly FrozenSet<string> DatabaseClients = FrozenSet.ToFrozenSet(
         ["psql", "pg_dump", "pg_dumpall", "mysql", "mariadb", "mysqldump", "mariadb-dump", "mysqladmin", "mariadb-admin", "sqlite3", "duckdb",
             "redis-cli", "valkey-cli", "mongo", "mongosh", "mongoexport", "mongodump", "clickhouse", "clickhouse-client", "cqlsh", "sqlcmd",
             "sqlplus", "usql", "trino", "influx", "etcdctl"],

@@ -43,6 +43,8 @@ internal sealed class ApprovalRechecker(StepCheckRequest request, Lazy<bool> has
     /// <summary>Returns whether the plan's own gate asks for these approvers, or an emergency grant has replaced them.</summary>
     private bool IsPlanned(StepCheckFinding finding, PlannedStep step) =>
         finding.Quorum is { } quorum
+        // A grant can open the gate without asking anyone.
+        && _plan.GrantScope is null
         && ((step.ApprovalPolicy != "automatic" && GatesByStep[step.Number].Any(gate => !gate.Automatic)) || IsEmergencyStep(step))
         && QuorumExpression.Parse(step.Quorum).Implies(quorum);
 

@@ -1,4 +1,6 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -115,6 +117,9 @@ internal sealed class SessionAuditTrail
                     IsRowPreview = rules.Contains(RuleHit.RowPreviewRuleId),
                 });
                 break;
+            case EventTypes.ApprovalResolved when RecordedGrantReader.Read(storedEvent) is { } grant:
+                AddGrantVotes(storedEvent, GetJsonString(payload, "approval_id"), grant);
+                break;
             case EventTypes.ApprovalVote:
                 var voter = GetJsonString(payload, "by");
                 var owner = GetJsonString(payload, "owner");
@@ -125,6 +130,13 @@ internal sealed class SessionAuditTrail
                         GetJsonString(payload, "quorum"), GetJsonString(payload, "break_glass"), GetJsonStrings(payload, "held"))));
                 break;
         }
+    }
+
+    private void AddGrantVotes(StoredEvent storedEvent, string approvalId, Grant grant)
+    {
+        if (grant.Scope.Holder != RequestedBy || grant.ExpiresAt < storedEvent.CreatedAt) return;
+        foreach (var vote in grant.Votes)
+            Votes.Add(new(storedEvent, approvalId, vote.By, vote.Owner ?? vote.By, vote.Approved, $" under {grant.GrantId}"));
     }
 
     private void ApplySessionCreated(StoredEvent storedEvent, JsonElement payload)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
@@ -25,6 +26,9 @@ internal sealed class EventChainVerifier(TenantId tenant, SessionId session, Ver
 
     /// <summary>The events retained for the observer.</summary>
     public List<StoredEvent> RetainedEvents { get; } = [];
+
+    /// <summary>The grants that approved steps, by ID.</summary>
+    public Dictionary<string, Grant> Grants { get; } = [];
 
     /// <summary>Whether the observer wants this session.</summary>
     public bool IsObserved { get; private set; } = observer is not null;
@@ -92,6 +96,7 @@ internal sealed class EventChainVerifier(TenantId tenant, SessionId session, Ver
 
         Hashes.Add(_previousHash);
         RetainIfObserved(storedEvent);
+        if (RecordedGrantReader.Read(storedEvent) is { } grant) Grants[grant.GrantId] = grant;
         if (storedEvent.EventType != EventTypes.StepOutput || storedEvent.StepNumber is not { } step)
             return;
         using var payload = JsonDocument.Parse(storedEvent.Payload);

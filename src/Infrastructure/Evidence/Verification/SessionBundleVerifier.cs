@@ -110,6 +110,7 @@ internal sealed class SessionBundleVerifier
     private void VerifyMemberConsistency(Manifest manifest, EventChainVerifier eventVerifier)
     {
         _notes.Add($"{eventVerifier.Hashes.Count} events form an unbroken hash chain; the final hash is {manifest.Head.Hash}");
+        _notes.AddRange(eventVerifier.Grants.Values.Select(grant => $"approved under {grant.Describe()}"));
         using (var session = JsonDocument.Parse(_members.ReadAllBytes(EvidenceMemberNames.Session, MaxBufferedMemberBytes)))
         {
             var root = session.RootElement;

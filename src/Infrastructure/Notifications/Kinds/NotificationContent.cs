@@ -57,6 +57,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                 CultureInfo.InvariantCulture, $"run {GetFieldText("session_id")} for {GetFieldText("ticket_id")} in {GetFieldText("environment")}");
             return EventType switch
             {
+                "approval.requested" when GetFieldText("grant_summary") is { Length: > 0 } reads =>
+                    $"Approval requested: {sessionLabel}, one hour of {reads}, or only this command. Needs {GetFieldText("quorum")}",
                 "approval.requested" => $"Approval requested: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",
                 "approval.reminder" =>
                     $"Approval due soon: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",

@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
@@ -25,6 +26,12 @@ internal sealed class ApprovalStore(DatabaseExecutor database) : IApprovalStore
         RETURNING 1
         """;
 
+    private const string InsertGrantCte = """
+        , granted AS (
+            INSERT INTO grants (tenant_id, session_id, grant_id, holder, expires_at, item) SELECT $2, $3, $14, $15, $16, $17::json FROM won
+        )
+        """;
+
     private readonly FencedWriter _write = new(database);
 
     public Task<Approval?> LoadApprovalAsync(ApprovalId id)
@@ -35,15 +42,18 @@ internal sealed class ApprovalStore(DatabaseExecutor database) : IApprovalStore
     public ValueTask<AppendOutcome> SaveApprovalAsync(Approval approval, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox)
     {
         var request = approval.Request;
+        object[] grantValues = Grant.FromApproval(approval) is { } grant
+            ? [grant.GrantId, grant.Scope.Holder, grant.ExpiresAt.UtcDateTime, JsonSerializer.Serialize(grant, WireJson.Options)]
+            : [];
         return _write.ExecuteWriteAsync(
             request.Tenant.Value, approval.Version == 1 ? InsertSql : UpdateSql,
             [
                 request.ApprovalId.Value, request.Tenant.Value, request.Session.Value, ParseOrdinal(request.ApprovalId), approval.Version,
                 WireNames<ApprovalState>.GetName(approval.State), approval.State.IsOpen(), request.Digest, request.EscalatedFrom?.Value,
                 request.RequestedAt.UtcDateTime, request.ExpiresAt.UtcDateTime, approval.ResolvedAt?.UtcDateTime,
-                ApprovalJsonSerializer.Serialize(approval),
+                ApprovalJsonSerializer.Serialize(approval), .. grantValues,
             ],
-            audit, outbox);
+            audit, outbox, extraCtes: grantValues is [] ? "" : InsertGrantCte);
     }
 
     // Approval IDs have the format `appr-SESSION-ORDINAL`.

@@ -16,12 +16,13 @@ internal sealed class AccessStore(DatabaseExecutor database, StoredPlanCache pla
     private const int BackfillBatchSize = 500;
 
     private const string SelectByRunSql = """
-        SELECT s.session_id, s.plan_digest, a.runbooks, a.targets FROM execution_sessions s LEFT JOIN access_scopes a USING (tenant_id, scope_id)
+        SELECT s.session_id, s.plan_digest, a.runbooks, a.targets, a.private_to
+        FROM execution_sessions s LEFT JOIN access_scopes a USING (tenant_id, scope_id)
         WHERE s.tenant_id = $1 AND s.session_id = ANY ($2)
         """;
 
     private const string SelectByOpenerSql = """
-        SELECT DISTINCT s.parent_id, CASE WHEN a.scope_id IS NULL THEN s.plan_digest END, a.runbooks, a.targets
+        SELECT DISTINCT s.parent_id, CASE WHEN a.scope_id IS NULL THEN s.plan_digest END, a.runbooks, a.targets, a.private_to
         FROM unnest($2::bigint[], $3::text[]) AS i (id, opener)
         JOIN execution_sessions s ON s.tenant_id = $1 AND s.parent_id = i.id AND s.requested_by = i.opener
         LEFT JOIN access_scopes a ON a.tenant_id = $1 AND a.scope_id = s.scope_id
@@ -29,7 +30,7 @@ internal sealed class AccessStore(DatabaseExecutor database, StoredPlanCache pla
 
     // Every transaction below the snapshot's minimum has ended, so the next query can start there.
     private const string SelectSinceSql = """
-        SELECT p.position, a.scope_id, a.runbooks, a.targets FROM (SELECT txid_snapshot_xmin(txid_current_snapshot()) AS position) p
+        SELECT p.position, a.scope_id, a.runbooks, a.targets, a.private_to FROM (SELECT txid_snapshot_xmin(txid_current_snapshot()) AS position) p
         LEFT JOIN access_scopes a ON a.tenant_id = $1 AND a.transaction_id >= $2
         """;
 
@@ -64,6 +65,11 @@ internal sealed class AccessStore(DatabaseExecutor database, StoredPlanCache pla
     public Task<(IReadOnlyList<StoredScope> Scopes, long Position)> ListScopesAsync(
         TenantId tenant, long position, CancellationToken cancellationToken) =>
         database.QueryAsSystemAsync(DatabaseExecutor.CreateCommand(SelectSinceSql, tenant.Value, position), ReadNewScopesAsync, cancellationToken);
+
+    public Task<bool> HasPrivateScopesAsync(TenantId tenant, CancellationToken cancellationToken) => database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand("SELECT 1 FROM access_scopes WHERE tenant_id = $1 AND private_to IS NOT NULL LIMIT 1", tenant.Value),
+        (rows, token) => rows.ReadAsync(token),
+        cancellationToken);
 
     public async Task AddMissingScopesAsync(TenantId tenant, CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -77,6 +78,10 @@ internal sealed record ApprovalVoted : GateEvent
     /// <summary>The ID of the emergency (break-glass) access request, if an admin used that access to vote.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get => Vote.BreakGlass; init => Vote = Vote with { BreakGlass = value }; }
+
+    /// <summary>The period for which the voter also approved later reads, in seconds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? GrantSeconds { get => Vote.GrantSeconds; init => Vote = Vote with { GrantSeconds = value }; }
 }
 
 /// <summary>Recorded when an approval request is approved or rejected, either by approvers or automatically.</summary>
@@ -96,6 +101,10 @@ internal sealed record ApprovalResolved : GateEvent
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get; init; }
+
+    /// <summary>The grant that approved the step, with its scope, votes and expiry.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Grant? Grant { get; init; }
 }
 
 /// <summary>Recorded when an approval request ends without being approved or rejected.</summary>

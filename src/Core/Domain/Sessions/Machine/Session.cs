@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
@@ -21,6 +22,9 @@ internal sealed record Session
 
     /// <summary>The break-glass request under which the session started or most recently passed a gate.</summary>
     public string? BreakGlass { get; init; }
+
+    /// <summary>The latest grant that approved a step.</summary>
+    public Grant? Grant { get; init; }
 
     /// <summary>The session's trigger and reason. Null if a user started the session without giving a reason.</summary>
     public SessionOrigin? Origin { get; init; }

@@ -20,12 +20,14 @@ internal static partial class SessionFold
             ExpiresAt = e.ExpiresAt,
             EscalatedFrom = e.EscalatedFrom,
             Worker = e.AssignedWorker,
+            GrantScope = session.Plan.GrantScope,
         };
         return SetGateStepsState(AddApproval(session, new() { Request = request, State = ApprovalState.Pending }), e, StepState.AwaitingApproval);
     }
 
     private static Session ApplyApprovalResolved(Session session, ApprovalResolved e)
     {
+        if (e.Grant is not null) session = session with { Grant = e.Grant };
         if (e.Automatic)
         {
             var request = BuildApprovalRequest(session, e, e.Gate, e.Attempts) with { Automatic = true };

@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
@@ -73,6 +74,9 @@ internal readonly record struct DecisionContext(
 
     /// <summary>The ticket's current change record and related facts, or null if they were not looked up for this decision.</summary>
     public ChangeLookup? ChangeLookup { get; init; }
+
+    /// <summary>The requester's grants, read for this decision. Null if they were not read, in which case none applies.</summary>
+    public IReadOnlyList<Grant>? Grants { get; init; }
 
     /// <summary>Whether an external policy engine must evaluate commands whose values are resolved during the session.</summary>
     public bool HasExternalPolicy { get; init; }

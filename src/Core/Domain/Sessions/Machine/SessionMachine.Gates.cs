@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -10,7 +11,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>Opens an approval gate. Returns true if policy approved it automatically, so the session can continue in this turn.</summary>
-    private static bool TryPassGate(SessionTurn turn, (int At, PlannedGate Planned) gate)
+    private static bool TryPassGate(SessionTurn turn, (int At, PlannedGate Planned) gate, Grant? grant = null)
     {
         var (session, planned) = (turn.Session, gate.Planned);
         if (!planned.Automatic)
@@ -35,6 +36,7 @@ internal static partial class SessionMachine
             Gate = gate.At,
             DecidedBy = "policy",
             DecidedAt = turn.Now,
+            Grant = grant,
         });
         return true;
     }

@@ -69,6 +69,9 @@ internal static partial class SessionMachine
         }
 
         if (FillPreviewValues(turn, gate.Gate)) return true;
+        if (!gate.Gate.Automatic && check is not StepCheckResult.NeedsApproval
+            && GrantRules.FindGrant(turn.Session, next, turn.DecisionContext) is { } grant)
+            return TryPassGate(turn, (gate.At, GrantRules.CreateGate(turn.Session.Plan.Steps[next - 1], grant)), grant);
         return TryPassGate(
             turn, check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
     }
@@ -112,6 +115,12 @@ internal static partial class SessionMachine
 
         if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
         if (!TryPassStepCheck(turn, next, check) || !TryPassTargetChecks(turn, next)) return;
+        if (GrantRules.HasLostGrant(session, next, turn.DecisionContext))
+        {
+            RequestApproval(turn, ApprovalGateEvaluator.StepCheckGateIndex, [next], session.Plan.Steps[next - 1].Quorum, [GrantRules.Ended], null);
+            return;
+        }
+
         DispatchStep(turn, next);
     }
 

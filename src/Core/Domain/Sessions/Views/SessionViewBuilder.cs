@@ -57,6 +57,7 @@ internal static class SessionViewBuilder
             Detail = waitsForLock && session.State == SessionState.Executing ? PhraseFallback.LockWait + session.TargetsWaitFor : session.Detail,
             WaitsForLock = waitsForLock,
             BreakGlass = session.BreakGlass,
+            Grant = session.Grant,
             Origin = session.Origin,
             Inputs = session.Inputs,
             Facts = session.Facts,

@@ -1,0 +1,91 @@
+using System.Text.Json.Serialization;
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Grants;
+
+/// <summary>An approval that also covers later runs, for a limited time.</summary>
+[GenerateSerializer, Alias("cavra.grant"), Immutable]
+public sealed record Grant
+{
+    public const int DefaultSeconds = 3600;
+
+    public const int MaxSeconds = 4 * 3600;
+
+    /// <summary>The ID of the rule that approves a step under a grant.</summary>
+    public const string RuleId = "auto.grant";
+
+    /// <summary>The grant's ID.</summary>
+    [Id(0)] public required string GrantId { get; init; }
+
+    /// <summary>What the grant covers.</summary>
+    [Id(1)] public required GrantScope Scope { get; init; }
+
+    /// <summary>The run that asked for the grant.</summary>
+    [Id(2)] public required SessionId SessionId { get; init; }
+
+    /// <summary>The votes that gave the grant.</summary>
+    [Id(3)] public required ImmutableArray<ApprovalVote> Votes { get; init; }
+
+    /// <summary>When the request was approved.</summary>
+    [Id(4)] public required DateTimeOffset GrantedAt { get; init; }
+
+    /// <summary>When the grant expires.</summary>
+    [Id(5)] public required DateTimeOffset ExpiresAt { get; init; }
+
+    /// <summary>The approver who revoked the grant.</summary>
+    [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RevokedBy { get; init; }
+
+    /// <summary>When the grant was revoked.</summary>
+    [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? RevokedAt { get; init; }
+
+    /// <summary>The current state. Absent in a run's record of the grant.</summary>
+    [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantState? State { get; init; }
+
+    /// <summary>Returns the grant that an approval gives, or null unless every voter agreed to one. The shortest period applies.</summary>
+    public static Grant? FromApproval(Approval approval)
+    {
+        if (approval is not { State: ApprovalState.Approved, Request.GrantScope: { } scope, ResolvedAt: { } approvedAt, Votes: [_, ..] })
+            return null;
+        var seconds = approval.Votes.Min(vote => vote.GrantSeconds ?? 0);
+        if (seconds == 0) return null;
+        return new()
+        {
+            GrantId = approval.Id.Value.Replace("appr-", "grant-", StringComparison.Ordinal),
+            Scope = scope,
+            SessionId = approval.Request.Session,
+            Votes = [.. approval.Votes.Select(vote => vote with { Mark = null })],
+            GrantedAt = approvedAt,
+            ExpiresAt = approvedAt.AddSeconds(seconds),
+        };
+    }
+
+    public GrantState GetState(DateTimeOffset now, string policyRevision)
+    {
+        if (RevokedAt is not null) return GrantState.Revoked;
+        if (ExpiresAt <= now) return GrantState.Expired;
+        return Scope.PolicyRevision == policyRevision ? GrantState.Active : GrantState.Suspended;
+    }
+
+    public string Describe() =>
+        $"{GrantId} from {string.Join(", ", Votes.Select(vote => vote.By))}: {Scope.Summary} until {WireTimeFormatter.FormatTimestamp(ExpiresAt)}";
+}
+
+/// <summary>The state of a grant.</summary>
+[GenerateSerializer, Alias("cavra.grant-state")]
+[JsonConverter(typeof(SnakeCaseEnumConverter<GrantState>))]
+public enum GrantState
+{
+    /// <summary>The grant approves the runs that it covers.</summary>
+    Active,
+
+    /// <summary>The policy has changed since the grant was requested.</summary>
+    Suspended,
+
+    /// <summary>The grant's time is over.</summary>
+    Expired,
+
+    /// <summary>An approver ended the grant.</summary>
+    Revoked,
+}

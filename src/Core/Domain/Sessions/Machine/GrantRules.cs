@@ -1,0 +1,38 @@
+using Cavra.Actors.Grants;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>Decides whether a grant approves a step. It approves one step at a time, so that its end stops the rest of a run.</summary>
+internal static class GrantRules
+{
+    public static RuleHit Ended { get; } = new("grant.ended", "The grant that approved this step ended before the step started.");
+
+    /// <summary>Returns the grant that approves the step. Once people have been asked about a run, only they decide on it.</summary>
+    public static Grant? FindGrant(Session session, int step, DecisionContext context)
+    {
+        if (step > session.Steps.Length || session.Approvals.Any(approval => !approval.Request.Automatic)) return null;
+        return ListUsableGrants(session, step, context).MaxBy(grant => grant.ExpiresAt);
+    }
+
+    /// <summary>Returns whether only a grant has approved the step, and that grant no longer applies.</summary>
+    public static bool HasLostGrant(Session session, int step, DecisionContext context)
+    {
+        if (session.Grant is not { } used || session.Plan.Steps[step - 1].Decision.Verdict == Verdict.Allow) return false;
+        var covering = ApprovalGateEvaluator.GetCoveringApprovals(session, step, session.Steps[step - 1].Attempt);
+        if (session.Approvals.Any(approval => !approval.Request.Automatic && covering.Contains(approval.Id))) return false;
+        return ListUsableGrants(session, step, context).All(grant => grant.GrantId != used.GrantId);
+    }
+
+    public static PlannedGate CreateGate(PlannedStep step, Grant grant) =>
+        ApprovalGateEvaluator.CreateSingleStepGate(step, [new(Grant.RuleId, $"Approved under {grant.Describe()}.")]) with { Automatic = true };
+
+    private static IEnumerable<Grant> ListUsableGrants(Session session, int step, DecisionContext context)
+    {
+        if (session.Plan.GrantScope is not { } needed || context is not { Grants: { } grants, Policy: { } policy }) return [];
+        return grants.Where(grant => grant.GetState(context.Now, policy.DecisionRevision) == GrantState.Active
+            && grant.Scope.Covers(needed)
+            && grant.Votes.All(vote => AnswerDependencyAnalyzer.DescribeConflict(session, vote.By, [step]) is null));
+    }
+}
