@@ -82,6 +82,7 @@ internal static class CliApplication
         ("backup", BackupCommand.Create),
         ("restore", RestoreCommand.Create),
         ("notification", NotificationCommands.Create),
+        ("grant", GrantCommands.Create),
         ("break-glass", BreakGlassCommands.Create),
         ("on-call", OnCallCommand.Create),
         ("assurance", AssuranceCommands.Create),

@@ -9,7 +9,7 @@ internal static class ApprovalChooser
 {
     /// <summary>Returns a decision that is bound to the request as it was shown, or null if the user did not decide.</summary>
     /// <param name="approve">True for <c>cavra approve</c>, which also offers to reject, and false for <c>cavra reject</c>.</param>
-    internal static async Task<ApprovalDecision?> ChooseAsync(ApiCommandContext call, bool approve)
+    internal static async Task<ApprovalDecision?> ChooseAsync(ApiCommandContext call, bool approve, int? grantSeconds)
     {
         var page = await call.Client.Approvals.GetAllAsync(new() { State = "open" }, call.CancellationToken);
         var requests = page.Items.Where(item => item.Eligible).ToList();
@@ -23,21 +23,37 @@ internal static class ApprovalChooser
         var request = requests.Count == 1 ? requests[0] : await SelectRequestAsync(call, requests);
         await ApprovalRequestPrinter.PrintAsync(call, request);
         call.Printer.PrintLine("");
-        var question = $"Step {ApprovalRequestPrinter.FormatSteps(request)} of run {request.SessionId} ({request.TicketId}, "
-            + $"{request.Environment}): {(approve ? "[a]pprove, " : "")}[r]eject or [q]uit";
-        string[] answers = approve ? ["a", "approve", "r", "reject", "q", "quit", ""] : ["r", "reject", "q", "quit", ""];
-        var answer = await TerminalPrompt.AskAsync(
-            call.Context, question, call.CancellationToken, text => answers.Contains(text) ? null : $"Enter {(approve ? "a, " : "")}r or q.");
+        if (!request.GrantScope.Exists) grantSeconds = null;
+        var answer = await AskForDecisionAsync(call, request, approve, grantSeconds);
         if (answer is "q" or "quit" or "")
         {
             call.Printer.PrintStatus("The request is still pending.");
             return null;
         }
-        return new ApprovalDecision(request.SessionId, request.StepNumbers[0], IsApproved: answer[0] == 'a')
+        return new ApprovalDecision(request.SessionId, request.StepNumbers[0], IsApproved: answer[0] != 'r')
         {
             ApprovalId = request.ApprovalId,
             Digest = request.Digest is { Length: > 0 } digest ? digest : null,
+            GrantSeconds = answer[0] == 'a' ? grantSeconds : null,
         };
+    }
+
+    private static async Task<string> AskForDecisionAsync(ApiCommandContext call, ApprovalItem request, bool approve, int? grantSeconds)
+    {
+        List<(string Word, string Label)> choices = [];
+        if (grantSeconds is { } seconds)
+        {
+            choices.Add(("approve", $"[a]pprove reads for {RelativeTimeFormatter.FormatDuration(TimeSpan.FromSeconds(seconds))}"));
+            choices.Add(("only", "[o]nly this command"));
+        }
+        else if (approve) choices.Add(("approve", "[a]pprove"));
+        choices.Add(("reject", "[r]eject"));
+        var question = $"Step {ApprovalRequestPrinter.FormatSteps(request)} of run {request.SessionId} ({request.TicketId}, "
+            + $"{request.Environment}): {string.Join(", ", choices.Select(choice => choice.Label))} or [q]uit";
+        var letters = choices.ConvertAll(choice => choice.Word[..1]);
+        string[] answers = [.. letters, .. choices.Select(choice => choice.Word), "q", "quit", ""];
+        return await TerminalPrompt.AskAsync(
+            call.Context, question, call.CancellationToken, text => answers.Contains(text) ? null : $"Enter {string.Join(", ", letters)} or q.");
     }
 
     private static async Task<ApprovalItem> SelectRequestAsync(ApiCommandContext call, List<ApprovalItem> requests)

@@ -12,6 +12,8 @@ internal sealed record ApprovalDecision(long RunId, long Step, bool IsApproved)
     internal string? ApprovalId { get; init; }
 
     internal string? Digest { get; init; }
+
+    internal int? GrantSeconds { get; init; }
 }
 
 /// <summary>Implements <c>cavra approve</c>, <c>cavra reject</c> and <c>cavra approval</c>.</summary>
@@ -52,19 +54,22 @@ internal static class ApprovalCommands
             HelpName = "SHA256",
         };
         var command = new Command(verb, description) { id, step, notes, role, approval, digest };
+        var grant = approved ? new GrantOptions() : null;
+        grant?.AddTo(command);
         return command.WithApiHandler(context, "approver", async call =>
         {
             var runId = call.FindRunId(id);
             if (runId is null
                 && (!call.IsInteractive || call.GetValue(step) is not null || (call.GetValue(approval) ?? call.GetValue(digest)) is not null))
                 throw new CliFailureException($"specify a run ID or ticket. To see pending approvals: {CliExecutable.Name} approvals", ExitCodes.Usage);
+            var grantSeconds = grant?.ReadSeconds(call);
             var vote = runId is { } run
-                ? new ApprovalDecision(run, call.GetValue(step) ?? await GetSinglePendingStepAsync(call, run), approved)
+                ? await CreateDecisionAsync(call, run, call.GetValue(step), approved, grantSeconds) with
                 {
                     ApprovalId = call.GetValue(approval),
                     Digest = call.GetValue(digest),
                 }
-                : await ApprovalChooser.ChooseAsync(call, approved);
+                : await ApprovalChooser.ChooseAsync(call, approved, grantSeconds);
             return vote is null ? ExitCodes.Ok : await SendVoteAsync(call, vote, call.GetValue(notes), call.GetValue(role));
         });
     }
@@ -85,18 +90,34 @@ internal static class ApprovalCommands
             ApproverRole = role,
             ApprovalId = vote.ApprovalId,
             Digest = vote.Digest,
+            GrantSeconds = vote.GrantSeconds,
         };
         var response = await call.Client.Executions[vote.RunId].Approve.PostAsync(
             request, new() { View = BriefResponseReader.GetCommandView(call) }, call.CancellationToken);
         return call.Printer.PrintResponse(
             response,
             $"run {vote.RunId}: step {vote.Step} {(vote.IsApproved ? "approved" : "rejected")}; "
-                + $"now {StateNameFormatter.FormatSessionState(response.State)}{FormatQuorumProgress(response, vote.Step)}");
+                + $"now {StateNameFormatter.FormatSessionState(response.State)}{FormatQuorumProgress(response, vote.Step)}"
+                + FormatGrant(response, vote));
     }
 
-    private static async Task<long> GetSinglePendingStepAsync(ApiCommandContext call, long session)
+    private static string FormatGrant(SessionView run, ApprovalDecision vote)
     {
-        var run = await BriefResponseReader.GetRunAsync(call, session);
+        if (vote.GrantSeconds is not { } seconds || run.Approvals.LastOrDefault(a => a.GrantId.Length > 0) is not { } approval) return "";
+        return $". Also granted {RelativeTimeFormatter.FormatDuration(TimeSpan.FromSeconds(seconds))} of {approval.GrantScope.Summary}. "
+            + $"To end that: {CliExecutable.Name} grant revoke {approval.GrantId}";
+    }
+
+    private static async Task<ApprovalDecision> CreateDecisionAsync(ApiCommandContext call, long runId, int? step, bool approved, int? grantSeconds)
+    {
+        if (step is not null && grantSeconds is null) return new(runId, step.Value, approved);
+        var run = await BriefResponseReader.GetRunAsync(call, runId);
+        var asksForGrant = run.Approvals.Any(a => IsPending(a.State) && a.GrantScope.Exists);
+        return new(runId, step ?? GetSinglePendingStep(run, runId), approved) { GrantSeconds = asksForGrant ? grantSeconds : null };
+    }
+
+    private static long GetSinglePendingStep(SessionView run, long session)
+    {
         var pendingSteps = run.Approvals.Where(a => IsPending(a.State)).Select(a => a.StepNumbers[0]).ToList();
         return pendingSteps.Count switch
         {

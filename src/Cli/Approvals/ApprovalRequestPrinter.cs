@@ -16,7 +16,8 @@ internal static class ApprovalRequestPrinter
         var count = approval.Covers.Exists ? approval.Covers.Count : commands.Count;
         var introduction = count > 1 ? $"{count} commands, starting with " : "";
         var firstCommand = commands.Count > 0 ? commands[0].ToCommandSummary() : "";
-        return FormatEffects(approval) + introduction + firstCommand;
+        var period = approval.GrantScope.Exists ? "[1h of reads] " : null;
+        return (period ?? FormatEffects(approval)) + introduction + firstCommand;
     }
 
     /// <summary>Lists the steps' distinct effects, least reversible first. Reads are omitted if there are other steps.</summary>
@@ -33,6 +34,11 @@ internal static class ApprovalRequestPrinter
     }
 
     internal static string FormatSteps(ApprovalItem approval) => ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);
+
+    internal static void PrintGrantRequest(CliOutputPrinter printer, GrantScope scope)
+    {
+        if (scope.Exists) printer.PrintWrapped($"also asks for one hour of {scope.Summary}. To approve without that, use --only-command.", "  ");
+    }
 
     /// <summary>Prints the request in full, never truncated, because this is what the approver agrees to.</summary>
     internal static async Task PrintAsync(ApiCommandContext call, ApprovalItem approval)
@@ -51,6 +57,7 @@ internal static class ApprovalRequestPrinter
         if (approval.RequesterProblem is { Length: > 0 } problem) printer.PrintLine($"  warning: {problem}");
         foreach (var rule in approval.Rules)
             printer.PrintWrapped($"approval required: {rule.Reason} [{rule.Id}]", "  ");
+        PrintGrantRequest(printer, approval.GrantScope);
         // A step that is repeated for other hosts has one detail sheet that covers all of them. Approvals from older releases have no
         // sheets. A sheet has a subset of the fields of a previewed step.
         var sheets = approval.Steps.ToDictionary(s => s.StepNumber, s => new PreviewStep(s.Json));

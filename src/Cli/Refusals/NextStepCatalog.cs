@@ -48,7 +48,8 @@ internal static class NextStepCatalog
         ([IdempotencyKeyReused], r => [r.Retry("To send it as a new request", without: ["--idempotency-key"])]),
 
         ([TicketBusy, ScheduleRunning], r => [ShowRun(r, "To see the active run", RefusedCommand.NullIfEmpty(r.Problem.SessionId.ToText()))]),
-        ([NotAwaitingApproval, ApprovalExpired, DigestMismatch, AlreadyVoted], r => [r.Suggest("To see what is waiting for approval", "approvals")]),
+        ([NotAwaitingApproval, ApprovalExpired, DigestMismatch, AlreadyVoted, GrantNotOffered],
+            r => [r.Suggest("To see what is waiting for approval", "approvals")]),
         ([NothingToTakeOver, TargetLocked], r => [r.Suggest("To see what the run is waiting for", "run why", r.Run ?? "ID")]),
         ([EndNotConfirmed], r => [r.Suggest("When it has ended", "run takeover", r.Run ?? "ID", "--confirm-ended", "--reason", r.GetValue("--reason") ?? "Repair")]),
         ([NothingToUndo], r => [ShowRun(r, "To see what the run did")]),
@@ -131,6 +132,7 @@ internal static class NextStepCatalog
             words => words[0] + " list",
         ["investigate" or "investigation", ..] => "investigation list",
         ["approve" or "reject" or "approval" or "approvals", ..] => "approvals",
+        ["grant", ..] => "grant list --all",
         ["access", ..] => "access list",
         ["policy", ..] => "policy proposal list",
         ["retention", ..] => "retention holds",

@@ -17,7 +17,7 @@ internal static class RunCompareCommand
             first,
             second,
         };
-        return command.WithApiHandler(context, "viewer", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
             var difference = await SessionDiffBuilder.CompareSessionsAsync(call, call.GetValue(first), call.GetValue(second));
             return call.Printer.PrintResponse(

@@ -24,7 +24,7 @@ internal static class RunFilesCommand
         };
         var host = new Option<string?>("--host") { Description = "Filter by host", HelpName = "NAME" };
         var command = new Command("files", "List or download a run's artifacts (the files that its steps saved)") { id, names, destination, host };
-        return command.WithApiHandler(context, "viewer", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
             var list = await call.Client.Executions[call.GetValue(id)].Files.GetAllAsync(call.CancellationToken);
             var requestedNames = call.GetValue(names) ?? [];

@@ -35,7 +35,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
         {
             id, follow, step, host,
         };
-        return command.WithApiHandler(context, "viewer", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
             var session = await BriefResponseReader.GetRunAsync(call, call.GetValue(id));
             var stepCount = session.Summary.Exists ? session.Summary.StepCount : session.Steps.Count;

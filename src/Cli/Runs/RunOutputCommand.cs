@@ -41,7 +41,7 @@ internal static class RunOutputCommand
             stream,
             host,
         };
-        return command.WithApiHandler(context, "viewer", call =>
+        return command.WithApiHandler(context, "operator", call =>
             PrintStepOutputAsync(context, call, call.GetValue(id), call.GetValue(step), call.GetValue(stream)!, call.GetValue(host)));
     }
 

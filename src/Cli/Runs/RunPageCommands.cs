@@ -54,7 +54,7 @@ internal static class RunPageCommands
         var cursor = new Option<string?>("--cursor") { Description = "Cursor from the previous page, used to fetch the next page", HelpName = "CURSOR" };
         command.Add(id);
         foreach (var option in (Option[])[limit, .. filters, cursor]) command.Add(option);
-        return command.WithApiHandler(context, "viewer", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
             var runId = call.GetValue(id);
             try

@@ -30,7 +30,7 @@ internal static class RunShowCommand
         var exitStatus = RunWatchCommand.CreateExitStatusOption();
         var verbose = RunCommands.CreateVerboseOption("Also show the data that policy decisions were based on, and each step's settings and recent output");
         var command = new Command("show", "Show a run's steps, approvals and recent output") { id, atEvent, exitStatus, verbose };
-        return command.WithApiHandler(context, "viewer", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
             var session = await (call.Printer.IsJson || call.GetValue(verbose)
                 ? call.Client.Executions[call.GetValue(id)].GetAsync(new() { At = call.GetValue(atEvent) }, call.CancellationToken)
@@ -88,6 +88,7 @@ internal static class RunShowCommand
             ("labels", verbose ? FormatHostLabels(session.Facts) : ""),
             ("break-glass", ApprovalAuthorityFormatter.FormatBypassNotice(session.BreakGlass) is null ? session.BreakGlass : ""),
             ("approval", ApprovalAuthorityFormatter.FormatBypassNotice(session.BreakGlass) ?? ""),
+            ("grant", session.Grant.GrantId),
             ("created", printer.FormatTime(session.CreatedAt)),
             ("ended", printer.FormatTime(session.CompletedAt)),
             ("detail", session.Detail),
@@ -192,6 +193,7 @@ internal static class RunShowCommand
             $"approval {approval.ApprovalId} of step {steps}: {(isPending ? "pending" : approval.State)}, "
                 + $"requires {approval.Quorum}{(votes.Length > 0 ? "; " + votes : "")}"
         );
+        if (isPending) ApprovalRequestPrinter.PrintGrantRequest(printer, approval.GrantScope);
         if (isPending)
             printer.PrintLine(
                 $"  approve it with: {CliExecutable.Name} approve {session.SessionId} --step {approval.StepNumbers[0]}   (expires "

@@ -24,7 +24,7 @@ internal static class RunWatchCommand
             since,
         };
         return command.WithApiHandler(
-            context, "viewer", call => WatchSessionAsync(call, call.GetValue(id), call.GetValue(exitStatus), call.GetValue(since)));
+            context, "operator", call => WatchSessionAsync(call, call.GetValue(id), call.GetValue(exitStatus), call.GetValue(since)));
     }
 
     internal static Option<bool> CreateExitStatusOption() =>

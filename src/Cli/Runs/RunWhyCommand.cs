@@ -18,7 +18,7 @@ internal static class RunWhyCommand
         {
             id,
         };
-        return command.WithApiHandler(context, "viewer", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
             var explanation = await call.Client.Executions[call.GetValue(id)].Why.GetAsync(call.CancellationToken);
             if (call.Printer.TryPrintJson(explanation)) return ExitCodes.Ok;

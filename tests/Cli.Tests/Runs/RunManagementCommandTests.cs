@@ -48,6 +48,7 @@ public sealed class RunManagementCommandTests
     public async Task ApproveOrReject_WithStep_SendsDecision(string verb, bool approved)
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/executions/7/approve", ApiResponseSamples.BuildSession("executing"));
+        api.AddResponse("GET /api/v1/executions/7", ApiResponseSamples.BuildSession("waiting_for_approval"));
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync(verb, "7", "--step", "2", "--notes", "looked at it", "--digest", "d1")).ShouldBe(0, cli.Error);

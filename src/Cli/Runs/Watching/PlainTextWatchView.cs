@@ -96,6 +96,7 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "session.cancelled" => $"cancelled{reason}{FormatActorSuffix(envelope)}{FormatDetailSuffix(payload)}",
             "approval.requested" => FormatApprovalRequest(payload, number),
             "approval.vote" => $"vote by {envelope.Meta.Actor}",
+            "approval.resolved" when payload.Rules.FirstOrDefault(rule => rule.Id == Grants.Grant.RuleId) is { } rule => $"{name}: {rule.Reason}",
             "approval.resolved" =>
                 $"step {FormatStepNumbers(payload, number)} {(payload.Approved ? "approved" : "rejected")}{(payload.Automatic ? " by policy" : "")}",
             "approval.expired" => $"approval of step {FormatStepNumbers(payload, number)} expired",

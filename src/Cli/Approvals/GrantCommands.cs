@@ -1,0 +1,73 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
+
+namespace Cavra.Actors.Cli.Approvals;
+
+/// <summary>Implements <c>cavra grant</c>.</summary>
+internal static class GrantCommands
+{
+    internal static Command Create(CliContext context) => new("grant", "List and revoke approvals for a period of reads")
+    {
+        CreateListCommand(context),
+        CreateShowCommand(context),
+        CreateRevokeCommand(context),
+    };
+
+    private static Command CreateListCommand(CliContext context)
+    {
+        var all = new Option<bool>("--all") { Description = "Include expired and revoked grants" };
+        return new Command("list", "List grants, newest first") { all }.WithApiHandler(context, "approver", async call =>
+        {
+            var page = await call.Client.Grants.GetAllAsync(new() { All = call.GetValue(all) }, call.CancellationToken);
+            if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
+            call.Printer.PrintTable(
+                page.Items.ToList(),
+                call.GetValue(all) ? "no grants" : "no active grants",
+                new("GRANT", grant => grant.GrantId),
+                new("STATE", grant => grant.State),
+                new("TIME LEFT", grant => FormatTimeLeft(call, grant)),
+                new("APPROVED BY", FormatApprovers) { IsOptional = true },
+                new("COVERS", grant => grant.Scope.Summary));
+            return ExitCodes.Ok;
+        });
+    }
+
+    private static Command CreateShowCommand(CliContext context)
+    {
+        var id = CreateIdArgument();
+        return new Command("show", "Show what a grant covers") { id }.WithApiHandler(context, "approver", async call =>
+        {
+            var grant = await call.Client.Grants[call.GetValue(id)!].GetAsync(call.CancellationToken);
+            if (call.Printer.TryPrintJson(grant)) return ExitCodes.Ok;
+            call.Printer.PrintFields(
+                ("grant", grant.GrantId),
+                ("state", grant.State),
+                ("covers", $"{grant.Scope.Kind} by {grant.Scope.Holder} in {grant.Scope.Environment}"),
+                ("targets", string.Join(", ", grant.Scope.Targets.Select(target => $"{target.Account}@{target.Name}"))),
+                ("approved by", $"{FormatApprovers(grant)}, in run {grant.SessionId}"),
+                ("granted", call.Printer.FormatTime(grant.GrantedAt)),
+                ("time left", FormatTimeLeft(call, grant)),
+                ("revoked by", grant.RevokedBy));
+            return ExitCodes.Ok;
+        });
+    }
+
+    private static Command CreateRevokeCommand(CliContext context)
+    {
+        var id = CreateIdArgument();
+        return new Command("revoke", "End a grant, so that reads need approval again") { id }.WithApiHandler(context, "approver", async call =>
+        {
+            var grant = await call.Client.Grants[call.GetValue(id)!].Revoke.PostAsync(call.CancellationToken);
+            return call.Printer.PrintResponse(grant, $"{grant.GrantId}: {grant.State}");
+        });
+    }
+
+    private static Argument<string> CreateIdArgument() => new("ID") { Description = "Grant ID, such as grant-42-1" };
+
+    private static string FormatApprovers(Grant grant) => string.Join(", ", grant.Votes.Select(vote => vote.By));
+
+    private static string FormatTimeLeft(ApiCommandContext call, Grant grant) =>
+        grant is { State: "active", ExpiresAt: { } end } ? RelativeTimeFormatter.FormatDuration(end - call.Context.Time.GetUtcNow()) : "";
+}

@@ -1,0 +1,49 @@
+using System.Text.Json.Nodes;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+/// <summary>Tests a period of reads through the CLI, with real sudo and a worker that only accepts the team preset.</summary>
+public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<NginxHostFixture>
+{
+    [Fact]
+    public async Task OneApproval_CoversReadsUntilItIsRevoked_AndEvidenceNamesIt()
+    {
+        Assert.SkipWhen(NginxHostFixture.SkipReason is not null, NginxHostFixture.SkipReason ?? "");
+        await File.WriteAllTextAsync(Path.Combine(site.Installation.Data.Root, "grants.yaml"), "preset: team\nsettings: {read_grants: offer}\n");
+        var proposal = JsonNode.Parse(await site.RunCliAsync("policy", "propose", "grants.yaml", "--reason", "a test", "-o", "json"))!;
+        await site.RunCliAsync("policy", "proposal", "accept", $"{proposal["proposal_id"]}", "--as", "admin2");
+        await site.RunCliAsync("approve", await StartReadAsync("waiting_for_approval"), "--only-command");
+        var first = await StartReadAsync("waiting_for_approval");
+        var grant = $"grant-{first}-1";
+
+        (await site.RunCliAsync("approve", first)).ShouldContain(grant);
+
+        (await site.RunCliAsync("do", "--hosts", "web-1", "sudo id").WaitAsync(TimeSpan.FromMinutes(1))).ShouldContain("uid=0");
+        var granted = await StartReadAsync("completed");
+        await site.RunCliAsync("evidence", "get", granted, "-o", "read.zip");
+        string[] reports =
+        [
+            "grant list", $"grant show {grant}", $"run show {granted}", "evidence verify read.zip",
+            "evidence control two-people read.zip --proof", "evidence control no-self-approval read.zip --proof", $"grant revoke {grant}",
+        ];
+        foreach (var command in reports)
+        {
+            var output = await site.RunCliAsync(command.Split(' '));
+            TestContext.Current.TestOutputHelper!.WriteLine(output);
+            output.ShouldContain(grant);
+        }
+
+        await StartReadAsync("waiting_for_approval");
+    }
+
+    private async Task<string> StartReadAsync(string state)
+    {
+        using var http = site.Installation.CreateClient();
+        using var body = new StringContent("""{"command":"sudo ls /root","hosts":["web-1"]}""", Encoding.UTF8, "application/json");
+        using var response = await http.PostAsync(new Uri("/api/v1/commands", UriKind.Relative), body);
+        var text = await response.Content.ReadAsStringAsync();
+        var run = JsonNode.Parse(text)!["session_id"].ShouldNotBeNull(text).GetValue<long>();
+        await site.WaitForAsync(run, state);
+        return $"{run}";
+    }
+}
