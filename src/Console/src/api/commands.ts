@@ -11,6 +11,8 @@ export interface Vote {
   digest: string
   /** Null for the role that the API takes by itself. */
   role: 'approver' | 'admin' | null
+  /** The period of reads to grant. Without it, only this request is approved. */
+  grantSeconds?: number
 }
 
 const of = (id: number) => ({ path: { id }, query: { view: 'brief' } })
@@ -39,6 +41,7 @@ export function useCommands() {
             approver_role: v.role ?? undefined,
             approval_id: v.approval,
             digest: v.digest,
+            grant_seconds: v.grantSeconds,
           },
         }),
       ),

@@ -7,6 +7,7 @@ export type {
   ApprovalView as Approval,
   AuditEntry,
   BreakGlassItem as BreakGlass,
+  Grant,
   DirectiveView as Directive,
   FeatureFlagView as Flag,
   Hook,

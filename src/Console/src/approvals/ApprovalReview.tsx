@@ -43,6 +43,11 @@ export function ApprovalReview({ item, isOpen, isSettling, isDestructive = false
       <div className="review">
         <ApprovalSummary item={item} isOpen={isOpen} isDestructive={isDestructive} />
         {isOpen && <BreakGlassNote item={item} />}
+        {isOpen && item.grant_scope && (
+          <Note tone="wait" icon="info">
+            Also asks for <strong>one hour of <UserText>{item.grant_scope.summary ?? ''}</UserText></strong>. Changes and credential files still need approval.
+          </Note>
+        )}
         {rules.filter((rule) => rule.id === 'target.takeover').map((rule) => (
           <Note key={rule.reason} tone="wait" icon="info"><UserText>{rule.reason}</UserText></Note>
         ))}
@@ -55,6 +60,7 @@ export function ApprovalReview({ item, isOpen, isSettling, isDestructive = false
         {item.votes.map((vote) => (
           <p key={vote.by}>
             {vote.approved ? 'Approved' : 'Rejected'} <Ago at={vote.at} /> by <Voter quorum={item.quorum} vote={vote} />
+            {item.grant_id && `, with a period of reads (${item.grant_id})`}
             <Notes vote={vote} />
           </p>
         ))}

@@ -2,6 +2,7 @@ import { getRouteApi } from '@tanstack/react-router'
 import { useApprovalCards } from '../api/queries'
 import { Empty } from '../design/Mark'
 import { PageProblem } from '../shell/PageProblem'
+import { ActiveGrants } from './ActiveGrants'
 import { ApprovalCard } from './ApprovalCard'
 import { PendingApprovals } from './PendingApprovals'
 import './approvals.css'
@@ -30,6 +31,7 @@ export function ApprovalsPage() {
       </div>
       {approvals.isPending && <p className="muted">Loading…</p>}
       {approvals.data && !decided && <PendingApprovals items={items} />}
+      {!decided && <ActiveGrants />}
       {approvals.data && decided && items.length === 0 && (
         <div className="panel">
           <Empty icon="completed" title="No reviewed approvals yet" />

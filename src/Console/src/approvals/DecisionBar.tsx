@@ -1,6 +1,7 @@
 import { useMutation } from '@tanstack/react-query'
 import { useRef, useState, type ReactNode } from 'react'
 import { useCommands } from '../api/commands'
+import { useMe } from '../api/session'
 import type { ApprovalItem } from '../api/shapes'
 import { Icon } from '../design/Icon'
 import { Wrong } from '../design/Mark'
@@ -15,6 +16,8 @@ import { SwitchIdentity } from './SwitchIdentity'
 import { count } from '../design/text'
 import { formatRunName } from '../executions/profiles'
 import { stepsOf } from './steps'
+
+const secondsPerHour = 3600
 
 /** Approve and Reject, which stay at the bottom of the screen while the request scrolls. */
 export function DecisionBar({ item, showsTicket, isSettling }: { item: ApprovalItem; showsTicket: boolean; isSettling: boolean }): ReactNode {
@@ -49,7 +52,7 @@ function VoteForm({ item, hasShortcut, isSettling }: { item: ApprovalItem; hasSh
   // Among several requests, the key could not tell which one is meant.
   useKeys(hasShortcut ? { a: () => field.current?.focus() } : {})
   const vote = useMutation({
-    mutationFn: async (approved: boolean) => {
+    mutationFn: async ({ approved, grantSeconds }: { approved: boolean; grantSeconds?: number }) => {
       const notes = comment.trim()
       if (!approved && !notes) {
         field.current?.focus()
@@ -57,10 +60,13 @@ function VoteForm({ item, hasShortcut, isSettling }: { item: ApprovalItem; hasSh
       }
       if (needsRole && !role) throw new Error('Select a role for this review.')
       const request = { session: item.session_id, step: item.step_numbers[0]!, approval: item.approval_id, digest: item.digest }
-      await commands.vote({ ...request, approved, notes, role })
+      await commands.vote({ ...request, approved, notes, role, grantSeconds })
       toast(approved ? 'ok' : 'bad', approved ? 'completed' : 'failed', approved ? 'Approved.' : 'Rejected.')
     },
   })
+  // A vote under break-glass access covers only the command.
+  const isApprover = useMe().can('approver') && role !== 'admin'
+  const grantSeconds = item.grant_scope && isApprover ? secondsPerHour : undefined
   const isDisabled = vote.isPending || !isKnown || isSettling
   return (
     <>
@@ -78,11 +84,16 @@ function VoteForm({ item, hasShortcut, isSettling }: { item: ApprovalItem; hasSh
         onChange={(event) => setComment(event.target.value)}
       />
       <div className="decision-buttons">
-        <button type="button" className="button danger" disabled={isDisabled} onClick={() => vote.mutate(false)}>
+        <button type="button" className="button danger" disabled={isDisabled} onClick={() => vote.mutate({ approved: false })}>
           <Icon name="close" /> Reject
         </button>
-        <button type="button" className="button primary" disabled={isDisabled} onClick={() => vote.mutate(true)}>
-          <Icon name="check" /> Approve
+        {grantSeconds && (
+          <button type="button" className="button" disabled={isDisabled} onClick={() => vote.mutate({ approved: true })}>
+            Only this command
+          </button>
+        )}
+        <button type="button" className="button primary" disabled={isDisabled} onClick={() => vote.mutate({ approved: true, grantSeconds })}>
+          <Icon name="check" /> {grantSeconds ? 'Approve for 1 hour' : 'Approve'}
         </button>
       </div>
     </>

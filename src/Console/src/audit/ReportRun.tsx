@@ -48,7 +48,8 @@ export function ReportRun({ run: { session, chain } }: { run: Run }) {
         </dd>
         <dt>Approvals</dt>
         <dd>
-          {alone ? <span className="tone-bad">{alone}</span> : session.approvals.length === 0 && 'none required'}
+          {alone ? <span className="tone-bad">{alone}</span> : session.approvals.length === 0 && !session.grant && 'none required'}
+          {session.grant && `${session.grant.grant_id}, approved by ${session.grant.votes.map((vote) => vote.by).join(', ')}`}
           <ul>
             {session.approvals.map((a) => (
               <Decision key={a.approval_id} approval={a} />

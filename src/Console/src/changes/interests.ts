@@ -22,6 +22,7 @@ const interests: Record<string, readonly string[]> = {
   drills: ['assurance'],
   flags: ['flag'],
   followed: ['run', 'approval'],
+  grants: ['approval', 'policy'],
   hook: ['hook', 'run'],
   hooks: ['hook', 'run'],
   host: ['host'],

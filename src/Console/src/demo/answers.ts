@@ -175,6 +175,7 @@ const lists: Record<string, (query: Query) => Answer> = {
   'runbook-proposals': (q) => page([], q),
   policy: () => ({ json: policy }),
   access: () => ({ json: { items: [] } }),
+  grants: (q) => page([], q),
   'target-proposals': (q) => page([], q),
   investigations: (q) => page([], q),
   'break-glass': (q) => page(breakGlass, q),

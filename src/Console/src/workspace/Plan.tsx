@@ -21,6 +21,7 @@ export function Plan({ session, at, events }: { session: Session; at: number | u
   return (
     <div className="plan">
       <p className="muted small">Approval mode: {plain(session.effective_approval_mode ?? session.validation_mode)}</p>
+      {session.grant && <p className="muted small">Approved under {session.grant.grant_id}: <UserText>{session.grant.scope.summary ?? ''}</UserText></p>}
       <StepPages session={session} at={at}>{(steps, approvals) => steps.map((step) => {
         const decided = decisionOf(events, step.step_number)
         const alone = nobodyAsked(session) && passedOver(events, step.step_number)
