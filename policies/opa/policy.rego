@@ -109,6 +109,11 @@ is_reason_enough if {
 	count(unknown) == 0
 }
 
+is_reason_enough if {
+	has_setting("changes_without_rollback", "one_approval")
+	has_setting("unknown_changes", "one_approval")
+}
+
 # --- rules: a rule matches if all of its conditions match ---
 
 rule_fits(rule) if {

@@ -37,13 +37,15 @@ public sealed class PolicyPresetService(
     {
         var canChooseAlone = await CanChooseAloneAsync(author.Actor, cancellationToken);
         var active = await GetActivePolicyAsync(author.Actor.Tenant, cancellationToken);
+        var change = PresetSwitcher.Switch(active, preset, clusterFormat.Level);
+        var isActive = active.Preset is null ? PresetDescriber.GetPreset(active) == preset : change.Policy?.Text == active.Text;
         // In a new tenant, choosing strict is recorded too, so that no admin can choose team alone afterward.
-        if (!canChooseAlone && PresetDescriber.GetPreset(active) == preset) return new(new(preset, PresetChoiceState.Unchanged, null));
+        if (!canChooseAlone && isActive) return new(new(preset, PresetChoiceState.Unchanged, null));
+        if (policy.FilePath is not null && active.Preset == preset) return new(new(preset, PresetChoiceState.Unchanged, null));
         if (policy.FilePath is { } file)
             return EditResult<PresetChoice>.FromRefusal(
                 ApiError.PolicyInFile, $"This instance reads its policy from {file}. Set `preset: {preset}` in that file.");
         if (clusterFormat.Level < FormatLevel.Eighth) return new(null, PolicyProposalService.PresetUnreadableRefusal);
-        var change = PresetSwitcher.Switch(active, preset);
         if (change.Policy is not { } switched) return EditResult<PresetChoice>.FromRefusal(ApiError.PolicyCustomized, change.Problem!);
         reason = string.IsNullOrWhiteSpace(reason) ? $"Use the {preset} preset" : reason;
         if (canChooseAlone)

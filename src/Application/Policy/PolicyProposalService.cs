@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
@@ -84,6 +85,10 @@ public sealed class PolicyProposalService(
         if (clusterFormat.Level < FormatLevel.Ninth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _)?.AccessRules is [_, ..])
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read the policy's `access` list. Upgrade them first; see GET /api/v1/cluster.");
+        if (clusterFormat.Level < FormatLevel.Ninth
+            && WrittenSettingsEditor.FindUsed(PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _)) is { } setting)
+            return Refusal.Create(ApiError.ClusterUpgrading,
+                $"Older servers and workers cannot read the setting `{setting}`. Upgrade them first; see GET /api/v1/cluster.");
         if (clusterFormat.Level < FormatLevel.Seventh && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { DeclaresTools: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read the policy's `tools` section. Upgrade them first; see GET /api/v1/cluster.");

@@ -23,6 +23,26 @@ public sealed class PolicyPresetTests(ApiFixture fixture)
     private static readonly object Team = new { preset = "team" };
 
     [Fact]
+    public async Task StoredTeamPolicy_DoctorsSuggestion_ProposesSettingsThatNeedTheUpgrade()
+    {
+        var (tenant, services) = (fixture.CreateTenant(), fixture.Host.Api.Services);
+        var format = new SettableClusterFormat { Level = FormatLevel.Eighth };
+        var service = ActivatorUtilities.CreateInstance<PolicyProposalService>(services, format);
+        var author = new ChangeAuthor(new Actor { Subject = "adam", Tenant = new(tenant.Name), Roles = ["admin"] }, null);
+        await tenant.AcceptPolicyAsync("preset: team\n");
+        (await tenant.Admin.GetAsync("/api/v1/diagnostics")).Text.ShouldContain("cavra policy preset team");
+
+        var id = (await tenant.Admin.PostAsync(PresetPath, Team))["proposal"].GetProperty("proposal_id").GetString();
+        var proposal = await services.GetRequiredService<IProposalStore<PolicyProposal>>().FindAsync(author.Actor.Tenant, id!, default);
+        (await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default)).Refusal!.Code.ShouldBe("cluster_upgrading");
+        format.Level = FormatLevel.Ninth;
+        (await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default)).Refusal.ShouldBeNull();
+
+        (await ChooseAsync(tenant, "team")).ShouldBe("unchanged");
+        (await tenant.Admin.GetAsync("/api/v1/diagnostics")).Text.ShouldNotContain("cavra policy preset team");
+    }
+
+    [Fact]
     public async Task Choose_NewTenant_ActivatesOnceAndIsAudited()
     {
         var tenant = fixture.CreateTenant();
@@ -33,7 +53,7 @@ public sealed class PolicyPresetTests(ApiFixture fixture)
         (await ChooseAsync(tenant, "team")).ShouldBe("active");
 
         var policy = await tenant.Auditor.GetAsync("/api/v1/policy");
-        (policy["preset"].GetString(), policy["data"].GetString()).ShouldBe(("team", "preset: team\n"));
+        (policy["preset"].GetString(), policy["data"].GetString()).ShouldBe(("team", WrittenPresetSettings.TeamPolicyText));
         policy["effective"].GetString()!.ShouldContain("reads: automatic");
         var entry = (await tenant.Auditor.GetAsync("/api/v1/audit?action=policy.*"))["items"].EnumerateArray().Single();
         $"{entry.GetProperty("actor")} {entry.GetProperty("action")}".ShouldBe("ada policy.preset");

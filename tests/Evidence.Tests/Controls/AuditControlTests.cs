@@ -166,6 +166,7 @@ public sealed class AuditControlTests : IDisposable
 
     [Theory]
     [InlineData("preset: team\\n", ControlResult.Held)]
+    [InlineData("preset: team\\nsettings:\\n  unknown_changes: one_approval\\n", ControlResult.Held)]
     [InlineData("preset: team\\nallow: [{programs: [zfs]}]", ControlResult.Exception)]
     public async Task PolicyChanges_InitialChoice_CoversOnlyThePreset(string data, ControlResult expected)
     {

@@ -1,4 +1,6 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Plans;
+using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Trials;
@@ -26,12 +28,33 @@ public sealed class PresetSwitcherTests
 
     private static readonly PolicyData Team = Load("preset: team\n");
 
+    [Theory]
+    [InlineData("preset: strict # ours\ndenied_hosts: [a]\n")]
+    [InlineData("preset: strict\r\nsettings:\r\n    # ours\r\n    missing_ticket: refuse\r\n")]
+    [InlineData("settings: {missing_ticket: refuse} # ours\npreset: strict\n")]
+    public void Switch_ToTeamAndBack_AddsAndRemovesOnlyTheWrittenSettings(string text)
+    {
+        var team = PresetSwitcher.Switch(Load(text), "team").Policy!;
+
+        team.Settings.CanApproveUnknownChangesAlone.ShouldBeTrue();
+        team.OnlyTightensPreset.ShouldBeTrue();
+        PresetSwitcher.Switch(team, "strict").Policy!.Text.ShouldBe(text);
+    }
+
+    [Theory]
+    [InlineData("preset: team", FormatLevel.Ninth, true)]
+    [InlineData("{preset: team, settings: {reads: automatic}}", FormatLevel.Ninth, true)]
+    [InlineData("preset: team\nsettings: {unknown_changes: two_approvals}", FormatLevel.Ninth, false)]
+    [InlineData("preset: team", FormatLevel.Eighth, false)]
+    public void Switch_TeamAgain_WritesWhatIsUnsetAndReadable(string text, int level, bool isWritten) =>
+        PresetSwitcher.Switch(Load(text), "team", level).Policy!.Settings.CanApproveUnknownChangesAlone.ShouldBe(isWritten);
+
     [Fact]
-    public void Switch_DefaultPolicy_IsOneLine()
+    public void Switch_DefaultPolicy_HasOnlyThePresetAndItsWrittenSettings()
     {
         var change = PresetSwitcher.Switch(PolicyData.Default, "team");
 
-        change.Policy!.Text.ShouldBe("preset: team\n");
+        change.Policy!.Text.ShouldBe(WrittenPresetSettings.TeamPolicyText);
         change.Warnings.ShouldBeEmpty();
     }
 
@@ -84,7 +107,7 @@ public sealed class PresetSwitcherTests
     [Fact]
     public void Switch_UnchangedCopyOfLatestRelease_HasNoAdditions() =>
         PresetSwitcher.Switch(Load(File.ReadAllText(RepositoryPaths.GetPath("tests", "Stored", "policies", "cba4f6c1", "data.yaml"))), "team")
-            .Policy!.Text.ShouldBe("preset: team\n");
+            .Policy!.Text.ShouldBe(WrittenPresetSettings.TeamPolicyText);
 
     [Fact]
     public void Switch_NarrowPolicy_ReportsWhatComesBack()

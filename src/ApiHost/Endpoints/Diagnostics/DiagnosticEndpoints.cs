@@ -7,14 +7,17 @@ using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Diagnostics;
 
 /// <summary>The checks for <c>cavra doctor</c>. Callers see their own workers; only the admin tenant's admins see the server.</summary>
 internal sealed class DiagnosticEndpoints(
-    IGrainFactory grains, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, PolicyDataProvider policy, IServiceProvider services)
+    IGrainFactory grains, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, PolicyDataProvider policy, IClusterFormat format,
+    IServiceProvider services)
 {
     private readonly ServerDiagnostics _server = ActivatorUtilities.CreateInstance<ServerDiagnostics>(services);
 
@@ -49,9 +52,20 @@ internal sealed class DiagnosticEndpoints(
             checks.AddRange(WorkerDiagnostics.RunChecks(workers, scope.GetReadableEnvironments(actor), policy.GetForTenant(actor.Tenant)));
         else
             checks.Add(new("workers", DiagnosticStatus.Skipped, "runs use the server's built-in worker"));
+        if (actor.HasRole(Roles.Admin) && SuggestPresetSettings(policy.GetForTenant(actor.Tenant)) is { } suggestion)
+            checks.Add(suggestion);
         // Token validation uses the machine's clock, not the server's steady one.
         return new DiagnosticReport(
             TimeProvider.System.GetUtcNow(), [.. checks.Select(c => new DiagnosticCheckView(c.Name, c.Subject, c.StatusName, c.Detail, c.Fix))]);
+    }
+
+    private DiagnosticCheck? SuggestPresetSettings(PolicyData active)
+    {
+        if (format.Level < FormatLevel.Ninth || WrittenSettingsEditor.ListMissing(active) is not [_, ..] missing)
+            return null;
+        var settings = string.Join(", ", missing.Select(setting => $"`{setting.Name}: {setting.Value}`"));
+        var fix = policy.FilePath is { } file ? $"sudoedit {ShellQuoting.Quote(file)}  # add them under settings" : "cavra policy preset team";
+        return new("policy", DiagnosticStatus.Warning, $"lacks newer settings of the team preset, which save approvals: {settings}", fix);
     }
 }
 

@@ -36,7 +36,7 @@ internal static class PolicyYamlWriter
     public static string FormatCanonical(RawNode node) =>
         Format(node is RawMap map ? map with { Fields = [.. map.Fields.OrderBy(f => f.Name, StringComparer.Ordinal)] } : node);
 
-    private static string Format(RawNode node) => node switch
+    public static string Format(RawNode node) => node switch
     {
         RawMap map => $"{{{string.Join(", ", map.Fields.Select(f => $"{f.Name}: {Format(f.Value)}"))}}}",
         RawList list => $"[{string.Join(", ", list.Items.Select(Format))}]",

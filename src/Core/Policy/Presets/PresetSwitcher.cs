@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
@@ -25,11 +26,13 @@ public static class PresetSwitcher
     /// <summary>Returns the text of a policy that consists of a preset.</summary>
     public static string FormatPolicy(string preset) => $"preset: {preset}\n";
 
-    public static PresetSwitch Switch(PolicyData active, string preset)
+    public static PresetSwitch Switch(PolicyData active, string preset, int formatLevel = FormatLevel.Newest)
     {
         var advice = $"Write a file with `preset: {preset}` and your own rules, and submit it with `cavra policy propose FILE --reason TEXT`.";
         if (active.DenyAllReason is not null) return new(null, $"Cavra cannot read the active policy. {advice}", []);
         var text = active.Preset is not null ? ReplacePreset(active, preset) : FormatPolicy(preset) + FormatAdditions(active.Text);
+        if (formatLevel >= FormatLevel.Ninth && PolicyData.LoadAllowingWarnings(text, out _) is { } renamed)
+            text = WrittenSettingsEditor.Apply(renamed);
         return PolicyData.LoadAllowingWarnings(text, out var problems) is { } switched && switched.Preset == preset
             ? new(switched, null, DescribeOtherEffects(active, switched))
             : new(null, $"Cavra cannot convert the active policy. {string.Concat(problems.Take(1).Select(p => p.Message + " "))}{advice}", []);
@@ -38,7 +41,8 @@ public static class PresetSwitcher
     /// <summary>Describes what a policy with a preset changes that the preset's description does not cover.</summary>
     public static ImmutableArray<string> DescribeOtherEffects(PolicyData before, PolicyData after)
     {
-        var presetSettings = PolicySettingCatalog.ListValues(PolicyPresetCatalog.Get(after.Preset!).Settings);
+        var preset = PolicyPresetCatalog.Get(after.Preset!);
+        var presetSettings = PolicySettingCatalog.ListValues(preset.Settings).Union(PolicySettingCatalog.ListValues(preset.ChosenSettings));
         var overrides = PolicySettingCatalog.ListValues(after.Settings).Except(presetSettings).Select(s => $"{s.Name}: {s.Value}");
         if (after.Preset == PolicyPresetCatalog.Strict && !after.ReadAutoApprovalProfiles.IsEmpty)
             overrides = overrides.Append("reading_asks_nobody");

@@ -14,6 +14,8 @@ internal static class EmptyRollbackRule
     {
         if (question.RollbackCommand is not { } rollback || !EnvironmentProfileCatalog.GetRules(question.Profile).RollbackMandatory)
             return null;
+        if (data.GetApprovalSettings(question.Profile) is { CanApproveIrreversibleAlone: true, CanApproveUnknownChangesAlone: true })
+            return null;
         var facts = CommandAnalyzer.Analyze(rollback, question.IsOnHosts, tools: data.Tools);
         var commands = facts.Commands.Where(command => !EmbeddedCommandScanner.IsShellWithCode(command.Program, command.Arguments));
         var changesNothing = ReadOnlyStepAnalyzer.LeavesNothingToUndo(facts with { Commands = [.. commands] }, data)

@@ -209,7 +209,7 @@ public static class PolicyEvaluator
     private static (RuleEffect, RuleHit) DecideOnIrreversibleStep(PolicySettings settings, bool hasUnknownProgram) =>
         !settings.CanApproveIrreversibleAlone
             ? (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals in a profile that requires rollbacks."))
-        : hasUnknownProgram
+        : hasUnknownProgram && !settings.CanApproveUnknownChangesAlone
             ? (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals if Cavra does not know its program."))
         : (RuleEffect.Approval, new RuleHit(IrreversibleApprovalRule, "The step cannot be rolled back."));
 

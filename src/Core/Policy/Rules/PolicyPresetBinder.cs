@@ -40,7 +40,8 @@ internal static class PolicyPresetBinder
             PresetLine = presetLine,
             Settings = settings,
             OnlyTightensPreset = root.Fields.All(f => TighteningFields.Contains(f.Name))
-                && PolicySettingCatalog.IsAtLeastAsStrict(settings, preset.Settings) && IsAtLeastAsStrict(thresholds, shipped.BlastThresholds!),
+                && PolicySettingCatalog.IsAtLeastAsStrict(settings, preset.ChosenSettings)
+                && IsAtLeastAsStrict(thresholds, shipped.BlastThresholds!),
             Source = source,
             Text = own.Text,
             AllowListLine = file.HasField("allow") ? own.AllowListLine : presetLine,

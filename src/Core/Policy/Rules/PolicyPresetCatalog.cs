@@ -7,8 +7,9 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>What a preset adds to the shipped policy.</summary>
+/// <param name="ChosenSettings">The preset's settings and its <see cref="WrittenPresetSettings"/>.</param>
 /// <param name="Digest">Identifies the shipped files that make up the preset in this release.</param>
-internal sealed record PolicyPreset(PolicySettings Settings, ImmutableArray<string> CredentialFiles, string Digest);
+internal sealed record PolicyPreset(PolicySettings Settings, PolicySettings ChosenSettings, ImmutableArray<string> CredentialFiles, string Digest);
 
 /// <summary>The presets in <c>policies/presets</c>.</summary>
 public static class PolicyPresetCatalog
@@ -35,8 +36,10 @@ public static class PolicyPresetCatalog
         var settings = PolicyData.ReadShippedFile($"policies/presets/{name}.yaml");
         var credentialFiles = PolicyData.ReadShippedFile("policies/credential-files.yaml");
         var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', PolicyData.Default.Text, settings, credentialFiles)));
+        var implied = PolicySettingCatalog.ApplyOverrides(PolicySettings.Strict, Parse(settings));
         return new PolicyPreset(
-            PolicySettingCatalog.ApplyOverrides(PolicySettings.Strict, Parse(settings)),
+            implied,
+            name == Team ? PolicySettingCatalog.ApplyOverrides(implied, Parse(WrittenPresetSettings.TeamPolicyText)) : implied,
             Parse(credentialFiles).GetStringList("credential_files"),
             Convert.ToHexStringLower(digest)[..DigestLength]);
     }

@@ -18,6 +18,8 @@ public static class PolicySettingCatalog
             s => s.CanApproveUnanalyzableCode, (s, value) => s with { CanApproveUnanalyzableCode = value }),
         new("changes_without_rollback", "two_approvals", "one_approval", "What an irreversible step needs in prod if its programs are known.",
             s => s.CanApproveIrreversibleAlone, (s, value) => s with { CanApproveIrreversibleAlone = value }),
+        new("unknown_changes", "two_approvals", "one_approval", "What an unknown program without a working rollback needs in prod.",
+            s => s.CanApproveUnknownChangesAlone, (s, value) => s with { CanApproveUnknownChangesAlone = value }),
         new("missing_ticket", "refuse", "generate", "What happens to a change that is started without a ticket.",
             s => s.ShouldGenerateTickets, (s, value) => s with { ShouldGenerateTickets = value }),
         new("prod_only_runbooks", "prod-critical", "prod-standard", "The default profile of a runbook that can run only in prod.",

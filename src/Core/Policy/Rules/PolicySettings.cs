@@ -21,6 +21,9 @@ public sealed record PolicySettings
     /// <summary>Whether one approval is enough for an irreversible step whose programs are all on the allow list.</summary>
     public bool CanApproveIrreversibleAlone { get; init; }
 
+    /// <summary>Whether an unknown program without a working rollback needs no more approvals than a known one.</summary>
+    public bool CanApproveUnknownChangesAlone { get; init; }
+
     /// <summary>Whether a change that is started without a ticket gets a generated one.</summary>
     public bool ShouldGenerateTickets { get; init; }
 

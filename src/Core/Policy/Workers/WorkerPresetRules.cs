@@ -1,4 +1,3 @@
-using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
@@ -17,7 +16,7 @@ public static class WorkerPresetRules
     /// <summary>What is wrong with a worker that lacks <see cref="Capability"/>, and the fix. The text follows the worker's name.</summary>
     public const string Problem = "does not accept the team preset; restart it with `--policy team` (CAVRA_WORKER__POLICY=team)";
 
-    private static readonly Lazy<PolicyData> TeamPolicy = new(() => PolicyData.Load(PresetSwitcher.FormatPolicy(PolicyPresetCatalog.Team), out _)!);
+    private static readonly Lazy<PolicyData> TeamPolicy = new(() => PolicyData.Load(WrittenPresetSettings.TeamPolicyText, out _)!);
 
     /// <summary>Returns whether the policy has any of the approval settings of <c>team</c>, whichever preset it names.</summary>
     public static bool IsConsentRequired(PolicyData policy) =>

@@ -63,7 +63,7 @@ internal sealed class PolicyChangeReviewControl : AuditControl
     private static (ControlResult Result, string Why) EvaluateChange(PolicyProposal change)
     {
         var decidedBy = change.DecidedBy ?? "";
-        if (change is { IsInitialChoice: true, Preset: { } preset } && change.Data == $"preset: {preset}\n")
+        if (change is { IsInitialChoice: true, Preset: { } preset, Data: [_, ..] data } && WrittenPresetSettings.IsPlainChoice(preset, data))
             return (ControlResult.Held, $"{decidedBy} chose the {preset} preset alone, which is allowed once in a new tenant, before any prod run");
         if (decidedBy == change.ProposedFor) return (ControlResult.Exception, $"{decidedBy} both proposed and accepted the change");
         if (change.GetSourceName() is { } source)

@@ -1,0 +1,21 @@
+namespace Cavra.Actors.Policy;
+
+/// <summary>
+/// The settings that choosing <c>team</c> writes into a policy. They are not part of the preset, because an upgrade must not loosen the
+/// approvals of a stored <c>preset: team</c>. They need format level 9.
+/// </summary>
+public static class WrittenPresetSettings
+{
+    /// <summary>Each setting with the value that is written.</summary>
+    public static ImmutableArray<(string Name, string Value)> All { get; } =
+    [
+        ("unknown_changes", "one_approval"),
+    ];
+
+    /// <summary>The policy that choosing <c>team</c> gives a new tenant.</summary>
+    public static string TeamPolicyText { get; } = "preset: team\nsettings:\n" + string.Concat(All.Select(s => $"  {s.Name}: {s.Value}\n"));
+
+    /// <summary>Returns whether a policy has only what this or an earlier release writes for the preset.</summary>
+    public static bool IsPlainChoice(string preset, string text) =>
+        text == $"preset: {preset}\n" || (preset == "team" && text.Split('\n').All(TeamPolicyText.Split('\n').Contains));
+}

@@ -1,0 +1,47 @@
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Presets;
+
+/// <summary>Plans commands as they are typed in prod. None of them runs.</summary>
+public sealed class AdHocChangeTests
+{
+    private const string One = "1 by 1 of approver";
+    private const string Two = "1 by 2 of approver";
+    private static readonly PolicyData Chosen = PolicyData.Load(WrittenPresetSettings.TeamPolicyText, out _)!;
+
+    [Theory]
+    [InlineData("true", null)]
+    [InlineData(null, "nothing undoes it")]
+    public void UnknownProgram_WithoutWorkingRollback_NeedsOneApproverOnlyWithTheSetting(string? rollback, string? reason)
+    {
+        var command = new AdHocCommand("poolctl drain") { Rollback = rollback, NoRollback = reason };
+
+        Decide(command, Chosen).ShouldBe(One);
+        Decide(command, TeamPlanFixture.Team).ShouldBe(Two);
+        Decide(command with { Text = "poolctl exec rm -rf /srv/data" }, Chosen).ShouldBe(Two);
+        Decide(command with { Text = "poolctl exec rm -rf /" }, Chosen).ShouldBe("policy_denied");
+    }
+
+    private static CompileRequest CreateRequest(AdHocCommand command, PolicyData policy) =>
+        TeamPlanFixture.CreateRequest(["{name: S, command: [df]}"]) with
+        {
+            Runbook = AdHocRunbookBuilder.BuildRunbook(command with { Hosts = command.Cluster is null ? ["web-1"] : [] }, out _)!,
+            Policy = policy,
+            InfersRollbacks = true,
+        };
+
+    /// <summary>Returns the error code or the approvals, and checks that a worker without a policy file accepts the plan.</summary>
+    private static string Decide(AdHocCommand command, PolicyData policy)
+    {
+        var (plan, problems) = PlanCompiler.Compile(CreateRequest(command, policy));
+        if (!problems.IsEmpty)
+            return problems[0].Code;
+        WorkerPolicyChecker.FindPlanDenialReason(plan!, WorkerPresetRules.GetShippedPolicy(plan!.Requirements)).ShouldBeNull();
+        return TeamPlanFixture.DescribeApprovals(plan);
+    }
+}
