@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Presets;
 
@@ -13,6 +14,27 @@ public sealed class AdHocChangeTests
     private const string One = "1 by 1 of approver";
     private const string Two = "1 by 2 of approver";
     private static readonly PolicyData Chosen = PolicyData.Load(WrittenPresetSettings.TeamPolicyText, out _)!;
+
+    [Theory]
+    [InlineData("sudo apt-get install -y jq", One, Reversal.None)]
+    [InlineData("sudo kill 645", One, Reversal.None)]
+    [InlineData("sudo apt-get purge jq", Two, Reversal.None)]
+    [InlineData("sudo touch /srv/ready", One, Reversal.Exact)]
+    [InlineData("sudo ls /srv", One, Reversal.NotNeeded)]
+    public void Command_WithoutRollback_StartsAndShowsItsReversal(string text, string approvals, Reversal reversal)
+    {
+        var plan = TeamPlanFixture.Compile(CreateRequest(new(text), Chosen));
+
+        TeamPlanFixture.DescribeApprovals(plan).ShouldBe(approvals);
+        StepEffectAnalyzer.Describe(plan.Steps[0], PreviewCoverage.None).Reversal.ShouldBe(reversal);
+    }
+
+    [Fact]
+    public void Command_WithoutRollback_KeepsTheRulesOfStoredPolicies()
+    {
+        Decide(new("poolctl drain"), TeamPlanFixture.Team).ShouldBe(Two);
+        Decide(new("sudo apt-get install jq"), PolicyData.Default).ShouldBe("rollback_required");
+    }
 
     [Theory]
     [InlineData("true", null)]

@@ -41,8 +41,6 @@ public static class PlanCompiler
             request = request with { Runbook = new PreviewHoister(inputs.Values).HoistPreviews(request.Runbook) };
         var interner = new PlanInterner();
         var (planner, steps) = PlanSteps(request, inputs, profile, interner);
-        steps = [.. RepeatedStepMerger.MarkRepeatedSteps(
-            steps.Select(s => (interner.InternStep(planner.ApplyPolicyDecision(s.Planned, s.Step)), s.Step)))];
         UnchangedRunRule.Apply(request, steps);
         foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. steps.Select(s => s.Planned)]))
             planner.HostProblems.TryAdd(number, problem);
@@ -77,6 +75,10 @@ public static class PlanCompiler
         if (AutomaticRollbackInferrer.AddRollbacks(request, steps, profile) is { } completed)
             return PlanSteps(request with { Runbook = completed, InfersRollbacks = false }, inputs, profile, interner);
         HostChangePlanner.CompletePreviews(steps);
+        steps = [.. RepeatedStepMerger.MarkRepeatedSteps(
+            steps.Select(s => (interner.InternStep(planner.ApplyPolicyDecision(s.Planned, s.Step)), s.Step)))];
+        if (IrreversibleCommandRule.MarkSteps(request, steps, profile) is { } marked)
+            return PlanSteps(request with { Runbook = marked }, inputs, profile, interner);
         return (planner, steps);
     }
 

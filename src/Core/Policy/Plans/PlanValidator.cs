@@ -144,14 +144,17 @@ internal static class PlanValidator
         };
     }
 
+    public static IEnumerable<PlannedStep> FindMissingRollbacks(
+        CompileRequest request, IEnumerable<(PlannedStep Planned, RunbookStep Step)> steps, ProfileRules profile) =>
+        steps
+            .Where(s => s.Planned.Ask is null && StepFailureRules.LacksRollback(s.Step, s.Planned.Phase, s.Planned.Destructive, profile))
+            .Select(s => s.Planned)
+            .Where(s => !ReadOnlyStepAnalyzer.IsRollbackUnnecessary(s, request.Profile, request.Policy));
+
     private static Refusal? ValidateMandatoryRollbacks(
         CompileRequest request, IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps, ProfileRules profile)
     {
-        var withoutRollback = steps
-            .Where(s => s.Planned.Ask is null && StepFailureRules.LacksRollback(s.Step, s.Planned.Phase, s.Planned.Destructive, profile))
-            .Select(s => s.Planned)
-            .Where(s => !ReadOnlyStepAnalyzer.IsRollbackUnnecessary(s, request.Profile, request.Policy))
-            .ToList();
+        var withoutRollback = FindMissingRollbacks(request, steps, profile).ToList();
         if (withoutRollback.Count == 0)
             return null;
         var numbers = string.Join(", ", withoutRollback.Select(s => s.Number));

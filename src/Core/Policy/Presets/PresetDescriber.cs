@@ -17,7 +17,7 @@ public static class PresetDescriber
             "Reading databases, credential files or as another user needs one.",
             "One approval covers a whole run.",
             "A program that is not on the allow-list needs approval.",
-            "A change without a rollback needs a reason.",
+            "A command without a rollback is shown as irreversible.",
             "The prod-critical profile stays strict.",
         ]
         :
