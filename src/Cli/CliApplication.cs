@@ -101,15 +101,17 @@ internal static class CliApplication
 
     internal static async Task<int> RunAsync(string[] args, CliContext context)
     {
-        var result = Parse(CreateRootCommand(context, args.FirstOrDefault()), args);
-        if (UsageErrorFormatter.GetErrors(result) is { Count: > 0 } errors)
-        {
-            foreach (var error in errors) await context.Error.WriteLineAsync("cavra: " + TerminalTextEscaper.EscapeLine(error));
-            await context.Error.WriteLineAsync($"cavra: see {UsageErrorFormatter.FormatCommand(result)} --help");
-            return ExitCodes.Usage;
-        }
+        var root = CreateRootCommand(context, args.FirstOrDefault());
+        var result = Parse(root, args);
         try
         {
+            if (await LeadingHostResolver.RewriteAsync(context, root, args) is { } rewritten) result = Parse(root, rewritten);
+            if (UsageErrorFormatter.GetErrors(result) is { Count: > 0 } errors)
+            {
+                foreach (var error in errors) await context.Error.WriteLineAsync("cavra: " + TerminalTextEscaper.EscapeLine(error));
+                await context.Error.WriteLineAsync($"cavra: see {UsageErrorFormatter.FormatCommand(result)} --help");
+                return ExitCodes.Usage;
+            }
             LinuxOnlyCommands.EnsureSupported(context, result);
             var configuration = new InvocationConfiguration
             {

@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
@@ -18,7 +16,7 @@ internal sealed class DoCommand
     private readonly Argument<string[]> _command = new("COMMAND")
     {
         Description = "Command to run, preceded by `--`. If you pass a single quoted argument that contains spaces, such as 'df -h | sort', it "
-            + "runs in a shell.",
+            + "runs in a shell. As with ssh, a host can come first: `cavra do web-1 df -h`.",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<string?> _ticket = new("--ticket", "-t")
@@ -100,7 +98,6 @@ internal sealed class DoCommand
     {
         var parent = await FindParentAsync(call);
         if (call.GetValue(_comment) is { } text) return await AddCommentAsync(call, parent, text);
-        if (parent is null) await RejectLeadingHostAsync(call);
         var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []);
         // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
         var command = call.GetValue(_command) switch
@@ -138,28 +135,6 @@ internal sealed class DoCommand
     {
         var open = await InvestigationResolver.FindLatestForTicketAsync(call, session.TicketId, openOnly: true);
         return open is null || open.OpenedBy == session.RequestedBy;
-    }
-
-    /// <summary>Catches <c>cavra do HOST COMMAND</c>, as typed for ssh, which would ask for approval to run the host's name on a worker.</summary>
-    private async Task RejectLeadingHostAsync(ApiCommandContext call)
-    {
-        if (call.GetValue(_command) is not [var first, _, ..] || call.GetValue(_hosts) is { Length: > 0 } || call.GetValue(_cluster) is not null
-            || call.Parsed.Tokens.TakeWhile(token => token.Value != first).Any(token => token.Type == TokenType.DoubleDash))
-            return;
-        var host = first.Split('@')[^1];
-        try
-        {
-            var stored = await call.Client.Hosts[host].GetAsync(call.CancellationToken);
-            if (stored.Name != host) return;
-        }
-        catch (CliFailureException)
-        {
-            return;
-        }
-
-        var step = new RefusedCommand(call, null).MoveFirstArgument("To run the command there", ["--hosts", host]);
-        throw new CliFailureException(
-            $"{host} is a host. If you mean a program of that name, put -- before it.{RefusalFormatter.FormatSteps([step])}", ExitCodes.Usage);
     }
 
     private string? GetTicket(ApiCommandContext call) =>

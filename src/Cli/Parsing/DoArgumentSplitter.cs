@@ -35,6 +35,34 @@ internal static class DoArgumentSplitter
         return words.Exists(word => word.StartsWith('-')) && !IsQuotedCommand(words[0]) ? [.. options, "--", .. words, .. args.Skip(index + 1)] : args;
     }
 
+    /// <summary>
+    /// Splits the arguments as if the first word were a host. Short options after the program's name belong to the program, as with ssh.
+    /// </summary>
+    /// <returns>The name and options of <paramref name="command"/>, and the words, which are empty if <c>--</c> precedes all of them.</returns>
+    internal static (List<string> Options, List<string> Words) SplitAfterHost(Command command, IReadOnlyList<string> args)
+    {
+        List<string> options = [args[0]];
+        List<string> words = [];
+        var index = 1;
+        for (; index < args.Count && args[index] != "--"; index++)
+        {
+            var argument = args[index];
+            var isInsideCommand = words is [_, var program, ..] && !IsQuotedCommand(program);
+            var isTrailingOption = argument is ['-', '-', ..] && TrailingOptions.Contains(GetOptionName(argument));
+            if (isInsideCommand ? !isTrailingOption : !argument.StartsWith('-'))
+            {
+                words.Add(argument);
+                continue;
+            }
+
+            options.Add(argument);
+            if (IsFollowedByValue(command, argument) && index + 1 < args.Count && args[index + 1] != "--") options.Add(args[++index]);
+        }
+
+        if (words.Count > 0) words.AddRange(args.Skip(words.Count == 1 ? index + 1 : index));
+        return (options, words);
+    }
+
     // A quoted shell command, such as 'df -h', takes no further words. A path that contains a space does.
     private static bool IsQuotedCommand(string word) => word.Split(' ', '\t', '\n') is [var program, _, ..] && !program.Contains('/');
 

@@ -88,10 +88,6 @@ internal sealed class RefusedCommand(ApiCommandContext call, Problem? problem)
     internal NextStep Retry(string purpose, string[]? with = null, string[]? without = null) =>
         new(purpose, Format(Path, Join(Arguments, [.. Options.Where(o => without?.Contains(o.Name) != true).SelectMany(ToWords), .. with ?? []])));
 
-    /// <summary>Suggests the same command with options in place of its first argument.</summary>
-    internal NextStep MoveFirstArgument(string purpose, string[] with) =>
-        new(purpose, Format(Path, Join(Arguments[1..], [.. Options.SelectMany(ToWords), .. with])));
-
     /// <summary>Suggests the same command with a misspelled value corrected. Returns null if the user did not type that value.</summary>
     internal NextStep? Correct(string typed, string meant)
     {

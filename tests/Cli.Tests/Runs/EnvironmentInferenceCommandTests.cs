@@ -140,20 +140,26 @@ public sealed class EnvironmentInferenceCommandTests
     }
 
     [Theory]
-    [InlineData("do web-1 uptime", true)]
-    [InlineData("do deploy@web-1 -- uptime", true)]
-    [InlineData("do -- web-1 uptime", false)]
-    [InlineData("do git status", false)]
-    public async Task Do_HostTypedAsForSsh_OffersTheOptionInsteadOfStartingARun(string line, bool isRefused)
+    [InlineData("do web-1 uptime", "web-1||uptime")]
+    [InlineData("do deploy@web-1 -r why -- uptime", "web-1|why|uptime")]
+    [InlineData("do web-1 df -h", "web-1||df -h")]
+    [InlineData("do web-1 sudo nginx -t --reason why", "web-1|why|sudo nginx -t")]
+    [InlineData("do -r why web-1 rm -r -- old", "web-1|why|rm -r -- old")]
+    [InlineData("do root@web-1 uptime", null)]
+    [InlineData("do -- web-1 uptime", "||web-1 uptime")]
+    [InlineData("do web-1 uptime --hosts web-2", "web-2||web-1 uptime")]
+    [InlineData("do git status -r why", "|why|git status")]
+    public async Task Do_HostTypedAsForSsh_RunsTheCommandThere(string line, string? expected)
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/investigations", """{"items":[],"next_cursor":null}""")
-            .AddResponse("GET /api/v1/hosts/web-1", """{"name":"web-1"}""").AddResponse(Commands, TicketRequired, 422);
+            .AddResponse("GET /api/v1/hosts/web-1", """{"name":"web-1","user":"deploy"}""").AddResponse(Commands, TicketRequired, 422);
         using var cli = new CliTestHarness(api);
 
         await cli.RunAsync(line.Split(' '));
 
-        api.Requests.Any(request => request.Method == "POST").ShouldBe(!isRefused);
-        cli.Error.Contains("cavra do --hosts web-1 -- uptime\n", StringComparison.Ordinal).ShouldBe(isRefused, cli.Error);
+        api.Requests.Where(request => request.Method == "POST").Select(request => Client.ApiValue.Parse(request.Body))
+            .Select(body => $"{string.Concat(body["hosts"].Items.Select(host => host.Text))}|{body["reason"].Text}|{body["command"].Text}")
+            .SingleOrDefault().ShouldBe(expected, cli.Error);
     }
 
     [Fact]
