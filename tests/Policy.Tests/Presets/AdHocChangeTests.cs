@@ -16,6 +16,41 @@ public sealed class AdHocChangeTests
     private static readonly PolicyData Chosen = PolicyData.Load(WrittenPresetSettings.TeamPolicyText, out _)!;
 
     [Theory]
+    [InlineData("apt-get -s install nginx=1.22.1-9", "")]
+    [InlineData("apt autoremove --dry-run | tail", "")]
+    [InlineData("bash -n /srv/deploy.sh && echo fine", "")]
+    [InlineData("sh -n deploy.sh", "")]
+    [InlineData("dpkg -V nginx", "")]
+    [InlineData("sudo -l", "")]
+    [InlineData("sudo -l -U anna", One)]
+    [InlineData("sudo visudo -cf /etc/sudoers.d/app", One)]
+    [InlineData("bash -n /etc/shadow", One)]
+    public void Check_AsTyped_IsReadForUpgradedWorkers(string text, string approvals)
+    {
+        var plan = TeamPlanFixture.Compile(CreateRequest(new(text), TeamPlanFixture.Team));
+
+        TeamPlanFixture.DescribeApprovals(plan).ShouldBe(approvals);
+        plan.Steps[0].Irreversible.ShouldBeFalse();
+        plan.Requirements.Capabilities.ShouldContain(ExtendedReadDetector.ChecksCapability);
+    }
+
+    [Theory]
+    [InlineData("apt-get install jq -s no")]
+    [InlineData("apt-get install jq -s 0")]
+    [InlineData("apt-get install jq --simulate=no")]
+    [InlineData("apt-get -s --no-simulate install jq")]
+    [InlineData("apt-get -s update")]
+    [InlineData("apt-get install jq -- -s")]
+    [InlineData("bash deploy.sh -n")]
+    [InlineData("bash -n +n")]
+    [InlineData("bash -n -i deploy.sh")]
+    [InlineData("bash -n \"$(cat name)\"")]
+    [InlineData("sudo visudo -f -c")]
+    [InlineData("sudo poolctl -l")]
+    public void Check_ThatCanActAfterAll_IsChange(string text) =>
+        PlanCompiler.Compile(CreateRequest(new(text), Chosen)).Plan!.Steps[0].Irreversible.ShouldBeTrue();
+
+    [Theory]
     [InlineData("sudo apt-get install -y jq", One, Reversal.None)]
     [InlineData("sudo kill 645", One, Reversal.None)]
     [InlineData("sudo apt-get purge jq", Two, Reversal.None)]

@@ -17,6 +17,7 @@ internal enum ProgramTraits
     Container = 128,
     Exact = 256,
     Launcher = 512,
+    Checker = 1024,
 }
 
 /// <summary>Describes the read-only invocations of one program or subcommand.</summary>
@@ -37,6 +38,8 @@ internal sealed class ReadOnlyProgramRule
     public required Predicate<ParsedCommandArguments>[] Checks { get; init; }
 
     public required Predicate<ParsedCommandArguments>[] ProofChecks { get; init; }
+
+    public bool IsChecker => HasTrait(ProgramTraits.Checker);
 
     public bool IsWrapper => HasTrait(ProgramTraits.Wrapper | ProgramTraits.Joiner);
 

@@ -6,7 +6,7 @@ namespace Cavra.Actors.CommandAnalysis.Proof;
 internal static class ReadOnlyRuleCatalog
 {
     public static bool HasRuleForProgram(string program) => ReadOnlyProgramTable.Current.GetRules(program)
-        .Any(rule => !rule.IsAlwaysReadOnly && !rule.Traits.HasFlag(ProgramTraits.Unproven));
+        .Any(rule => !rule.IsAlwaysReadOnly && !rule.IsChecker && !rule.Traits.HasFlag(ProgramTraits.Unproven));
 
     public static bool IsAlwaysReadOnly(string program) => ReadOnlyProgramTable.Current.GetRules(program) is [{ IsAlwaysReadOnly: true }, ..];
 

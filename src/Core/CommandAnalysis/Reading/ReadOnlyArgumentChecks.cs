@@ -28,6 +28,8 @@ internal static partial class ReadOnlyArgumentChecks
         "no-option-operands" => parsed => !parsed.Operands.Exists(ReadOnlyProgramRule.MayBeOption),
         "no-assignments" => parsed => !parsed.Operands.Exists(o => o.Dynamic || o.Text.Contains('=', StringComparison.Ordinal)),
         "single-statement" => parsed => parsed.Operands.TrueForAll(o => o.Text.AsSpan().IndexOfAny(';', '\n') < 0),
+        // A shell reads `+n` as the opposite of `-n`.
+        "script-file" => parsed => parsed.Operands.TrueForAll(o => o.Text is [not ('+' or '-'), ..]),
         "config-under-etc" => parsed => parsed.GetOptionValues("-f").All(IsPathUnderEtc),
         _ => null,
     };
@@ -65,6 +67,7 @@ internal static partial class ReadOnlyArgumentChecks
         "nginx-main-config" => parsed => !parsed.GetOptionValues("p").Any()
             && parsed.GetOptionValues("c").All(file => file is { Dynamic: false, Text: "/etc/nginx/nginx.conf" }),
         "rpm-query" => IsPlainRpmQuery,
+        "apt-packages" => parsed => parsed.Operands.TrueForAll(IsAptPackage),
         // Without a cache-only option, yum and dnf download and store repository metadata.
         "package-cache" => parsed => parsed.GetOptionValues("C", "--cacheonly", "--installed").Any()
             || parsed.Operands is [{ Text: "history" }, ..] or [{ Text: "list" }, { Text: "installed" }, ..],
@@ -112,6 +115,11 @@ internal static partial class ReadOnlyArgumentChecks
     /// <summary>Whether a shell would do nothing with the word but split it at spaces.</summary>
     private static bool IsShellSafe(ShellWord word) =>
         !word.Dynamic && word.Text.All(c => char.IsAsciiLetterOrDigit(c) || " _-./:=@%+".Contains(c, StringComparison.Ordinal));
+
+    /// <summary>APT takes a word such as <c>no</c> or <c>0</c> after a switch as its value, so <c>-s no</c> is not a simulation.</summary>
+    private static bool IsAptPackage(ShellWord word) => word is { Dynamic: false, Text: [(>= 'a' and <= 'z') or (>= '2' and <= '9'), ..] }
+        && !word.Text.All(char.IsAsciiDigit)
+        && word.Text.ToUpperInvariant() is not ("NO" or "FALSE" or "WITHOUT" or "OFF" or "DISABLE");
 
     private static bool IsStandardOutput(ShellWord file) => file is { Dynamic: false, Text: "-" or "/dev/null" };
 

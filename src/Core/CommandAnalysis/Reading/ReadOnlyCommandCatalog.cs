@@ -6,7 +6,12 @@ namespace Cavra.Actors.CommandAnalysis.Reading;
 /// </summary>
 internal static class ReadOnlyCommandCatalog
 {
-    public static bool ContainsProgram(string program) => ReadOnlyProgramTable.Current.GetRules(program).Count > 0;
+    /// <summary>A checking mode does not count, because it says nothing about the program's other arguments.</summary>
+    public static bool ContainsProgram(string program) => ReadOnlyProgramTable.Current.GetRules(program).Any(rule => !rule.IsChecker);
+
+    /// <summary>Returns whether the command uses its program's checking mode, as <c>apt-get -s</c> does.</summary>
+    public static bool IsCheck(AnalyzedCommand command) => ReadOnlyProgramTable.Current.GetRules(command.Program)
+        .Any(rule => rule.IsChecker && rule.MatchArguments(command.Arguments, out _) == ReadOnlyMatchResult.ReadOnly);
 
     /// <summary>Returns whether a command is read-only according to its arguments as written.</summary>
     /// <param name="hosts">The <c>host:port</c> destinations that the command connects to.</param>
@@ -23,7 +28,8 @@ internal static class ReadOnlyCommandCatalog
     /// </summary>
     public static string? FindUnknownOption(string program, IReadOnlyList<ShellWord> arguments)
     {
-        if (ReadOnlyProgramTable.Current.MatchArguments(program, arguments, out var parsed) != ReadOnlyMatchResult.UnknownOption
+        if (!ContainsProgram(program)
+            || ReadOnlyProgramTable.Current.MatchArguments(program, arguments, out var parsed) != ReadOnlyMatchResult.UnknownOption
             || parsed!.LastExaminedWord.Text?.Split('=')[0] is not { } option)
             return null;
         return option.Length is > 1 and <= 40 && option[0] == '-' && option.All(c => c is > ' ' and <= '~') ? option : null;

@@ -161,9 +161,7 @@ public static class PlanCompiler
             && StepOutputSubstitution.GetOwnOutputReferences(id, rollback).Any())
             ? [StepTemplate.OwnOutputsCapability]
             : [];
-        string[] forReads = ExtendedReadDetector.IsCapabilityRequired(steps.Select(s => s.Planned), request.Profile, request.Policy)
-            ? [ExtendedReadDetector.Capability]
-            : [];
+        var forReads = ExtendedReadDetector.ListCapabilities(steps.Select(s => s.Planned), request.Profile, request.Policy);
         string[] forFolders = steps.Exists(s => StepFolder.RequiresCapability(s.Step)) ? [StepFolder.Capability] : [];
         var forWorkerAccounts = steps.Where(s => s.Planned.Cluster is { Credential: null })
             .Select(s => KubernetesCluster.GetWorkerAccountCapability(s.Planned.Cluster!.Name));

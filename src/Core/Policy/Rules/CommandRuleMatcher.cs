@@ -27,8 +27,13 @@ internal static class CommandRuleMatcher
             return facts.Opaque.FirstOrDefault(o => rule.OpaqueTypes.Contains(o.Kind)) is { Kind: not null } opaque ? opaque.Detail : null;
         // Two approvals guard against destructive changes, which a dry run such as `kubectl delete --dry-run=server` cannot make.
         return facts.Commands.FirstOrDefault(c => MatchesRule(rule, c) && !(rule.Effect == RuleEffect.TwoKeys && question.IsEnforcedRead(c))
-            && !(rule.ExceptsReads && IsProvenRead(c)))?.Program;
+            && !(rule.ExceptsReads && IsProvenRead(c)) && !IsOnlySimulated(rule, c))?.Program;
     }
+
+    /// <summary>Returns whether a two-person rule names an action that the command only simulates, as in <c>apt-get -s remove</c>.</summary>
+    private static bool IsOnlySimulated(CommandRule rule, AnalyzedCommand command) =>
+        rule is { Effect: RuleEffect.TwoKeys, Arguments.IsEmpty: false } && command.Program is "apt" or "apt-get"
+        && ReadOnlyCommandCatalog.IsCheck(command) && IsProvenRead(command);
 
     /// <summary>Returns whether a command is a system program that only reads, whatever the rest of its script does.</summary>
     public static bool IsProvenRead(AnalyzedCommand command) =>

@@ -275,7 +275,10 @@ public static class PolicyEvaluator
         if (!CommandRuleMatcher.IsTrustedProgramPath(data, command.Path))
             return "Its folder is not one of the policy's `trusted_folders`. To allow it, add an `allow` entry with its path and `arguments`, "
                 + "which `cavra policy suggest` writes for you.";
-        if (data.AllowList.FirstOrDefault(e => e.Programs.Contains(command.Program)) is not { } entry)
+        var entries = data.AllowList
+            .Where(e => e.Programs.Contains(command.Program) && (!e.IsForAllReads || ReadOnlyCommandCatalog.ContainsProgram(command.Program)))
+            .ToList();
+        if (entries is not [var entry, ..])
             return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
         if (entry.Tool is not null && !command.AppearsReadOnly)
             return $"The read-only subcommands and options of {command.Program} are listed under `tools` in {data.Source} (line {entry.Line}). "
@@ -293,7 +296,7 @@ public static class PolicyEvaluator
         if (SuggestAllowListEntry(data, question, command) is { } line)
             return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}). To allow this command, add `{line}` to "
                 + "`allow` in that file. That allows every use of the subcommand; `cavra policy suggest` proposes a narrower entry.";
-        if (data.AllowList.Where(e => e.Programs.Contains(command.Program)).All(e => !e.Profiles.IsEmpty && !e.Profiles.Contains(question.Profile)))
+        if (entries.All(e => !e.Profiles.IsEmpty && !e.Profiles.Contains(question.Profile)))
             return SuggestOtherProfiles(data, question.Profile, entry);
         var readOnlyNote = !entry.IsReadOnly ? ""
             : ReadOnlyCommandCatalog.ContainsProgram(command.Program) ? "; that entry allows read-only use only"

@@ -72,7 +72,7 @@ public static class StepEffectAnalyzer
 
     // Policy does not follow options such as `sudo -i`. Naming the login user then would understate the command's rights.
     private static string? FindSudoUser(AnalyzedCommand command) =>
-        command.BecomeUser ?? (BecomeInvocation.IsSudoOrDoas(command.Program) ? "an unknown user" : null);
+        command.BecomeUser ?? (BecomeInvocation.IsSudoOrDoas(command.Program) && !command.AppearsReadOnly ? "an unknown user" : null);
 
     private sealed record CommandFacts(bool AppearsReadOnly, ImmutableArray<string> SudoUsers);
 }

@@ -12,15 +12,26 @@ internal static class ExtendedReadDetector
 {
     public const string Capability = "extended-reads";
 
+    /// <summary>The capability of a worker that knows checks such as <c>bash -n</c>, which came with format level 9.</summary>
+    public const string ChecksCapability = "read-only-checks";
+
     // The programs that the previous default policy names in place of the entry for all reads.
     private static readonly FrozenSet<string> PreviouslyAllowedPrograms =
         "curl kubectl oc helm docker podman git mysql mariadb sqlite3 redis-cli ping".Split(' ').ToFrozenSet(StringComparer.Ordinal);
 
-    public static bool IsCapabilityRequired(IEnumerable<PlannedStep> steps, EnvironmentProfile profile, PolicyData data) => steps
-        .Where(step => step is { Omitted: null, Ask: null })
-        // The waves of a rolling update repeat their commands.
-        .DistinctBy(step => (step.Connector, string.Join('\0', step.Command.Argv), string.Join('\0', step.Rollback?.Command.Argv ?? [])))
-        .Any(step => HasExtendedRead(step, profile, data));
+    public static IEnumerable<string> ListCapabilities(IEnumerable<PlannedStep> steps, EnvironmentProfile profile, PolicyData data)
+    {
+        var distinct = steps
+            .Where(step => step is { Omitted: null, Ask: null })
+            // The waves of a rolling update repeat their commands.
+            .DistinctBy(step => (step.Connector, string.Join('\0', step.Command.Argv), string.Join('\0', step.Rollback?.Command.Argv ?? [])))
+            .ToList();
+        if (distinct.Exists(step => HasExtendedRead(step, profile, data)))
+            yield return Capability;
+        var questions = distinct.SelectMany(step => new[] { PolicyQuestion.ForStep(step, profile), PolicyQuestion.ForRollback(step, profile) });
+        if (questions.SelectMany(question => question?.AnalyzeCommand(data).Commands ?? []).Any(ReadOnlyCommandCatalog.IsCheck))
+            yield return ChecksCapability;
+    }
 
     private static bool HasExtendedRead(PlannedStep step, EnvironmentProfile profile, PolicyData data)
     {

@@ -15,6 +15,7 @@ public static class WorkerCapabilityResolver
         new(InputFile.Capability),
         new(StepFolder.Capability),
         new(ExtendedReadDetector.Capability),
+        new(ExtendedReadDetector.ChecksCapability),
         new(Rollout.StopCapability),
         new(StepTemplate.ArgumentsCapability),
         new(StepTemplate.OwnOutputsCapability),
