@@ -63,6 +63,7 @@ internal static class ApprovalRequestPrinter
             printer.PrintIndented(command.ToCommandText());
             StepDetailsPrinter.PrintStepDetails(printer, sheet);
         }
+        if (approval.ReadOnlySuggestion is { Length: > 0 } suggestion) printer.PrintLine($"  if this only reads, an admin can run: {suggestion}");
         ApprovalFindingsPrinter.PrintFindings(printer, approval.Findings, call.Context.Time.GetUtcNow());
         if (approval.Findings.Steps.Count == 0 || !sheets.Values.Any(sheet => sheet.Connector == "database"))
             return;

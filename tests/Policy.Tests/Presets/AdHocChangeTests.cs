@@ -1,6 +1,7 @@
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Suggestions;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
@@ -14,6 +15,23 @@ public sealed class AdHocChangeTests
     private const string One = "1 by 1 of approver";
     private const string Two = "1 by 2 of approver";
     private static readonly PolicyData Chosen = PolicyData.Load(WrittenPresetSettings.TeamPolicyText, out _)!;
+
+    [Theory]
+    [InlineData("poolctl status --all", true)]
+    [InlineData("/usr/local/bin/poolctl status --all | head", true)]
+    [InlineData("poolctl status --all > /srv/state", false)]
+    [InlineData("./poolctl status --all", false)]
+    [InlineData("kill 645", false)]
+    public void ReadDeclaration_IsOfferedOnlyIfItEndsTheApprovals(string text, bool isOffered)
+    {
+        const string Call = "poolctl status --all";
+        var declared = PolicySuggester.Suggest(TeamPlanFixture.Compile(CreateRequest(new(Call), Chosen)), Chosen, [Call]).Policy!;
+        var plan = TeamPlanFixture.Compile(CreateRequest(new(text), declared));
+
+        ReadDeclarationAdvisor.Advise(plan.Steps[0].Command, TargetEnvironment.Prod, Chosen)
+            .ShouldBe(isOffered ? $"cavra policy suggest --env prod --command '{Call}' --read-only '{Call}' --propose" : null);
+        plan.Gates.All(gate => gate.Automatic).ShouldBe(isOffered);
+    }
 
     [Theory]
     [InlineData("apt-get -s install nginx=1.22.1-9", "")]

@@ -9,6 +9,8 @@ using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Suggestions;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
@@ -23,7 +25,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 /// </summary>
 internal sealed class ApprovalEndpoints(
     IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer voteAuthorizer, ServiceAccountAuthorizer accountLimits,
-    ShellStateProtector shellState, RunAuthorizer access, TimeProvider time)
+    ShellStateProtector shellState, RunAuthorizer access, PolicyDataProvider policy, TimeProvider time)
 {
     private const int MaxHostsPerStep = 20;
 
@@ -140,6 +142,7 @@ internal sealed class ApprovalEndpoints(
             Eligible = ineligibleReason is null,
             IneligibleReason = ineligibleReason,
             RequesterProblem = isOpen ? accountLimits.GetBlockedReason(actor.Tenant, item.RequestedBy) : null,
+            ReadOnlySuggestion = isOpen ? ReadDeclarationAdvisor.Advise(visible, policy.GetForTenant(actor.Tenant)) : null,
             MayDecide = ApprovalEligibilityEvaluator.GetEligibleVoters(item, approvers),
         };
     }

@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react'
 import { useMe } from '../api/session'
 import type { ApprovalItem } from '../api/shapes'
+import { Command } from '../design/Command'
 import { Note } from '../design/Mark'
 import { Ago, Countdown } from '../design/Time'
 import { Rules } from '../workspace/Rules'
@@ -51,6 +52,12 @@ export function ApprovalReview({ item, isOpen, isSettling, isDestructive = false
           <ApprovalCommands item={item} />
         </div>
         {warnings.length > 0 && <div className="small tone-wait"><Rules rules={warnings} /></div>}
+        {isOpen && item.read_only_suggestion && (
+          <details className="small">
+            <summary>If this only reads, an admin can declare it read-only</summary>
+            <Command command={item.read_only_suggestion} />
+          </details>
+        )}
         {children}
         {item.votes.map((vote) => (
           <p key={vote.by}>

@@ -40,6 +40,10 @@ internal static class EmbeddedCommandScanner
     // Without arguments these do nothing, so as the last word they are names.
     private static readonly FrozenSet<string> ProgramsWithOperands = WordSet.FromText("su runuser wipe mkfs wipefs kexec");
 
+    /// <summary>Returns whether the analysis knows the program, whether or not a policy allows it.</summary>
+    public static bool IsWellKnown(string program) =>
+        DataPrograms.Contains(program) || ReadOnlyCommandCatalog.ContainsProgram(program) || InterpreterCatalog.FindByProgram(program) is not null;
+
     /// <summary>Returns the index of the first argument that may belong to a started command, or the number of arguments if none may.</summary>
     public static int FindFirstIndex(AnalyzedCommand command)
     {

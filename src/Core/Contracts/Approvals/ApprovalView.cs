@@ -137,6 +137,9 @@ public sealed record ApprovalItem : ApprovalView, IApproval
     /// <summary>For an open approval, the reason the requesting service account can no longer make requests (additive).</summary>
     [Id(28), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RequesterProblem { get; init; }
 
+    /// <summary>For an unknown program, the CLI command with which an admin can propose to treat this use of it as read-only.</summary>
+    [Id(61), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? ReadOnlySuggestion { get; init; }
+
     /// <summary>The total number of covered steps, set in lists that collapse steps repeated per host (additive).</summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? StepCount { get; init; }
 
