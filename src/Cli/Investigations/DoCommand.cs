@@ -69,6 +69,7 @@ internal sealed class DoCommand
         HelpName = "TEXT",
     };
     private readonly Option<bool> _noStdin = new("--no-stdin", "-n") { Description = "Do not read standard input or send it to the command" };
+    private readonly Option<bool> _noDiff = new("--no-diff") { Description = "Do not show approvers a diff. JSON output implies this." };
 
     internal static Command Create(CliContext context)
     {
@@ -81,7 +82,7 @@ internal sealed class DoCommand
         {
             instance._command, instance._ticket, instance._environment, instance._run, instance._hosts, instance._become, instance._timeout,
             instance._rollback, instance._noRollback, instance._reason, instance._use,
-            instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin,
+            instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin, instance._noDiff,
         };
         command.Validators.Add(result =>
         {
@@ -174,6 +175,12 @@ internal sealed class DoCommand
             request.CopyTo(opening);
             return await call.Client.Commands.PostAsync(opening, call.CancellationToken);
         }
+        catch (CliFailureException error) when (request.Diff == true && error.Details.Errors.ContainsKey("diff"))
+        {
+            // A server of an earlier release does not know the field.
+            request.Diff = null;
+            return await StartCommandAsync(call, parent, request);
+        }
         catch (CliFailureException error) when (parent is null && error.Code == ApiError.NotFound)
         {
             // A server of an earlier release does not open investigations.
@@ -214,6 +221,8 @@ internal sealed class DoCommand
         Reason = call.GetValue(_reason),
         Hosts = call.GetValue(_hosts) is [_, ..] hosts ? hosts.SelectMany(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries)) : null,
         Inputs = inputs.Count > 0 ? inputs : null,
+        // A diff adds a step, and scripts that read the events expect the command to be step 1.
+        Diff = command is null || call.GetValue(_noDiff) || call.Printer.IsJson ? null : true,
     };
 
     /// <summary>Streams the run's output until the run stops, and returns the exit code.</summary>
@@ -221,7 +230,7 @@ internal sealed class DoCommand
     internal static async Task<int> WatchCommandAsync(ApiCommandContext call, SessionView session, PipedInputReader? idleStdin)
     {
         var watched = new WatchedSession(session, 0);
-        await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched);
+        await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched, session);
         var isInputDropped = false;
         try
         {

@@ -44,7 +44,8 @@ internal static class InvestigationTimelinePrinter
     {
         // List responses omit hosts and output, so fetch the full session.
         var session = await call.Client.Executions[sessionId].GetAsync(call.CancellationToken);
-        var step = session.Steps is [var first, ..] ? first : StepView.Empty;
+        // Among the steps of commands, only generated previews have an ID.
+        var step = session.Steps.FirstOrDefault(s => session.RunbookId != AdHocCommand.RunbookId || s.StepId.Length == 0, StepView.Empty);
         var hosts = string.Join(", ", step.Hosts.Select(h => h.Host));
         var isCommand = session.RunbookId == AdHocCommand.RunbookId;
         var state = session.State switch

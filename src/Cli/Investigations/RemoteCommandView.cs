@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -9,8 +10,11 @@ namespace Cavra.Actors.Cli.Investigations;
 /// Shows a remote command as if it ran locally. Its output goes to the matching stream, and status messages appear only when it waits or
 /// fails.
 /// </summary>
-internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession run) : SessionWatchView
+internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession run, SessionView session) : SessionWatchView
 {
+    // Among the steps of commands, only generated previews have an ID.
+    private readonly bool _startsWithDiff =
+        session is { RunbookId: AdHocCommand.RunbookId, Steps: [{ StepId.Length: > 0, Connector: not "database" }, _] };
     private readonly OutputLineAssembler _output = new();
     private readonly HashSet<(int Step, string Reason)> _hostFailures = [];
     private bool _hasBinaryOutput;
@@ -27,12 +31,13 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     {
         var payload = envelope.Payload;
         var step = (int)(envelope.StepNumber ?? 0);
-        _isTruncated |= payload.Truncated;
-        _isMasked |= payload.Redactions.Count > 0;
+        var isDiff = _startsWithDiff && step == 1;
+        _isTruncated |= !isDiff && payload.Truncated;
+        _isMasked |= !isDiff && payload.Redactions.Count > 0;
         switch (envelope.Event)
         {
             case "execution.step.output":
-                PrintOutputChunk(step, payload.ChunkType, payload.Data, payload.Host);
+                PrintOutputChunk(step, isDiff ? "stderr" : payload.ChunkType, payload.Data, payload.Host);
                 break;
             case "approval.requested":
                 PrintStatus($"waiting for approval ({payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
@@ -109,7 +114,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
         // The worker replaces NUL and invalid UTF-8 with this character.
         _hasBinaryOutput |= stream == "stdout" && data.Contains('\uFFFD', StringComparison.Ordinal);
-        if (stream == "stdout" && !call.Context.IsTerminal && run.GetOrAddStep(step).HostStates.Count <= 1 && !run.Steps.Skip(1).Any())
+        var isOnlyCommand = _startsWithDiff || run.StepCount <= 1;
+        if (stream == "stdout" && !call.Context.IsTerminal && run.GetOrAddStep(step).HostStates.Count <= 1 && isOnlyCommand)
             call.Context.Out.Write(data);
         else foreach (var line in _output.AppendChunk(step, stream, data, host)) WriteOutputLine(step, stream, line, host);
     }

@@ -91,9 +91,19 @@ internal sealed class SessionPlanner(
         if (!CanSaveOnHosts && request.Command!.GetAllCommands().Any(c => c is { Rollback: AutomaticRollback.Keyword, Cluster: null }))
             return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format.Level)] };
         var runbook = AdHocRunbookBuilder.BuildRunbook(request.Command!, out var invalid, format.Level);
-        return CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow()) is { } entry
-            ? await PlanRunbookAsync(request, entry, registryStamp)
-            : new() { Problems = [invalid!] };
+        if (runbook is null) return new() { Problems = [invalid!] };
+        var reply = await PlanAsync(runbook);
+        if (!request.Command!.ShouldShowDiff || format.Level < FormatLevel.Ninth || reply is not { Plan: { } plain, Problems.IsEmpty: true })
+            return reply;
+        if (plain.Gates.All(gate => gate.Automatic)) return reply;
+
+        var policyData = policy.GetForTenant(tenant);
+        if (await threads.RunAsync(tenant, () => CommandDiffPlanner.AddPreviews(runbook, plain, policyData)) is not { } previewed) return reply;
+        var withDiff = await PlanAsync(previewed);
+        return withDiff is { Plan: { } plan, Problems.IsEmpty: true } && CommandDiffPlanner.HasSameApprovals(plain, plan) ? withDiff : reply;
+
+        Task<PlanReply> PlanAsync(Runbook commands) =>
+            PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(commands, request.Command!.Text, time.GetUtcNow())!, registryStamp);
     }
 
     /// <summary>Plans a run of a runbook.</summary>

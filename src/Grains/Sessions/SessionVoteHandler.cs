@@ -90,7 +90,8 @@ internal sealed class SessionVoteHandler(
     {
         if (ComputeIdempotencyHash(vote) is not { } mark || stored.Current is not { } session)
             return false;
-        var voted = session.Approvals.Where(a => a.Request.StepNumbers.Contains(vote.StepNumber) && a.Votes.Any(v => v.By == vote.Actor.Subject));
+        var step = VotedStepResolver.Resolve(session, vote.StepNumber);
+        var voted = session.Approvals.Where(a => a.Request.StepNumbers.Contains(step) && a.Votes.Any(v => v.By == vote.Actor.Subject));
         foreach (var approval in voted.Reverse())
         {
             Approval? task = null;

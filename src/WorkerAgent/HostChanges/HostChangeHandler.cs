@@ -18,6 +18,25 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
 
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
+        var result = await CalculatePreviewAsync(invocation, cancellationToken);
+        var isOptional = invocation.Step.Planned!.HostChange!.IsDiffOptional;
+        if (!isOptional || result.Outcome == StepOutcome.Succeeded || cancellationToken.IsCancellationRequested)
+            return result;
+        var withoutDiff = result with
+        {
+            Outcome = StepOutcome.Succeeded,
+            Reason = null,
+            Detail = null,
+            ExitCode = 0,
+            HasPreviewGap = true,
+        };
+        // The cause can contain sizes and times, so the approval does not cover it.
+        var cause = invocation.Step.Redactor.MaskText($" ({result.Detail ?? "the host was not inspected"})".ReplaceLineEndings(" "));
+        return await invocation.CompletePreviewAsync(withoutDiff, $"{HostPreview.NoDiffText}{cause}\n", [cause]);
+    }
+
+    private async Task<StepExecutionResult> CalculatePreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
         var step = invocation.Step;
         var undo = step.Planned!.Undo;
         var client = new HostScriptClient(commands, invocation);
@@ -50,6 +69,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
     {
         if (invocation.Step is { IsRollback: true } or { IsPreview: true })
             return await commands.RunAsync(invocation, cancellationToken);
+        if (HostChangeScript.SavesNothing(invocation.Step.Planned!))
+            return await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
         var client = new HostScriptClient(commands, invocation);
         if (invocation.Step.Planned!.Undo is { } undo)
         {

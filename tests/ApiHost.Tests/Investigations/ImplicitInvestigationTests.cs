@@ -12,6 +12,22 @@ public sealed class ImplicitInvestigationTests(ApiFixture fixture)
     private const string Investigations = "/api/v1/investigations";
     private const string Runs = "/api/v1/executions";
 
+    [Theory]
+    [InlineData("team", true, 2)]
+    [InlineData("team", false, 1)]
+    [InlineData("strict", true, 1)]
+    public async Task Change_WithDiff_GetsPreviewStepUnlessThatNeedsApproval(string preset, bool diff, int stepCount)
+    {
+        var tenant = await CreateTenantAsync();
+        await tenant.AcceptPolicyAsync($"preset: {preset}");
+        string[] hosts = ["web-1"];
+
+        var run = await tenant.Operator.PostAsync(Commands, new { ticket_id = "INC-1", command = "cp /srv/new /srv/app.conf", hosts, diff });
+
+        run.Status.ShouldBe(201, run.Text);
+        run["steps"].GetArrayLength().ShouldBe(stepCount);
+    }
+
     [Fact]
     public async Task Read_ConcurrentlyWithoutSetup_OpensOneInvestigationPerUserAndEnvironment()
     {

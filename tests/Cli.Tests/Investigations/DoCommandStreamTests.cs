@@ -12,6 +12,19 @@ public sealed class DoCommandStreamTests
 {
     private const string CommandsPath = "/api/v1/executions/3/commands";
 
+    [Fact]
+    public async Task Do_ServerDoesNotKnowDiffs_AsksAgainWithoutOne()
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST " + CommandsPath, """{"code":"validation_failed","detail":"No.","errors":{"diff":["is unknown"]}}""", 400);
+        using var cli = new CliTestHarness(api);
+
+        await cli.RunAsync("do", "--run", "3", "--", "uptime");
+
+        api.Requests.Where(request => request.Method == "POST").Select(request => request.Body.Contains("diff", StringComparison.Ordinal))
+            .ShouldBe([true, false]);
+    }
+
     [Theory]
     [InlineData("workers 8\n")]
     [InlineData("no final newline")]

@@ -30,7 +30,7 @@ public sealed class InvestigationCommandTests
         (await cli.RunAsync("do", "--hosts", "role=web", "--rollback", "ls", "--", "grep", "a b", "/x")).ShouldBe(3, cli.Error);
 
         cli.Out.ShouldBe("one\ntwo\n");
-        api.GetSingleRequest("POST", $"{InvestigationsPath}/9/commands").Body.ShouldBe("""{"command":"grep \u0027a b\u0027 /x","rollback":"ls","hosts":["role=web"]}""");
+        api.GetSingleRequest("POST", $"{InvestigationsPath}/9/commands").Body.ShouldBe("""{"command":"grep \u0027a b\u0027 /x","rollback":"ls","hosts":["role=web"],"diff":true}""");
     }
 
     [Fact]

@@ -17,6 +17,26 @@ public sealed class AdHocChangeTests
     private static readonly PolicyData Chosen = PolicyData.Load(WrittenPresetSettings.TeamPolicyText, out _)!;
 
     [Theory]
+    [InlineData("sudo sed -i s/4/8/ /etc/app.conf && sudo systemctl reload app", null, true)]
+    [InlineData("sudo sed -i s/4/8/ /srv/app/.env", null, false)]
+    [InlineData("sudo systemctl restart app", null, false)]
+    [InlineData("sudo rm /var/log/app.log", null, false)]
+    [InlineData("cp /srv/app.db /srv/app.db.bak", null, false)]
+    [InlineData("poolctl drain > /srv/state", null, false)]
+    [InlineData("kubectl scale deployment web --replicas=3", "prod-eu", true)]
+    [InlineData("kubectl exec web -- touch /ready", "prod-eu", false)]
+    public void Diff_IsAddedOnlyIfItIsStableAndCostsNoApproval(string text, string? cluster, bool isAdded)
+    {
+        var request = CreateRequest(new(text) { Cluster = cluster }, Chosen);
+        var plain = TeamPlanFixture.Compile(request);
+
+        var runbook = CommandDiffPlanner.AddPreviews(request.Runbook, plain, Chosen);
+
+        var previewed = runbook is null ? null : TeamPlanFixture.Compile(request with { Runbook = runbook });
+        (previewed is not null && CommandDiffPlanner.HasSameApprovals(plain, previewed)).ShouldBe(isAdded);
+    }
+
+    [Theory]
     [InlineData("poolctl status --all", true)]
     [InlineData("/usr/local/bin/poolctl status --all | head", true)]
     [InlineData("poolctl status --all > /srv/state", false)]

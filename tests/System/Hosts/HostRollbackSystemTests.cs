@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Cli;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Hosts;
@@ -112,6 +113,39 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
             using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
             return JsonNode.Parse(await response.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>();
         }
+    }
+
+    [Theory]
+    [InlineData("web-1", "sudo sed -i s/old/new/ /etc/typed && printf done", "-n", "+new", 0, "done", "new")]
+    [InlineData("signed", "sudo sed -i s/old/new/ /etc/typed", "--rollback=true", "+new", 0, "", "new")]
+    [InlineData("web-1", "sudo mv /etc/typed /etc/huge && sudo cp /etc/huge /etc/typed", "--no-rollback=too large", "/etc/huge", 0, "", "old")]
+    [InlineData("web-1", "sudo sed -i s/old/new/ /etc/absent", "-n", "no diff", 2, "", "old")]
+    [InlineData("signed", "sudo sed -i s/old/new/ /etc/absent", "--rollback=sudo rm /etc/typed", "no diff", 2, "", "old")]
+    public async Task Do_ChangeAsTyped_ShowsItsDiffAndKeepsOutputAndExitCode(
+        string host, string command, string option, string shown, int exitCode, string printed, string content)
+    {
+        await _site.RunOnWebAsync("echo old >/etc/typed; truncate -s 200M /etc/huge");
+        using var output = new StringWriter();
+        var (run, exit) = await TypeAsync(output, option, host, command);
+
+        (await _site.RunCliAsync("approvals", run)).ShouldContain(shown);
+        await _site.RunCliAsync("approve", run, "--step", "1", "--as", "approver");
+
+        (await exit, output.ToString(), await _site.RunOnWebAsync("cat /etc/typed")).ShouldBe((exitCode, printed, content));
+    }
+
+    [Theory]
+    [InlineData("644")]
+    [InlineData("600")]
+    public async Task Do_SourceChangesAfterItsDiff_FailsWithoutPausing(string mode)
+    {
+        await _site.RunOnWebAsync($"echo old >/etc/typed; echo new >/etc/typed.new; chmod {mode} /etc/typed.new");
+        var (run, exit) = await TypeAsync(TextWriter.Null, "web-1", "sudo cp /etc/typed.new /etc/typed");
+        await _site.RunOnWebAsync("echo bad >/etc/typed.new");
+
+        await _site.ApproveAsync(long.Parse(run), "failed");
+
+        (await exit, await _site.RunOnWebAsync("cat /etc/typed")).ShouldBe((1, "old"));
     }
 
     [Fact]
@@ -266,5 +300,28 @@ public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
 
         (await _site.WaitForAsync(run, "failed"))["reason"]!.ToString().ShouldBe("rolled_back");
         (await _site.RunOnWebAsync("cat /etc/motd")).ShouldBe(start);
+    }
+
+    /// <summary>Starts <c>cavra do</c>, and waits until its run asks for approval.</summary>
+    private async Task<(string Run, Task<int> Exit)> TypeAsync(TextWriter output, params string[] arguments)
+    {
+        var ticket = $"TYPED-{Guid.NewGuid():N}";
+        var data = _site.Installation.Data.Root;
+        var exit = CliApplication.RunAsync(["do", "--ticket", ticket, .. arguments], new CliContext
+        {
+            Out = output,
+            Error = TextWriter.Null,
+            In = TextReader.Null,
+            GetVariable = name => name == "CAVRA_DATA" ? data : null,
+            CurrentDirectory = data,
+        });
+        JsonNode? request = null;
+        await new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100)).UntilAsync(async () =>
+        {
+            var requests = JsonNode.Parse(await _site.RunCliAsync("approvals", "-o", "json"))!["items"]!.AsArray();
+            request = requests.FirstOrDefault(item => item!["ticket_id"]!.ToString() == ticket);
+            return request is not null || exit.IsCompleted;
+        });
+        return (request.ShouldNotBeNull()["session_id"]!.ToString(), exit.WaitAsync(TimeSpan.FromMinutes(2)));
     }
 }

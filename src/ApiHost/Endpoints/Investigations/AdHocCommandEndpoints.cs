@@ -94,6 +94,8 @@ internal sealed partial class AdHocCommandEndpoints(
         var followUps = body.ReadObjectList(
             "then", "Additional commands to run afterward in the same run. One approval covers all of them", ReadFollowUpCommand);
         var command = ReadCommand(body) with { Then = followUps };
+        var shouldShowDiff = body.Flag("diff", "Show approvers a diff where that needs no further approval. A preview step then precedes the command");
+        command = command with { ShouldShowDiff = shouldShowDiff == true };
         if (command.Then.Length >= AdHocCommand.MaxCommandsPerSession)
             body.Fail("then", $"must have at most {AdHocCommand.MaxCommandsPerSession - 1} items");
         var runbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The ID of a saved runbook to run instead of a command", MaxNameLength));

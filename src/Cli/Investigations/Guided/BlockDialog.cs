@@ -234,7 +234,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
         }
 
         var watched = new WatchedSession(session, 0);
-        await using var view = new RemoteCommandView(call, watched);
+        await using var view = new RemoteCommandView(call, watched, session);
         try
         {
             await new SessionEventWatcher(call, watched, view, stopWhenPaused: true).WatchAsync();

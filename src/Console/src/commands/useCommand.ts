@@ -18,7 +18,7 @@ export interface CommandState {
 export function useCommand(request: CommandRequest, investigation: number | undefined): CommandState {
   const queries = useQueryClient()
   const params = { path: { id: String(investigation) } }
-  const typed = JSON.stringify(request)
+  const typed = JSON.stringify({ ...request, diff: true })
   const checked = usePause(typed)
   const body = JSON.parse(checked) as CommandRequest
   const preview = useQuery({

@@ -21,6 +21,9 @@ public sealed record PlannedHostChange
     /// <summary>Seconds for which hosts keep the saved copies.</summary>
     [Id(3)] public int LifetimeSeconds { get; init; }
 
+    /// <summary>Whether the step runs without a diff if none can be calculated. Such a step saves files only for an automatic rollback.</summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsDiffOptional { get; init; }
+
     [JsonIgnore] public bool HasServices => Items.Any(item => item.Action == HostChangeItem.Service);
 }
 

@@ -52,6 +52,10 @@ public sealed record AdHocCommand(string Text)
     [Id(131)]
     public int? MaxRows { get; init; }
 
+    /// <summary>Whether to show approvers a diff of this command and its follow-ups, where that needs no further approval.</summary>
+    [Id(140)]
+    public bool ShouldShowDiff { get; init; }
+
     /// <summary>Returns this command with a cluster for itself and each follow-up command that names no target.</summary>
     public AdHocCommand WithDefaultCluster(string? cluster) => this with
     {

@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -21,6 +22,10 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         && Analyze(step, policy) is { Problem: null } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
         && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
+
+    /// <summary>Returns whether a step changes files in a way that can be previewed, and that will look the same after the approval.</summary>
+    public static bool HasStableDiff(PlannedStep step, PolicyData policy) =>
+        Analyze(step, policy) is { PreviewProblem: null } effects && InstalledSourceFinder.ChangesOnlyStableFiles(effects.Operations);
 
     /// <summary>Returns why a step on hosts cannot use <c>rollback: auto</c> without <c>files</c>, as a clause, or null.</summary>
     public static string? ExplainMissingRollback(PlannedStep step, PolicyData policy)
@@ -70,6 +75,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             ],
             Account = accounts.Contains("root") || (!listed.IsEmpty && UsesSudoForRoot(planned)) ? "root" : accounts[0],
             IsPartial = effects.Problem is not null,
+            IsDiffOptional = step.Preview is not null && request.Runbook.RunbookId == AdHocCommand.RunbookId,
             LifetimeSeconds = (int)request.SavedCopyLifetime.TotalSeconds,
         };
         if (FindDenial(planned, effects, change, hasList: !listed.IsEmpty) is { } denial)

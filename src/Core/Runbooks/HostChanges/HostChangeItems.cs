@@ -64,6 +64,7 @@ public static class HostChangeItems
     [
         .. step.HostChange is not { } change ? [] : change.Items.Select(HostChangeScript.FormatItem)
             .Append(FormattableString.Invariant($"{change.Account} {change.IsPartial} {change.LifetimeSeconds}")),
+        .. step.HostChange is { IsDiffOptional: true } ? ["optional diff"] : Array.Empty<string>(),
         .. step.Undo is not { } undo
             ? Array.Empty<string>()
             : [$"undo {undo.Run} {undo.RunKey} {string.Join(',', undo.Steps)} {string.Join(',', undo.ConfirmedSteps)}"],

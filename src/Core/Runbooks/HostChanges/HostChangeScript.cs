@@ -16,7 +16,7 @@ public static class HostChangeScript
     /// <summary>A restore may stop and start several services, so a step's shorter timeout does not apply to it.</summary>
     public const int MinRestoreTimeoutSeconds = 300;
 
-    /// <summary>Creates the SSH step that runs the script. Without a <see cref="PlannedStep.HostChange"/>, the script only observes.</summary>
+    /// <summary>Creates the SSH step that runs the script. If the step <see cref="SavesNothing"/>, the script only observes.</summary>
     /// <param name="runKey">See <see cref="HostChangeScope.RunKey"/>.</param>
     public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback) => new()
     {
@@ -50,6 +50,10 @@ public static class HostChangeScript
         };
     }
 
+    /// <summary>Returns whether the step's command runs without saved copies. An optional diff must not add the limits of saving.</summary>
+    public static bool SavesNothing(PlannedStep step) =>
+        step is { HostChange: null } or { HostChange.IsDiffOptional: true, IsDryRun: false, Rollback: not { Automatic: true } };
+
     /// <summary>Returns whether the text can be part of a path on a host.</summary>
     public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');
 
@@ -58,15 +62,16 @@ public static class HostChangeScript
 
     private static string? SelectAccount(PlannedStep step) => step switch
     {
+        { IsDryRun: true, Undo: null } => null,
+        { HostChange: { } change } when !SavesNothing(step) => change.Account,
         // For an argument list, the sudoers rule need not allow a shell.
-        { HostChange: null, Command.Shell: false } or { IsDryRun: true, Undo: null } => null,
-        { HostChange: { } change } => change.Account,
+        { Command.Shell: false } => null,
         _ => step.Become,
     };
 
     private static StepCommand CreateCommand(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion version)
     {
-        if (step.HostChange is not { } change)
+        if (step.HostChange is not { } change || SavesNothing(step))
             return new() { Argv = [$"{HostScriptVersion.Observe}main 2>/dev/null\nsay end"], Shell = true };
         var (requests, functions) = SelectFunctions(step, isRollback, version);
         // Two inventory hosts can be one machine.

@@ -28,6 +28,15 @@ public static partial class InstalledSourceFinder
         ];
     }
 
+    /// <summary>Returns whether the operations change files, involve no log, and do more than make backups.</summary>
+    internal static bool ChangesOnlyStableFiles(IEnumerable<HostOperation> operations)
+    {
+        var changes = operations.Where(operation => operation.Kind is not (Service or EnterDirectory)).ToList();
+        var paths = changes.SelectMany(operation => ListSources(operation).Add(operation.Target));
+        return !paths.Any(LiveFileRegex().IsMatch)
+            && changes.Exists(operation => operation.Kind != Copy || IsInstalled(operation.Source, operation.Target));
+    }
+
     private static HostCommandEffects Analyze(PlannedStep step, StepCommand command) =>
         HostCommandAnalyzer.Analyze(command, step.WorkingDirectory == "/work" ? LoginDirectory : step.WorkingDirectory, step.Become, []);
 

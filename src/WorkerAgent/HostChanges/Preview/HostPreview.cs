@@ -10,7 +10,13 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
 /// <param name="After">The same paths after the step.</param>
 internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Before, Dictionary<string, HostFile>? After) : IChangePreview
 {
+    /// <summary>The output of an optional preview that could not be calculated.</summary>
+    internal const string NoDiffText = "no diff is available";
+
     internal string Fingerprint { get; init; } = "";
+
+    /// <summary>An approval that was given without a diff stays valid if one can be calculated later.</summary>
+    public IEnumerable<string> FormatEquivalentTexts() => [NoDiffText + "\n"];
 
     /// <exception cref="PreviewException">The command would fail.</exception>
     internal static async Task<HostPreview> CalculateAsync(
@@ -32,14 +38,14 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
             var before = tree.TakeSnapshot();
             var operations = HostCommandAnalyzer.Analyze(owner, owner.Command).Operations;
             var user = accounts.GetUser(owner.HostChange!.Account);
-            var limits = new SaveLimitChecker(report, accounts, user);
-            limits.CheckServices(operations);
+            var limits = HostChangeScript.SavesNothing(owner) ? null : new SaveLimitChecker(report, accounts, user);
+            limits?.CheckServices(operations);
             await simulator.ApplyAsync(operations, cancellationToken);
-            if (user.IsRoot)
+            if (user.IsRoot && limits is not null)
                 tree.ThrowIfOthersCanSwapChanges();
             var after = tree.TakeSnapshot();
             var files = tree.ChangedPaths.Select(path => CompareFile(path, before, after[path])).ToList();
-            limits.CheckFiles(files);
+            limits?.CheckFiles(files);
             var renames = ConcurrentWriteFilter.IgnoreUntouchedContent(operations, before, after);
             files = ConcurrentWriteFilter.OmitRenames(files, renames);
             var services = operations.Where(operation => operation.Kind == HostOperationKind.Service)

@@ -179,6 +179,7 @@ internal static partial class SessionMachine
 
     private static SessionDecision RouteVoteToApproval(Session session, DecideStep vote)
     {
+        vote = vote with { StepNumber = VotedStepResolver.Resolve(session, vote.StepNumber) };
         var refusal = RefuseIfStepNotFound(session, vote.StepNumber);
         if (refusal is not null) return refusal;
         var open = session.OpenApproval!;
@@ -194,6 +195,7 @@ internal static partial class SessionMachine
     /// </summary>
     private static SessionDecision RefuseUnmatchedVote(Session session, DecideStep vote)
     {
+        vote = vote with { StepNumber = VotedStepResolver.Resolve(session, vote.StepNumber) };
         var refusal = RefuseIfStepNotFound(session, vote.StepNumber);
         if (refusal is not null) return refusal;
         var approval = session.Approvals.LastOrDefault(a => vote.ApprovalId is { } id ? a.Id == id : a.Request.StepNumbers.Contains(vote.StepNumber));

@@ -43,6 +43,9 @@ internal static partial class SessionMachine
         if (progress.Reason != StepReason.DigestMismatch
             || turn.Session.Plan.Steps[number - 1] is (not { Preview.IsAuto: true }) or { HostChange: null, Database: null })
             return false;
+        // An ad hoc command fails instead, and its author submits it again.
+        if (turn.Session.Plan.Steps[number - 1].HostChange is { IsDiffOptional: true })
+            return false;
         turn.EmitEvent(new SessionPaused
         {
             To = SessionState.Paused,
