@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
@@ -18,7 +16,7 @@ internal sealed class DoCommand
     private readonly Argument<string[]> _command = new("COMMAND")
     {
         Description = "Command to run, preceded by `--`. If you pass a single quoted argument that contains spaces, such as 'df -h | sort', it "
-            + "runs in a shell.",
+            + "runs in a shell. As with ssh, a host can come first: `cavra do web-1 df -h`.",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<string?> _ticket = new("--ticket", "-t")
@@ -71,6 +69,7 @@ internal sealed class DoCommand
         HelpName = "TEXT",
     };
     private readonly Option<bool> _noStdin = new("--no-stdin", "-n") { Description = "Do not read standard input or send it to the command" };
+    private readonly Option<bool> _noDiff = new("--no-diff") { Description = "Do not show approvers a diff. JSON output implies this." };
 
     internal static Command Create(CliContext context)
     {
@@ -83,7 +82,7 @@ internal sealed class DoCommand
         {
             instance._command, instance._ticket, instance._environment, instance._run, instance._hosts, instance._become, instance._timeout,
             instance._rollback, instance._noRollback, instance._reason, instance._use,
-            instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin,
+            instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin, instance._noDiff,
         };
         command.Validators.Add(result =>
         {
@@ -100,7 +99,6 @@ internal sealed class DoCommand
     {
         var parent = await FindParentAsync(call);
         if (call.GetValue(_comment) is { } text) return await AddCommentAsync(call, parent, text);
-        if (parent is null) await RejectLeadingHostAsync(call);
         var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []);
         // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
         var command = call.GetValue(_command) switch
@@ -140,28 +138,6 @@ internal sealed class DoCommand
         return open is null || open.OpenedBy == session.RequestedBy;
     }
 
-    /// <summary>Catches <c>cavra do HOST COMMAND</c>, as typed for ssh, which would ask for approval to run the host's name on a worker.</summary>
-    private async Task RejectLeadingHostAsync(ApiCommandContext call)
-    {
-        if (call.GetValue(_command) is not [var first, _, ..] || call.GetValue(_hosts) is { Length: > 0 } || call.GetValue(_cluster) is not null
-            || call.Parsed.Tokens.TakeWhile(token => token.Value != first).Any(token => token.Type == TokenType.DoubleDash))
-            return;
-        var host = first.Split('@')[^1];
-        try
-        {
-            var stored = await call.Client.Hosts[host].GetAsync(call.CancellationToken);
-            if (stored.Name != host) return;
-        }
-        catch (CliFailureException)
-        {
-            return;
-        }
-
-        var step = new RefusedCommand(call, null).MoveFirstArgument("To run the command there", ["--hosts", host]);
-        throw new CliFailureException(
-            $"{host} is a host. If you mean a program of that name, put -- before it.{RefusalFormatter.FormatSteps([step])}", ExitCodes.Usage);
-    }
-
     private string? GetTicket(ApiCommandContext call) =>
         call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName);
 
@@ -198,6 +174,12 @@ internal sealed class DoCommand
             var opening = new CommandRequest { TicketId = GetTicket(call), Environment = call.GetValue(_environment) };
             request.CopyTo(opening);
             return await call.Client.Commands.PostAsync(opening, call.CancellationToken);
+        }
+        catch (CliFailureException error) when (request.Diff == true && error.Details.Errors.ContainsKey("diff"))
+        {
+            // A server of an earlier release does not know the field.
+            request.Diff = null;
+            return await StartCommandAsync(call, parent, request);
         }
         catch (CliFailureException error) when (parent is null && error.Code == ApiError.NotFound)
         {
@@ -239,6 +221,8 @@ internal sealed class DoCommand
         Reason = call.GetValue(_reason),
         Hosts = call.GetValue(_hosts) is [_, ..] hosts ? hosts.SelectMany(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries)) : null,
         Inputs = inputs.Count > 0 ? inputs : null,
+        // A diff adds a step, and scripts that read the events expect the command to be step 1.
+        Diff = command is null || call.GetValue(_noDiff) || call.Printer.IsJson ? null : true,
     };
 
     /// <summary>Streams the run's output until the run stops, and returns the exit code.</summary>
@@ -246,7 +230,7 @@ internal sealed class DoCommand
     internal static async Task<int> WatchCommandAsync(ApiCommandContext call, SessionView session, PipedInputReader? idleStdin)
     {
         var watched = new WatchedSession(session, 0);
-        await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched);
+        await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched, session);
         var isInputDropped = false;
         try
         {

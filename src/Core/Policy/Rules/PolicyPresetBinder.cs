@@ -39,10 +39,8 @@ internal static class PolicyPresetBinder
             Preset = name,
             PresetLine = presetLine,
             Settings = settings,
-            NamesReadGrants = file.GetMap("settings")?.HasField("read_grants") == true,
             OnlyTightensPreset = root.Fields.All(f => TighteningFields.Contains(f.Name))
-                // To a worker, a granted read is an approved step like any other.
-                && PolicySettingCatalog.IsAtLeastAsStrict(settings with { ShouldOfferReadGrants = false }, preset.Settings)
+                && PolicySettingCatalog.IsAtLeastAsStrict(settings, preset.ChosenSettings)
                 && IsAtLeastAsStrict(thresholds, shipped.BlastThresholds!),
             Source = source,
             Text = own.Text,

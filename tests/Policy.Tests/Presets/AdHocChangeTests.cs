@@ -1,0 +1,142 @@
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Suggestions;
+using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Presets;
+
+/// <summary>Plans commands as they are typed in prod. None of them runs.</summary>
+public sealed class AdHocChangeTests
+{
+    private const string One = "1 by 1 of approver";
+    private const string Two = "1 by 2 of approver";
+    private static readonly PolicyData Chosen = PolicyData.Load(WrittenPresetSettings.TeamPolicyText, out _)!;
+
+    [Theory]
+    [InlineData("sudo sed -i s/4/8/ /etc/app.conf && sudo systemctl reload app", null, true)]
+    [InlineData("sudo sed -i s/4/8/ /srv/app/.env", null, false)]
+    [InlineData("sudo systemctl restart app", null, false)]
+    [InlineData("sudo rm /var/log/app.log", null, false)]
+    [InlineData("cp /srv/app.db /srv/app.db.bak", null, false)]
+    [InlineData("poolctl drain > /srv/state", null, false)]
+    [InlineData("kubectl scale deployment web --replicas=3", "prod-eu", true)]
+    [InlineData("kubectl exec web -- touch /ready", "prod-eu", false)]
+    public void Diff_IsAddedOnlyIfItIsStableAndCostsNoApproval(string text, string? cluster, bool isAdded)
+    {
+        var request = CreateRequest(new(text) { Cluster = cluster }, Chosen);
+        var plain = TeamPlanFixture.Compile(request);
+
+        var runbook = CommandDiffPlanner.AddPreviews(request.Runbook, plain, Chosen);
+
+        var previewed = runbook is null ? null : TeamPlanFixture.Compile(request with { Runbook = runbook });
+        (previewed is not null && CommandDiffPlanner.HasSameApprovals(plain, previewed)).ShouldBe(isAdded);
+    }
+
+    [Theory]
+    [InlineData("poolctl status --all", true)]
+    [InlineData("/usr/local/bin/poolctl status --all | head", true)]
+    [InlineData("poolctl status --all > /srv/state", false)]
+    [InlineData("./poolctl status --all", false)]
+    [InlineData("kill 645", false)]
+    public void ReadDeclaration_IsOfferedOnlyIfItEndsTheApprovals(string text, bool isOffered)
+    {
+        const string Call = "poolctl status --all";
+        var declared = PolicySuggester.Suggest(TeamPlanFixture.Compile(CreateRequest(new(Call), Chosen)), Chosen, [Call]).Policy!;
+        var plan = TeamPlanFixture.Compile(CreateRequest(new(text), declared));
+
+        ReadDeclarationAdvisor.Advise(plan.Steps[0].Command, TargetEnvironment.Prod, Chosen)
+            .ShouldBe(isOffered ? $"cavra policy suggest --env prod --command '{Call}' --read-only '{Call}' --propose" : null);
+        plan.Gates.All(gate => gate.Automatic).ShouldBe(isOffered);
+    }
+
+    [Theory]
+    [InlineData("apt-get -s install nginx=1.22.1-9", "")]
+    [InlineData("apt autoremove --dry-run | tail", "")]
+    [InlineData("bash -n /srv/deploy.sh && echo fine", "")]
+    [InlineData("sh -n deploy.sh", "")]
+    [InlineData("dpkg -V nginx", "")]
+    [InlineData("sudo -l", "")]
+    [InlineData("sudo -l -U anna", One)]
+    [InlineData("sudo visudo -cf /etc/sudoers.d/app", One)]
+    [InlineData("bash -n /etc/shadow", One)]
+    public void Check_AsTyped_IsReadForUpgradedWorkers(string text, string approvals)
+    {
+        var plan = TeamPlanFixture.Compile(CreateRequest(new(text), TeamPlanFixture.Team));
+
+        TeamPlanFixture.DescribeApprovals(plan).ShouldBe(approvals);
+        plan.Steps[0].Irreversible.ShouldBeFalse();
+        plan.Requirements.Capabilities.ShouldContain(ExtendedReadDetector.ChecksCapability);
+    }
+
+    [Theory]
+    [InlineData("apt-get install jq -s no")]
+    [InlineData("apt-get install jq -s 0")]
+    [InlineData("apt-get install jq --simulate=no")]
+    [InlineData("apt-get -s --no-simulate install jq")]
+    [InlineData("apt-get -s update")]
+    [InlineData("apt-get install jq -- -s")]
+    [InlineData("bash deploy.sh -n")]
+    [InlineData("bash -n +n")]
+    [InlineData("bash -n -i deploy.sh")]
+    [InlineData("bash -n \"$(cat name)\"")]
+    [InlineData("sudo visudo -f -c")]
+    [InlineData("sudo poolctl -l")]
+    public void Check_ThatCanActAfterAll_IsChange(string text) =>
+        PlanCompiler.Compile(CreateRequest(new(text), Chosen)).Plan!.Steps[0].Irreversible.ShouldBeTrue();
+
+    [Theory]
+    [InlineData("sudo apt-get install -y jq", One, Reversal.None)]
+    [InlineData("sudo kill 645", One, Reversal.None)]
+    [InlineData("sudo apt-get purge jq", Two, Reversal.None)]
+    [InlineData("sudo touch /srv/ready", One, Reversal.Exact)]
+    [InlineData("sudo ls /srv", One, Reversal.NotNeeded)]
+    public void Command_WithoutRollback_StartsAndShowsItsReversal(string text, string approvals, Reversal reversal)
+    {
+        var plan = TeamPlanFixture.Compile(CreateRequest(new(text), Chosen));
+
+        TeamPlanFixture.DescribeApprovals(plan).ShouldBe(approvals);
+        StepEffectAnalyzer.Describe(plan.Steps[0], PreviewCoverage.None).Reversal.ShouldBe(reversal);
+    }
+
+    [Fact]
+    public void Command_WithoutRollback_KeepsTheRulesOfStoredPolicies()
+    {
+        Decide(new("poolctl drain"), TeamPlanFixture.Team).ShouldBe(Two);
+        Decide(new("sudo apt-get install jq"), PolicyData.Default).ShouldBe("rollback_required");
+    }
+
+    [Theory]
+    [InlineData("true", null)]
+    [InlineData(null, "nothing undoes it")]
+    public void UnknownProgram_WithoutWorkingRollback_NeedsOneApproverOnlyWithTheSetting(string? rollback, string? reason)
+    {
+        var command = new AdHocCommand("poolctl drain") { Rollback = rollback, NoRollback = reason };
+
+        Decide(command, Chosen).ShouldBe(One);
+        Decide(command, TeamPlanFixture.Team).ShouldBe(Two);
+        Decide(command with { Text = "poolctl exec rm -rf /srv/data" }, Chosen).ShouldBe(Two);
+        Decide(command with { Text = "poolctl exec rm -rf /" }, Chosen).ShouldBe("policy_denied");
+    }
+
+    private static CompileRequest CreateRequest(AdHocCommand command, PolicyData policy) =>
+        TeamPlanFixture.CreateRequest(["{name: S, command: [df]}"]) with
+        {
+            Runbook = AdHocRunbookBuilder.BuildRunbook(command with { Hosts = command.Cluster is null ? ["web-1"] : [] }, out _)!,
+            Policy = policy,
+            InfersRollbacks = true,
+        };
+
+    /// <summary>Returns the error code or the approvals, and checks that a worker without a policy file accepts the plan.</summary>
+    private static string Decide(AdHocCommand command, PolicyData policy)
+    {
+        var (plan, problems) = PlanCompiler.Compile(CreateRequest(command, policy));
+        if (!problems.IsEmpty)
+            return problems[0].Code;
+        WorkerPolicyChecker.FindPlanDenialReason(plan!, WorkerPresetRules.GetShippedPolicy(plan!.Requirements)).ShouldBeNull();
+        return TeamPlanFixture.DescribeApprovals(plan);
+    }
+}
