@@ -3,7 +3,6 @@ using Cavra.Actors.Client;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using PreviewRequest = Cavra.Actors.Client.Models.PreviewRequest;
