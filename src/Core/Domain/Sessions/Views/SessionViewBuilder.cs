@@ -22,8 +22,7 @@ internal static class SessionViewBuilder
     public static SessionView BuildViewWithoutSteps(Session session)
     {
         var plan = session.Plan;
-        var waitsForLock = session.TargetsWaitSince is not null
-            && session is { State: SessionState.Queued } or { State: SessionState.Executing, IsLockHeldByOther: true };
+        var waitsForLock = IsWaitingForLock(session);
         var placement = session.Placement.HasWorker ? session.Placement : session.Former?.Placement;
         return new()
         {
@@ -72,6 +71,9 @@ internal static class SessionViewBuilder
             QuestionId = SessionMachine.FindOpenQuestion(session) is null ? null : session.PausedSeq,
         };
     }
+
+    private static bool IsWaitingForLock(Session session) => session.TargetsWaitSince is not null
+        && session is { State: SessionState.Queued } or { State: SessionState.Executing, IsLockHeldByOther: true };
 
     // A plan keeps its environment's default mode even if a preset or a single approval placed the gates.
     private static string? GetEffectiveApprovalMode(SessionPlan plan)
