@@ -11,6 +11,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Domain.Tests.Sessions;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks;
@@ -52,6 +53,8 @@ public class WaitingStateNotificationTests
         BreakGlassState.Active, BreakGlassState.Reviewed,
         WorkerState.Idle, WorkerState.Assigned, WorkerState.Executing,
         ProposalState.Accepted, ProposalState.Declined,
+        // A read that its grant no longer covers asks for approval.
+        GrantState.Active, GrantState.Suspended, GrantState.Expired, GrantState.Revoked,
         // The result of a request. A proposed preset waits as an open proposal.
         PresetChoiceState.Unchanged, PresetChoiceState.Active, PresetChoiceState.Proposed,
         LeaseState.Granted, LeaseState.Leased, LeaseState.Revoked, LeaseState.Failed, LeaseState.Expired, LeaseState.RevocationAsked,
