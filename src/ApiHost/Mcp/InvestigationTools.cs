@@ -23,7 +23,7 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
     public async Task<CallToolResult> RunCommandsAsync(
         RequestContext<CallToolRequestParams> call,
         [Description("One or two sentences for the approvers: what you observed and what you expect to happen.")] string reason,
-        [Description("Up to 20 commands. The run stops at the first failure.")] CommandToRun[] commands,
+        [Description("Up to 20 commands. The run stops at the first failure, unless a read failed and only reads remain.")] CommandToRun[] commands,
         [Description("The ticket ID, e.g. INC-1234. Reads need none.")] string? ticket_id = null,
         [Description(RunTools.EnvironmentDescription)] string? environment = null,
         [Description("Opens the ticket's investigation with this profile, e.g. prod-critical.")] string? environment_profile = null,

@@ -76,10 +76,10 @@ internal static partial class SessionMachine
             turn, check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
     }
 
-    /// <summary>Handles a failure in a finished wave group, or a requested pause. Returns true if the session must not advance.</summary>
+    /// <summary>Handles a failure in a finished wave group or batch of reads, or a requested pause. Returns true to halt.</summary>
     private static bool TryHaltBeforeStep(SessionTurn turn, Session session, int next)
     {
-        if (WaveRules.FindFailureInFinishedGroup(session, next) is { } failedStep)
+        if ((WaveRules.FindFailureInFinishedGroup(session, next) ?? ReadBatchRules.FindDeferredFailure(session, next)) is { } failedStep)
         {
             ApplyFailurePolicy(turn, failedStep, SessionReason.StepFailed);
             return true;
@@ -227,6 +227,7 @@ internal static partial class SessionMachine
 
         if (step.OnFailure == OnFailure.Continue || (reason == SessionReason.StepFailed && WaveRules.CanContinueAfterFailure(session, step)))
             AdvanceSession(turn);
+        else if (ReadBatchRules.CanDeferFailure(session, step)) AdvanceSession(turn);
         else ApplyFailurePolicy(turn, step, reason);
     }
 
