@@ -18,12 +18,13 @@ internal sealed class AiAgentCallAuditor(IHttpContextAccessor contextAccessor, I
     private const int MaxDetailLength = 1500;
     private const string RequestAction = "request";
 
-    /// <summary>Creates a filter that audits each mutating tool call before it runs, and again if the call is refused.</summary>
+    /// <summary>Creates a filter that audits each tool call that mutates or reaches a target before it runs, and again if it is refused.</summary>
     public static McpRequestHandler<CallToolRequestParams, CallToolResult> CreateToolCallFilter(
         McpRequestHandler<CallToolRequestParams, CallToolResult> next) =>
         async (context, cancellationToken) =>
         {
-            if (context.MatchedPrimitive is not McpServerTool { ProtocolTool: { Annotations.ReadOnlyHint: not true } tool })
+            if (context.MatchedPrimitive is not McpServerTool { ProtocolTool: var tool }
+                || tool.Annotations is { ReadOnlyHint: true, OpenWorldHint: not true })
                 return await next(context, cancellationToken);
             var auditor = context.Services!.GetRequiredService<AiAgentCallAuditor>();
             await auditor.WriteToolAuditEntryAsync(tool.Name, "ok", null);

@@ -14,7 +14,7 @@ internal sealed class DatabaseTools(InProcessApiClient api, McpSessionWaiter wai
     private const int MaxResultLength = 32 * 1024;
 
     [McpServerTool(Name = "list_databases", Title = "List databases", ReadOnly = true, OpenWorld = false)]
-    [Description("Lists the databases for run_sql, and the groups that can query them.")]
+    [Description("Lists the databases for read_sql and run_sql, and the groups that can query them.")]
     public async Task<CallToolResult> ListDatabasesAsync([Description("The next_cursor value from the previous page.")] string? cursor = null) =>
         ToolResultFactory.FromPage(
             await api.GetAsync("/api/v1/databases", ("limit", "200"), ("cursor", cursor)), "name", "environment", "engine", "groups", "labels");
@@ -39,10 +39,33 @@ internal sealed class DatabaseTools(InProcessApiClient api, McpSessionWaiter wai
         if (max_rows is not null) body["max_rows"] = max_rows;
         if (!string.IsNullOrEmpty(ticket_id)) body["ticket_id"] = ticket_id;
         if (!string.IsNullOrEmpty(request_id)) body["idempotency_key"] = request_id;
+        return await StartAndWaitAsync(body, wait_seconds, call);
+    }
+
+    [McpServerTool(Name = "read_sql", Title = "Run a read-only query", ReadOnly = true, OpenWorld = true)]
+    [Description(
+        "Runs SQL that Cavra can prove to only read, waits for any approval, and returns the rows. Anything else is refused with not_read_only; "
+            + "use run_sql for that. If the wait ends first, call get_run and get_sql_result.")]
+    public Task<CallToolResult> ReadSqlAsync(
+        RequestContext<CallToolRequestParams> call,
+        [Description("A name from list_databases.")] string database,
+        [Description(@"The query. \dt lists the tables, and \d TABLE their columns.")] string sql,
+        [Description("What you are looking for, in case an approver is asked.")] string? reason = null,
+        [Description("The ticket ID, e.g. INC-1234.")] string? ticket_id = null,
+        [Description("How many seconds to wait.")] long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress)
+    {
+        var body = new JsonObject { ["command"] = sql, ["database"] = database, ["read_only"] = true };
+        if (!string.IsNullOrEmpty(reason)) body["reason"] = reason;
+        if (!string.IsNullOrEmpty(ticket_id)) body["ticket_id"] = ticket_id;
+        return StartAndWaitAsync(body, wait_seconds, call);
+    }
+
+    private async Task<CallToolResult> StartAndWaitAsync(JsonObject body, long waitSeconds, RequestContext<CallToolRequestParams> call)
+    {
         var started = await api.PostAsync("/api/v1/commands", body);
         if (!started.IsSuccess) return ToolResultFactory.FromErrorResponse(started);
         var run = started.Json["session_id"]!.GetValue<long>();
-        var status = await waiter.WaitForStatusAsync(run, wait_seconds, waitThroughApprovals: true, call);
+        var status = await waiter.WaitForStatusAsync(run, waitSeconds, waitThroughApprovals: true, call);
         foreach (var step in Enumerable.Range(1, started.Json["steps"]!.AsArray().Count))
         {
             if (await GetSqlResultAsync(run, step) is { IsError: not true } result)

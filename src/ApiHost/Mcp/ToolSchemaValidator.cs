@@ -40,6 +40,8 @@ internal static class ToolSchemaValidator
         ["list_kube_clusters"] = ListSchema,
         ["list_databases"] = ListSchema,
         ["run_sql"] = SessionSchema,
+        ["read_sql"] = SessionSchema,
+        ["read_command"] = SessionSchema,
         ["find_runbooks"] = ListSchema,
         ["read_runbook"] = """{"type":"object","properties":{"version":{"type":"integer"},"runbook":{"type":"object"}},"required":["runbook"]}""",
         ["propose_runbook"] = """{"type":"object","properties":{"proposed":{"type":"string"}},"required":["proposed"]}""",

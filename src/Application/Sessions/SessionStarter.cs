@@ -27,6 +27,7 @@ public sealed class SessionStarter(
         if (planned.Plan is not null) request = request.WithTicketFor(planned.Plan.Environment);
         var scopeRefusal = accounts.CheckScope(request, planned.Plan);
         if (scopeRefusal is not null) return new() { Refusal = scopeRefusal };
+        if (ProvenReadRule.FindRefusal(request, planned) is { } unproven) return new() { Refusal = unproven };
         var breakGlassId = await FindBreakGlassOverrideAsync(grains, request, planned);
         if (planned.Plan is null || (planned.Problems.Length > 0 && breakGlassId is null))
             return new() { Refusal = planned.Problems[0], IsPlanned = false };

@@ -159,6 +159,9 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
             ["commands"] = new[] { new { command = "uptime", hosts = new[] { "pay-1" } } },
             ["database"] = "pay-db",
             ["sql"] = "SELECT 1",
+            ["command"] = "uptime",
+            ["hosts"] = new[] { "pay-1" },
+            ["wait_seconds"] = 0,
             ["source"] = "title: A\nsteps: [{name: A, use: rb-pay-edit}]",
             ["reason"] = "a test",
             ["outcome"] = "a test",
@@ -167,6 +170,8 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
         foreach (var tool in (await agent.ListToolsAsync()).Where(tool => !onlyReads || tool.ProtocolTool.Annotations?.ReadOnlyHint == true))
         {
             var required = tool.JsonSchema.TryGetProperty("required", out var names) ? names.Deserialize<string[]>()! : [];
+            if (tool.Name == "read_command") required = [.. required, "hosts"];
+            if (tool.Name is "read_command" or "read_sql") required = [.. required, "wait_seconds"];
             foreach (var run in marked.Runs)
             {
                 values["run"] = run;

@@ -60,10 +60,12 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
         if (reply.Plan is not null) request = request.WithTicketFor(reply.Plan.Environment);
         if (accountLimits.CheckScope(request, reply.Plan) is { } refusal) return refusal;
 
+        var unproven = ProvenReadRule.FindRefusal(request, reply);
         var breakGlassId = await SessionStarter.FindBreakGlassOverrideAsync(grains, request, reply);
         if (breakGlassId is not null) reply = reply with { Problems = [] };
         if (requireReadOnly && reply.Plan is { } requestedPlan && SessionStarter.RefuseIfMutating(requestedPlan) is { } mutationRefusal)
             reply = reply with { Problems = [mutationRefusal, .. reply.Problems] };
+        if (unproven is not null) reply = reply with { Problems = [unproven] };
         if (reply.Plan is not { } plan) return reply.Problems[0];
         var budgets = await ActionBudgetCalculator.LoadForPlanAsync(plan, actor.Tenant, targetActions, time.GetUtcNow(), context.RequestAborted);
         var capabilityWarnings = await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(

@@ -34,7 +34,7 @@ internal sealed partial class AdHocCommandEndpoints(
     private static readonly ApiError[] StartErrorCodes =
     [
         ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.ChangesHeldTargets, ApiError.RunbookNotFound, ApiError.InputsInvalid,
-        ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied,
+        ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied, ApiError.NotReadOnly,
         ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
         ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.ClusterUpgrading, ApiError.TicketRequired,
         ApiError.DatabaseInvalid, ApiError.DatabaseForbidden,
@@ -95,7 +95,8 @@ internal sealed partial class AdHocCommandEndpoints(
             "then", "Additional commands to run afterward in the same run. One approval covers all of them", ReadFollowUpCommand);
         var command = ReadCommand(body) with { Then = followUps };
         var shouldShowDiff = body.Flag("diff", "Show approvers a diff where that needs no further approval. A preview step then precedes the command");
-        command = command with { ShouldShowDiff = shouldShowDiff == true };
+        var isReadOnly = body.Flag("read_only", "Refuse with not_read_only unless every command is proven to only read") == true;
+        command = command with { ShouldShowDiff = shouldShowDiff == true && !isReadOnly, RequiresProvenRead = isReadOnly };
         if (command.Then.Length >= AdHocCommand.MaxCommandsPerSession)
             body.Fail("then", $"must have at most {AdHocCommand.MaxCommandsPerSession - 1} items");
         var runbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The ID of a saved runbook to run instead of a command", MaxNameLength));
@@ -109,6 +110,7 @@ internal sealed partial class AdHocCommandEndpoints(
             "block", "The ID of the notebook block that the command is for. The command then runs in the block's shell, with the variables and "
                 + "working directory of earlier blocks", MaxNameLength);
         if (blockId is not null && (runbookId is not null || !followUps.IsEmpty)) body.Fail("block", "cannot be combined with 'runbook_id' or 'then'");
+        if (isReadOnly && (runbookId ?? blockId) is not null) body.Fail("read_only", "cannot be combined with 'runbook_id' or 'block'");
         return new(
             runbookId is null ? command : null, runbookId, PlanRequestReader.ReadInputs(body),
             body.ReadMaskedString("reason", "The reason for the command (shown to approvers)", SessionOrigin.MaxReasonLength),
@@ -149,8 +151,10 @@ internal sealed partial class AdHocCommandEndpoints(
         if (body is null) return;
         var request = ReadRequest(body);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, request.IdempotencyKeyValue);
+        // A command that is refused as unproven leaves no record, so its author joins only once it can start.
+        var joinsLater = request.Command is { RequiresProvenRead: true };
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request)
-            || await findParent(context, true) is not { } parent)
+            || await findParent(context, !joinsLater) is not { } parent)
             return;
         var planRequest = await BuildPlanRequestOrWriteProblemAsync(
             context, actor, parent, request with { IdempotencyKeyValue = key }, false);
@@ -160,10 +164,17 @@ internal sealed partial class AdHocCommandEndpoints(
             Origin = CreateSessionHandler.CreateOrigin(actor, request.Reason),
             ParentId = parent.Id,
             IsReadOnly = parent.IsPausedSession,
+            OpenInvestigation = joinsLater && parent.Stored is { } stored ? _ => AddParticipantAsync(actor, stored, context.RequestAborted) : null,
         };
         await createEndpoints.StartSessionAsync(context, startRequest, key is null
             ? null
             : new(key, body.ComputeDigest(), $"POST {context.Request.Path}"));
+    }
+
+    private async Task<EditResult<Investigation>> AddParticipantAsync(Actor actor, StoredInvestigation stored, CancellationToken cancellationToken)
+    {
+        await service.AddParticipantAsync(actor, stored, cancellationToken);
+        return new(stored.Investigation);
     }
 
     private async Task PreviewCommandAsync(HttpContext context, Func<HttpContext, bool, ValueTask<CommandParent?>> findParent)

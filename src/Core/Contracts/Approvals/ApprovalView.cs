@@ -143,6 +143,7 @@ public sealed record ApprovalItem : ApprovalView, IApproval
 
     /// <summary>
     /// For an open approval, the output of the preceding steps. It is context for approvers and not part of what they approve (additive).
+    /// A decided approval keeps only its previews.
     /// </summary>
     [Id(27), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ApprovalFindings? Findings { get; init; }
 

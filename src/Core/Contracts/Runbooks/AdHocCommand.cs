@@ -35,6 +35,9 @@ public sealed record AdHocCommand(string Text)
     /// </summary>
     [Id(6)] public ImmutableArray<AdHocCommand> Then { get; init; } = [];
 
+    /// <summary>Whether to refuse the run unless this command and its follow-ups are proven to only read.</summary>
+    [Id(250)] public bool RequiresProvenRead { get; init; }
+
     /// <summary>The notebook block that the command runs for, if any.</summary>
     [Id(115)] public NotebookBlockRef? Block { get; init; }
 

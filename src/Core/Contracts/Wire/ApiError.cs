@@ -83,6 +83,7 @@ public sealed record ApiError
     public static readonly ApiError NoSuchConflict = Declare("no_such_conflict", 409, "The rollback does not have this conflict");
     public static readonly ApiError NotAwaitingApproval = Declare("not_awaiting_approval", 409, "No approval is pending");
     public static readonly ApiError NotPaused = Declare("not_paused", 409, "The run is not paused");
+    public static readonly ApiError NotReadOnly = Declare("not_read_only", 409, "The command is not proven to be read-only");
     public static readonly ApiError NothingToRetry = Declare("nothing_to_retry", 409, "There is no step to retry");
     public static readonly ApiError NothingToReview = Declare("nothing_to_review", 409, "Break-glass access was never activated");
     public static readonly ApiError NothingToRollBack = Declare("nothing_to_roll_back", 409, "There is no step to roll back");
