@@ -6,7 +6,6 @@ using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -97,8 +96,7 @@ internal sealed class DoCommand
 
     private async Task<int> ExecuteAsync(ApiCommandContext call)
     {
-        var parent = await FindParentAsync(call);
-        if (call.GetValue(_comment) is { } text) return await AddCommentAsync(call, parent, text);
+        if (call.GetValue(_comment) is { } text) return await AddCommentAsync(call, text);
         var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []);
         // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
         var command = call.GetValue(_command) switch
@@ -123,82 +121,25 @@ internal sealed class DoCommand
                 $"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
         }
 
-        var session = await StartCommandAsync(call, parent, CreateRequest(call, command, inputs));
-        if (parent is null && GetTicket(call) is { } opened && await HasOpenedInvestigationAsync(call, session))
-            call.Printer.PrintStatus($"opened an investigation for {opened}, which also records your commands without --ticket. "
-                + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(opened)} --close TEXT");
+        var submitter = new CommandSubmitter(GetTicket(call), call.GetValue(_environment)) { PausedRunId = call.GetValue(_run) };
+        var session = await submitter.StartAsync(call, CreateRequest(call, command, inputs));
         WarnIfClusterIsMissing(call, session, command);
         return await WatchCommandAsync(call, session, piped is null ? stdin : null);
-    }
-
-    // The ticket can have an investigation that was hidden, because it belongs to another team.
-    private static async Task<bool> HasOpenedInvestigationAsync(ApiCommandContext call, SessionView session)
-    {
-        var open = await InvestigationResolver.FindLatestForTicketAsync(call, session.TicketId, openOnly: true);
-        return open is null || open.OpenedBy == session.RequestedBy;
     }
 
     private string? GetTicket(ApiCommandContext call) =>
         call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName);
 
-    /// <summary>Returns the paused run or open investigation, or null if the server has to open an investigation.</summary>
-    private async Task<CommandParent?> FindParentAsync(ApiCommandContext call)
+    private async Task<int> AddCommentAsync(ApiCommandContext call, string text)
     {
-        if (call.GetValue(_run) is { } sessionId) return new(sessionId, IsRun: true);
-        // A selector can match other hosts in each investigation's environment, but a name cannot.
-        var hasNamedTarget = call.GetValue(_hosts) is [_, ..] hosts ? !hosts.Any(host => host.AsSpan().ContainsAny('=', '*'))
-            : call.GetValue(_cluster) is not null;
-        var investigation = hasNamedTarget && GetTicket(call) is null && call.GetValue(_comment) is null
-            ? await InvestigationResolver.FindOnlyJoinedAsync(call, call.GetValue(_environment))
-            : await InvestigationResolver.FindOpenInvestigationAsync(call, GetTicket(call), call.GetValue(_environment));
-        return investigation is null ? null : new(investigation.InvestigationId, IsRun: false);
-    }
-
-    private async Task<int> AddCommentAsync(ApiCommandContext call, CommandParent? parent, string text)
-    {
-        if (parent is null && GetTicket(call) is { } ticket) throw InvestigationResolver.CreateNotFoundError(ticket, openOnly: true);
-        var id = parent?.Id ?? (await InvestigationResolver.GetLatestOwnAsync(call, call.GetValue(_environment))).InvestigationId;
         var request = new CommentRequest { Text = text };
-        var comment = parent is { IsRun: true }
-            ? await call.Client.Executions[id].Comments.PostAsync(request, call.CancellationToken)
-            : await call.Client.Investigations[id.ToText()].Comments.PostAsync(request, call.CancellationToken);
+        if (call.GetValue(_run) is { } run)
+            return call.Printer.PrintResponse(await call.Client.Executions[run].Comments.PostAsync(request, call.CancellationToken), () => { });
+        var investigation = await InvestigationResolver.FindOpenInvestigationAsync(call, GetTicket(call), call.GetValue(_environment));
+        if (investigation is null && GetTicket(call) is { } ticket) throw InvestigationResolver.CreateNotFoundError(ticket, openOnly: true);
+        investigation ??= await InvestigationResolver.GetLatestOwnAsync(call, call.GetValue(_environment));
+        var comment = await call.Client.Investigations[investigation.InvestigationId.ToText()].Comments.PostAsync(request, call.CancellationToken);
         return call.Printer.PrintResponse(comment, () => { });
-    }
-
-    private async Task<SessionView> StartCommandAsync(ApiCommandContext call, CommandParent? parent, CommandOfHandRequest request)
-    {
-        try
-        {
-            if (parent is { IsRun: true }) return await call.Client.Executions[parent.Id].Commands.PostAsync(request, call.CancellationToken);
-            if (parent is not null) return await call.Client.Investigations[parent.Id.ToText()].Commands.PostAsync(request, call.CancellationToken);
-            var opening = new CommandRequest { TicketId = GetTicket(call), Environment = call.GetValue(_environment) };
-            request.CopyTo(opening);
-            return await call.Client.Commands.PostAsync(opening, call.CancellationToken);
-        }
-        catch (CliFailureException error) when (request.Diff == true && error.Details.Errors.ContainsKey("diff"))
-        {
-            // A server of an earlier release does not know the field.
-            request.Diff = null;
-            return await StartCommandAsync(call, parent, request);
-        }
-        catch (CliFailureException error) when (parent is null && error.Code == ApiError.NotFound)
-        {
-            // A server of an earlier release does not open investigations.
-            throw InvestigationResolver.CreateNotFoundError(GetTicket(call), openOnly: true);
-        }
-        catch (CliFailureException error) when (error.Code == ApiError.TicketRequired)
-        {
-            throw new CliFailureException(error.Message, ExitCodes.Usage) { Code = error.Code };
-        }
-        catch (CliFailureException error) when (parent is not null && call.GetValue(_run) is null
-            && (GetTicket(call) ?? call.GetValue(_environment)) is null && error.Details.ReadCause().Kind == CauseKinds.WrongEnvironment)
-        {
-            throw new CliFailureException($"{error.Message} The command uses the investigation that you have joined.")
-            {
-                Code = error.Code,
-                Details = error.Details,
-            };
-        }
     }
 
     private static void WarnIfClusterIsMissing(ApiCommandContext call, SessionView session, string? command)
@@ -280,7 +221,4 @@ internal sealed class DoCommand
             call.Printer.PrintStatus($"run {watched.Id} could not be cancelled: {error.Message}");
         }
     }
-
-    /// <summary>The paused run or the investigation that records a command.</summary>
-    private sealed record CommandParent(long Id, bool IsRun);
 }
