@@ -32,11 +32,11 @@ var soak = new Option<string?>("--soak")
 var withPeers = new Option<bool>("--peers") { Description = "also install Restate and DBOS from npm and run the same unit on them" };
 var beside = new Option<string?>("--beside")
 {
-    Description = "instead of all else compare with the build in this checkout, by turns on this machine: what it gives over what that one gives",
+    Description = "only compare with another build, alternating: the engine for a checkout, or cavra do for a release archive",
 };
 var package = new Option<string?>("--package")
 {
-    Description = "release archive (.tar.gz), or the folder that it was unpacked to, for quiet and rest (default: build one)",
+    Description = "release archive (.tar.gz), or the folder that it was unpacked to, for quiet, rest and --beside (default: build one)",
 };
 var idle = new Option<string?>("--idle") { Description = "measure quiet again after this idle time, such as 10m, and report idle CPU" };
 var root = new RootCommand("Measures this build on this machine, as ratios against a peer or a limit in the same run.")
@@ -81,7 +81,7 @@ root.SetAction(
         if (soakDuration > TimeSpan.Zero)
             available = [new SoakScenario()];
         else if (arguments.GetValue(beside) is { } checkout)
-            available = [new BuildComparisonScenario(checkout)];
+            available = [PackagedPrograms.IsPackage(checkout) ? new CommandComparisonScenario(checkout) : new BuildComparisonScenario(checkout)];
         var selected = names.Length > 0 && available.Length > 1 ? available.Where(s => names.Contains(s.Name)).ToArray() : available;
         if (selected.Length == 0)
         {

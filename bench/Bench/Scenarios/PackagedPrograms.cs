@@ -18,9 +18,9 @@ internal static class PackagedPrograms
         """;
 
     /// <summary>Returns the folder with the programs. Builds the archive if <paramref name="package"/> is null.</summary>
-    internal static async Task<string> UnpackAsync(string? package, CancellationToken cancellationToken)
+    internal static async Task<string> UnpackAsync(string? package, CancellationToken cancellationToken, string name = "bench-package")
     {
-        var folder = Path.Combine(WorkingCopy.Root, "artifacts", "bench-package");
+        var folder = Path.Combine(WorkingCopy.Root, "artifacts", name);
         var source = package is null ? "" : Path.GetFullPath(package);
         if ($"{source}/".StartsWith($"{folder}/", StringComparison.Ordinal))
             throw new InvalidOperationException($"--package {package} is in {folder}, which each run replaces. Move it to another folder.");
@@ -34,6 +34,8 @@ internal static class PackagedPrograms
                 ? "the release archive could not be built"
                 : $"--package {package} is neither a release archive nor the folder that one was unpacked to");
     }
+
+    internal static bool IsPackage(string path) => File.Exists(path) || File.Exists(GetCliPath(path));
 
     internal static string GetCliPath(string folder) => Path.Combine(folder, "lib", "cavra");
 }

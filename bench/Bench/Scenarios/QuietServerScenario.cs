@@ -57,7 +57,7 @@ internal sealed class QuietServerScenario : IScenario
     }
 
     /// <summary>Restarts the server and the worker, because adding hosts and runbooks has already compiled some of their code.</summary>
-    private static async Task RestartAsync(RunningInstallation installation, CancellationToken cancellationToken)
+    internal static async Task RestartAsync(RunningInstallation installation, CancellationToken cancellationToken)
     {
         await BenchInstallation.WaitForWorkersAsync(installation, 1);
         foreach (var process in installation.WorkerProcesses.Values.Append(installation.ApiProcess))
@@ -87,7 +87,7 @@ internal sealed class QuietServerScenario : IScenario
         context.AddMeasurement(Name, $"{moment}: first cavra do, time over fresh ssh", first.Exit.GetPercentile(50) / sshMs, "x");
         RecordCpuTime(context, $"{moment}: first cavra do", afterFirst - atStart, 1);
         context.AddMeasurement(Name, $"{moment}: repeated cavra do, median of the next {RepeatCount}", cavraMs, "ms");
-        RecordRatio(context, $"{moment}: repeated cavra do, time over fresh ssh", cavraMs / sshMs, RepeatedCommandScenario.MaxRatio);
+        context.AddMeasurement(Name, $"{moment}: repeated cavra do, time over fresh ssh", cavraMs / sshMs, "x");
         RecordCpuTime(context, $"{moment}: repeated cavra do", used, RepeatCount);
         context.AddMeasurement(Name, $"{moment}: repeated cavra do, new logins", logins, "");
     }

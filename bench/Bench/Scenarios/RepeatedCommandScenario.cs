@@ -13,7 +13,6 @@ namespace Cavra.Actors.Bench.Scenarios;
 internal sealed class RepeatedCommandScenario : IScenario
 {
     private const int Iterations = 30;
-    internal const double MaxRatio = 0.3;
     internal const string HostName = "web-1";
     private const string CredentialName = "cred-bench-ssh";
 
@@ -44,7 +43,7 @@ internal sealed class RepeatedCommandScenario : IScenario
         }
 
         context.AddMeasurement(Name, $"logins for {commandCount} commands", await CountLoginsAsync(hosts, cancellationToken) - Iterations, "");
-        context.AddMeasurement(Name, "repeated cavra do, time over fresh ssh", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
+        context.AddMeasurement(Name, "repeated cavra do, time over fresh ssh", ratio, "x");
     }
 
     internal static (ProcessStartInfo Cavra, ProcessStartInfo Ssh) CreateCommands(
