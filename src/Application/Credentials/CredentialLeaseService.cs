@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Memory;
@@ -16,7 +17,8 @@ namespace Cavra.Actors.Application.Credentials;
 /// <summary>
 /// Leases credentials to workers and records each lease in the ledger (docs/guides/credentials.md). Workers are not trusted, so a worker
 /// gets only the credentials of its current step attempt, and only once. The order is: the session authorizes the request, the ledger
-/// stores the lease, the value is decrypted, the session records the event, and the value is returned.
+/// stores the lease, the value is decrypted, the session records the event, and the value is returned. For an ad hoc read with local
+/// credentials, the session stores the lease, its audit entry and the event in one commit.
 /// </summary>
 public sealed partial class CredentialLeaseService(
     IGrainFactory grains,
@@ -24,6 +26,7 @@ public sealed partial class CredentialLeaseService(
     ICredentialLedger ledger,
     SealedValueService values,
     LoginSharingPolicy loginSharing,
+    LocalWorkerChannelRegistry channels,
     IAuditLog audit,
     LeaseMetrics metrics,
     TimeProvider time,
@@ -32,6 +35,12 @@ public sealed partial class CredentialLeaseService(
 {
     /// <summary>The maximum lease duration, in seconds.</summary>
     public const int MaxLeaseSeconds = 300;
+
+    private static readonly Refusal Replayed =
+        Refusal.Create(ApiError.LeaseReplayed, "the credentials for this attempt were already issued and cannot be issued again");
+
+    private static readonly Refusal Unavailable =
+        Refusal.Create(ApiError.Unavailable, "the server could not read the run's state, so no credentials were issued");
 
     /// <summary>
     /// Leases the credentials of a step attempt. The caller must dispose the granted leases. A refusal contains the error code for the
@@ -45,17 +54,61 @@ public sealed partial class CredentialLeaseService(
         // Runs while the lease and its audit entry are written.
         var canShareLogins = loginSharing.CanShareLoginsAsync(permit);
         var (rows, refusal) = permit.Refusal is { } refused ? ([], refused) : await BuildLeaseRowsAsync(worker, attempt, permit);
-        if (refusal is null && !rows.IsEmpty && !await ledger.TryGrantLeasesAsync(rows))
-            refusal = Refusal.Create(ApiError.LeaseReplayed, "the credentials for this attempt were already issued and cannot be issued again");
-        if (permit.Tenant.Value is not null && (!permit.Uses.IsEmpty || permit.ShellStateScope is null))
-            await WriteAuditEntryAsync(worker, permit, attempt, refusal, traceId);
-        if (refusal is not null)
+        var request = new LeaseRequest(worker, attempt, permit, rows, traceId);
+        var isCombined = permit.CanCombineCommits && !rows.IsEmpty && rows.All(row => row.Source == CredentialSource.Local);
+        if (!isCombined && await RecordRequestAsync(request, refusal) is { } denied) return (null, denied);
+
+        var granted = new GrantedLeaseCollection();
+        try
         {
-            LogLeaseRefused(worker.Value, attempt.SessionId.Value, attempt.StepNumber, attempt.Attempt, refusal.Code);
-            return (null, refusal);
+            refusal = await DecryptAndReportAsync(request, granted, isCombined, await canShareLogins);
+        }
+        catch
+        {
+            granted.Dispose();
+            throw;
         }
 
-        return await DecryptAndGrantLeasesAsync(session, worker, permit, rows, await canShareLogins);
+        if (refusal is null)
+        {
+            if (isCombined) channels.FindLink(worker)?.BeginRead(attempt.SessionId);
+            return (granted, null);
+        }
+
+        granted.Dispose();
+        return (null, await RecordFailureAsync(request, refusal, isCombined));
+    }
+
+    /// <summary>Stores the leases unless the request is refused, and audits it. Returns the refusal, if any.</summary>
+    private async Task<Refusal?> RecordRequestAsync(LeaseRequest request, Refusal? refusal)
+    {
+        var (worker, attempt, permit, rows, traceId) = request;
+        if (refusal is null && !rows.IsEmpty && !await ledger.TryGrantLeasesAsync(rows))
+            refusal = Replayed;
+        if (permit.Tenant.Value is not null && (!permit.Uses.IsEmpty || permit.ShellStateScope is null))
+            await audit.WriteEntryAsync(CreateAuditEntry(worker, permit, attempt, refusal, traceId), CancellationToken.None);
+        if (refusal is not null)
+            LogLeaseRefused(worker.Value, attempt.SessionId.Value, attempt.StepNumber, attempt.Attempt, refusal.Code);
+        return refusal;
+    }
+
+    private async Task<Refusal?> RecordFailureAsync(LeaseRequest request, Refusal problem, bool isCombined)
+    {
+        if (isCombined)
+        {
+            await RecordRequestAsync(request, problem);
+            // Only a commit with an unknown outcome can have stored this request's leases. Any others belong to a concurrent request.
+            var isNew = await ledger.TryGrantLeasesAsync(request.Rows);
+            if (!isNew && problem.Code != ApiError.Unavailable) return problem;
+        }
+
+        foreach (var row in request.Rows)
+        {
+            await ledger.EndLeaseAsync(row.LeaseId, LeaseState.Failed, "system", problem.Detail, time.GetUtcNow());
+            await NotifySessionAsync(row, revoked: true);
+        }
+
+        return problem;
     }
 
     /// <summary>Adds the key for the step's shell state. Without an installation key, steps can still share values that are not secret.</summary>
@@ -88,6 +141,8 @@ public sealed partial class CredentialLeaseService(
                 continue;
             if (update is { News: LeaseChange.Leased, FetchMs: { } fetchMs })
                 metrics.RecordFetchDuration(update.VaultCluster ?? "vault", TimeSpan.FromMilliseconds(fetchMs));
+            if (update.News == LeaseChange.Revoked && channels.FindLink(worker)?.TryAddToRead(LeaseFrame.FromLease(row, revoked: true)) == true)
+                continue;
             if (update.News is LeaseChange.Leased or LeaseChange.Revoked)
                 await NotifySessionAsync(row, update.News == LeaseChange.Revoked);
             if (update.News is LeaseChange.Failed or LeaseChange.Unproven)
@@ -156,19 +211,12 @@ public sealed partial class CredentialLeaseService(
         return (rows.DrainToImmutable(), null);
     }
 
-    private async Task<(GrantedLeaseCollection? Granted, Refusal? Refusal)> DecryptAndGrantLeasesAsync(
-        IExecutionSession session,
-        WorkerId worker,
-        CredentialPermit permit,
-        ImmutableArray<CredentialLease> rows,
-        bool canShareLogins
-    )
+    private async Task<Refusal?> DecryptAndReportAsync(LeaseRequest request, GrantedLeaseCollection granted, bool isCombined, bool canShareLogins)
     {
-        var granted = new GrantedLeaseCollection();
-        var problem = Refusal.Create(ApiError.StaleAssignment, "the run is no longer executing this step");
+        var permit = request.Permit;
         try
         {
-            foreach (var row in rows)
+            foreach (var row in request.Rows)
             {
                 var started = time.GetTimestamp();
                 var token = canShareLogins ? LoginSharingToken.ForLease(row, permit.Environment, permit.ParentId!.Value, permit.Requester!) : null;
@@ -178,30 +226,32 @@ public sealed partial class CredentialLeaseService(
             }
 
             await AddShellStateKeyAsync(granted, permit);
-            var frames = rows.Where(r => r.Source == CredentialSource.Local)
-                .Select(r => (SessionFrame)LeaseFrame.FromLease(r, revoked: false))
-                .ToImmutableArray();
-            if (frames.IsEmpty || (await session.ReportFramesAsync(worker, frames)).All(r => r.Accepted))
-                return (granted, null);
+            return await ReportLocalLeasesAsync(request, isCombined);
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
             LogCredentialStoreError(e.Message);
-            problem = Refusal.Create(ApiError.CredentialError, e.Message);
+            return Refusal.Create(ApiError.CredentialError, e.Message);
         }
         catch (Exception e) when (TransientErrorDetector.IsTransient(e))
         {
-            problem = Refusal.Create(ApiError.Unavailable, "the server could not read the run's state, so no credentials were issued");
+            return Unavailable;
         }
+    }
 
-        granted.Dispose();
-        foreach (var row in rows)
-        {
-            await ledger.EndLeaseAsync(row.LeaseId, LeaseState.Failed, "system", problem.Detail, time.GetUtcNow());
-            await NotifySessionAsync(row, revoked: true);
-        }
-
-        return (null, problem);
+    private async Task<Refusal?> ReportLocalLeasesAsync(LeaseRequest request, bool isCombined)
+    {
+        var (worker, attempt, permit, rows, traceId) = request;
+        var frames = rows.Where(row => row.Source == CredentialSource.Local)
+            .Select(row => LeaseFrame.FromLease(row, revoked: false) with { VersionToRecord = isCombined ? row.CredentialVersion : null })
+            .ToArray();
+        if (frames.Length == 0) return null;
+        if (isCombined) frames[0] = frames[0] with { Audit = CreateAuditEntry(worker, permit, attempt, null, traceId) };
+        var receipts = await grains.GetGrain<IExecutionSession>(attempt.SessionId.Value).ReportFramesAsync(worker, [.. frames]);
+        if (isCombined && receipts.Any(receipt => receipt.Duplicate)) return Replayed;
+        if (receipts.Any(receipt => ApiError.IsAnyOf(receipt.Code, ApiError.Unavailable))) return Unavailable;
+        if (receipts.All(receipt => receipt.Accepted)) return null;
+        return Refusal.Create(ApiError.StaleAssignment, "the run is no longer executing this step");
     }
 
     private async Task<GrantedLease> DecryptLeaseAsync(CredentialLease row, TargetEnvironment environment)
@@ -228,21 +278,19 @@ public sealed partial class CredentialLeaseService(
         };
     }
 
-    private Task WriteAuditEntryAsync(WorkerId worker, CredentialPermit permit, CredentialRun attempt, Refusal? refusal, string? traceId) =>
-        audit.WriteEntryAsync(
-            new(
-                time.GetUtcNow(),
-                "worker:" + worker.Value,
-                permit.Tenant,
-                "credential.lease",
-                FormattableString.Invariant($"{attempt.SessionId}/{attempt.StepNumber}"),
-                refusal?.Code ?? "ok",
-                null,
-                traceId,
-                FormattableString.Invariant($"{attempt.AssignmentId} attempt {attempt.Attempt}: {string.Join(", ", permit.Uses.Select(u => u.Id))}")
-            ),
-            CancellationToken.None
-        );
+    private AuditEntry CreateAuditEntry(WorkerId worker, CredentialPermit permit, CredentialRun attempt, Refusal? refusal, string? traceId) => new(
+        time.GetUtcNow(),
+        "worker:" + worker.Value,
+        permit.Tenant,
+        "credential.lease",
+        FormattableString.Invariant($"{attempt.SessionId}/{attempt.StepNumber}"),
+        refusal?.Code ?? "ok",
+        null,
+        traceId,
+        FormattableString.Invariant($"{attempt.AssignmentId} attempt {attempt.Attempt}: {string.Join(", ", permit.Uses.Select(u => u.Id))}"));
+
+    private sealed record LeaseRequest(
+        WorkerId Worker, CredentialRun Attempt, CredentialPermit Permit, ImmutableArray<CredentialLease> Rows, string? TraceId);
 
     [LoggerMessage(
         5405,

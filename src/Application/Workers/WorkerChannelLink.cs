@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 using Cavra.Actors.Application.Workers.Frames;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
@@ -86,6 +87,7 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
     /// <inheritdoc/>
     public Task Send(SessionFrame frame)
     {
+        if (frame is CancelFrame) EndRead(frame.SessionId);
         EnqueueOutbound(frame);
         return Task.CompletedTask;
     }
@@ -144,6 +146,7 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
 
                 queue.Enqueue(frame);
                 EndDelayIfUrgent(frame, queue);
+                if (!CanWaitForResult(frame) || !HasRoomToDelay(queue)) EndRead(frame.SessionId);
             }
         }
 
@@ -170,6 +173,7 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
 
     private async Task DrainSessionQueueAsync(SessionId session)
     {
+        await WaitForReadResultAsync(session);
         while (DequeueBatch(session) is { } batch)
         {
             try
@@ -187,14 +191,16 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
                 // This includes cancelled calls. If this loop exited while the channel is open, the session's frames would never be
                 // reported.
                 LogReportFailed(e, Worker.Value, session.Value);
-                foreach (var frame in batch) EnqueueOutbound(new AckFrame { MessageId = frame.MessageId, Code = ApiError.InternalError });
+                foreach (var frame in batch.Where(frame => frame is not LeaseFrame))
+                    EnqueueOutbound(new AckFrame { MessageId = frame.MessageId, Code = ApiError.InternalError });
             }
             finally
             {
-                _inboundSlots.Release(batch.Length);
+                ReleaseInboundSlots(batch);
             }
 
             await WaitForHostFramesAsync(session, batch);
+            await WaitForReadResultAsync(session);
         }
     }
 
@@ -221,6 +227,7 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
         Dictionary<(int Step, int Attempt, bool IsRollback), long>? outputs = null;
         for (var i = 0; i < batch.Length; i++)
         {
+            if (batch[i] is LeaseFrame) continue;
             if (batch[i] is StepOutputFrame output && (receipts[i].Accepted || receipts[i].AckedStreamSeq > 0))
             {
                 outputs ??= [];

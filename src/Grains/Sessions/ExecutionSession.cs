@@ -135,7 +135,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         var batch = ReportedFrameBatch.FromFrames(session, worker, decisionContext, session.TraceId, frames);
         if (SessionTargetLocks.NeedsLocks(batch.Session) && await _targets.RequestLocksAsync(batch.Session) is { } reply)
             batch = ReportedFrameBatch.FromFrames(_stored.Current, worker, decisionContext with { Targets = reply }, session.TraceId, frames);
-        var extras = new SessionCommitContext { By = decisionContext.ActorSubject, Audit = batch.AuditEntries };
+        var extras = new SessionCommitContext { By = decisionContext.ActorSubject, Audit = batch.AuditEntries, Leases = batch.Leases };
         var isStored = batch.Events.Count > 0
             ? await _stored.CommitEventsAsync(batch.Session, batch.Events, extras) == AppendOutcome.Committed
             : await _commands.TryWriteAuditAsync(batch.AuditEntries);
@@ -156,6 +156,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not waiting to start on this worker") };
         if (await _stored.RefuseIfGrantEndedAsync() is { } ended) return new() { Refusal = ended };
         var step = session.Plan.Steps[run.StepNumber - 1];
+        var isAdHocRead = session.ParentId is not null && step.IsProvenReadOnly;
         return new()
         {
             Tenant = session.Tenant,
@@ -164,6 +165,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
             ShellStateScope = SessionShellStateGuard.GetKeyScope(session, step),
             ParentId = step.Hosts.IsDefaultOrEmpty ? null : session.ParentId,
             Requester = session.RequestedBy,
+            CanCombineCommits = isAdHocRead && session.Steps[run.StepNumber - 1].CredentialsUsed.IsEmpty && _format.Level >= FormatLevel.Ninth,
         };
     }
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
@@ -20,10 +22,12 @@ internal sealed class ReportedFrameBatch(Session session, WorkerId worker, Decis
     public List<SessionEvent> Events { get; } = [];
 
     /// <summary>
-    /// Audit entries for results, acknowledgements and preflight reports that were refused because of a stale fence. Output frames are not
-    /// audited, because a stale worker could flood the log.
+    /// Audit entries for new leases, and for results, acknowledgements and preflight reports that were refused because of a stale fence.
+    /// Output frames are not audited, because a stale worker could flood the log.
     /// </summary>
     public ImmutableArray<AuditEntry> AuditEntries { get; private set; } = [];
+
+    public ImmutableArray<LeaseRow> Leases { get; private set; } = [];
 
     /// <summary>The fence that the worker acknowledged in this batch, or null if there was no acknowledgement.</summary>
     public int? AckedFence { get; private set; }
@@ -51,6 +55,7 @@ internal sealed class ReportedFrameBatch(Session session, WorkerId worker, Decis
                 Session = accepted.Session;
                 Events.AddRange(accepted.Events);
                 if (frame is AssignmentAckFrame { Accepted: true }) AckedFence = Session.Placement.Fence;
+                if (frame is LeaseFrame { VersionToRecord: not null } lease) AddLease(lease);
                 _receipts.Add(new(true, false, null, decision.AckedStreamSeq));
                 break;
             case SessionDecision.NoOp:
@@ -67,6 +72,12 @@ internal sealed class ReportedFrameBatch(Session session, WorkerId worker, Decis
             default:
                 throw new InvalidOperationException($"The message {frame.GetType().Name} produced an unexpected result: {decision.GetType().Name}");
         }
+    }
+
+    private void AddLease(LeaseFrame lease)
+    {
+        Leases = Leases.Add(new(lease, worker, decisionContext.Now));
+        if (lease.Audit is { } entry) AuditEntries = AuditEntries.Add(entry);
     }
 
     private void RefuseFrame(SessionFrame frame, string code, string detail, long ackedStreamSeq)

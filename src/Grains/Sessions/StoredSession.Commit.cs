@@ -133,6 +133,7 @@ internal sealed partial class StoredSession
             Steps = SessionRowBuilder.BuildChangedStepRows(before, after),
             Hosts = SessionRowBuilder.BuildChangedHostRows(before, after, now),
             Assignments = assignments,
+            Leases = extras.Leases,
             Plan = before is null ? after.Plan : null,
             Idempotency = extras.Command?.Idempotency,
             IdempotentStatus = extras.Command switch { CreateSession => 201, RollBackSession => 202, _ => 200 },
@@ -154,6 +155,7 @@ internal sealed class SessionCommitContext
     public string? Action { get; init; }
     public SessionCommand? Command { get; init; }
     public ImmutableArray<AuditEntry> Audit { get; init; } = [];
+    public ImmutableArray<LeaseRow> Leases { get; init; } = [];
     public AppendResult Result { get; set; }
 }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
@@ -71,6 +72,58 @@ public sealed class WorkerChannelLinkTests
             await link.AcceptInboundFramesAsync([CreateStepStartedFrame("m1")]);
 
         (await ReadBatchSizeAsync()).ShouldBe(trigger == "control frame" ? delayed + 1 : delayed);
+    }
+
+    [Theory]
+    [InlineData("result", 4)]
+    [InlineData("long output", 4)]
+    [InlineData("close", 3)]
+    public async Task AcceptInboundFrames_ShortRead_ReportsProgressAndEndOfLeaseTogether(string trigger, int count)
+    {
+        var reported = new TaskCompletionSource<ImmutableArray<SessionFrame>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var session = InterfaceStandIn.CreateProxy<IExecutionSession>((_, args) =>
+        {
+            var frames = (ImmutableArray<SessionFrame>)args[1]!;
+            reported.TrySetResult(frames);
+            return Task.FromResult(frames.Select(_ => new FrameReceipt(true, false, null)).ToImmutableArray());
+        });
+        var client = new WorkerGrainClient(InterfaceStandIn.CreateProxy<IGrainFactory>((_, _) => session), new(), new WorkerId("w"));
+        using var link = new WorkerChannelLink(client, "c", TimeProvider.System, RedactionRules.BuiltIn, NullLogger.Instance)
+        {
+            ReadResultTimeout = Timeout.InfiniteTimeSpan,
+        };
+        var revoked = new LeaseFrame
+        {
+            SessionId = new(7),
+            AssignmentId = new("asg-7-1"),
+            StepNumber = 1,
+            Attempt = 1,
+            IsRollback = false,
+            LeaseId = "lease",
+            CredentialId = "cred-a",
+            TtlS = 60,
+            Revoked = true,
+        };
+        var result = new StepResultFrame
+        {
+            SessionId = new(7),
+            AssignmentId = new("asg-7-1"),
+            StepNumber = 1,
+            Attempt = 1,
+            Status = StepOutcome.Succeeded,
+        };
+
+        link.BeginRead(new(7));
+        await link.AcceptInboundFramesAsync([CreateStepStartedFrame("m1")]);
+        await link.AcceptInboundFramesAsync([CreateHostProgressFrame(1)]);
+        link.TryAddToRead(revoked).ShouldBeTrue();
+        if (trigger == "close") await link.Close("test");
+        else await link.AcceptInboundFramesAsync([trigger == "result" ? result : CreateHostProgressFrame(9)]);
+
+        var batch = await reported.Task.WaitAsync(ReceiveTimeout);
+        batch.Length.ShouldBe(count);
+        batch[2].ShouldBe(revoked);
+        link.TryAddToRead(revoked).ShouldBeFalse();
     }
 
     private static StepOutputFrame CreateHostProgressFrame(int sequence) => new()

@@ -65,6 +65,22 @@ public class CredentialLeaseTests(ApiFixture fixture)
             .ShouldContain("credential_fetch_duration_seconds_bucket{vault_cluster=\"local\"");
     }
 
+    [Fact]
+    public async Task E09_Lease_ConcurrentRequestsOfAdHocRead_IssueAndRecordOneLease()
+    {
+        await using var context = await DispatchedStepContext.CreateAsync(fixture, isAdHoc: true);
+
+        var responses = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => context.RequestLeaseAsync()));
+
+        responses.Select(response => response.Status).Order().ShouldBe([200, 409, 409, 409]);
+        var row = (await context.ListLeasesAsync())["items"].EnumerateArray().ShouldHaveSingleItem();
+        row.GetProperty("state").GetString().ShouldBe("leased");
+        (row.GetProperty("expires_at").GetDateTimeOffset() - row.GetProperty("leased_at").GetDateTimeOffset()).TotalSeconds.ShouldBe(120);
+        await context.ReportLeaseUpdateAsync(row.GetProperty("lease_id").GetString()!, "revoked");
+        await context.Tenant.Operator.WaitForEventAsync(context.Session, "credential.revoked");
+        (await context.RequestLeaseAsync()).ShouldBeProblem(409, "lease_replayed");
+    }
+
     [Theory]
     [InlineData("step_number", 2)]
     [InlineData("attempt", 2)]
@@ -226,7 +242,7 @@ public class CredentialLeaseTests(ApiFixture fixture)
         public required long Session { get; init; }
         public required JsonObject Command { get; init; }
 
-        public static async Task<DispatchedStepContext> CreateAsync(ApiFixture fixture, string ttl = "2m")
+        public static async Task<DispatchedStepContext> CreateAsync(ApiFixture fixture, string ttl = "2m", bool isAdHoc = false)
         {
             var tenant = fixture.CreateTenant();
             await PutCredentialAsync(tenant, "cred-a", "dev");
@@ -235,7 +251,9 @@ public class CredentialLeaseTests(ApiFixture fixture)
                 $"  - name: A\n    command: [\"/bin/true\"]\n    confidence_score: 0.99\n    credentials: [{{id: cred-a, ttl: {ttl}}}]\n"
             );
             var worker = await tenant.ConnectWorkerAsync();
-            var session = await tenant.StartSessionAsync("rb-secret");
+            var session = isAdHoc
+                ? (await tenant.Operator.PostAsync("/api/v1/commands", new { runbook_id = "rb-secret", environment = "dev" }))["session_id"].GetInt64()
+                : await tenant.StartSessionAsync("rb-secret");
             await worker.AcceptNextAssignmentAsync();
             return new DispatchedStepContext { Tenant = tenant, Worker = worker, Session = session, Command = await worker.ReceiveFrameAsync("session.command") };
         }

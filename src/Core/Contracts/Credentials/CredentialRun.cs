@@ -39,4 +39,7 @@ public sealed record CredentialPermit
 
     /// <summary>The user who started the run.</summary>
     [Id(6)] public string? Requester { get; init; }
+
+    /// <summary>Whether the step is an ad hoc read that has had no lease yet. Its records can then share commits.</summary>
+    [Id(260)] public bool CanCombineCommits { get; init; }
 }

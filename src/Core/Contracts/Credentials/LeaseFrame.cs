@@ -1,10 +1,10 @@
+using Cavra.Actors.Queries;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Credentials;
 
 /// <summary>
-/// Notifies a session that a lease started or ended. The server sends this frame after updating the ledger. It is not part of the worker
-/// protocol, so a worker cannot send it.
+/// Notifies a session that a lease started or ended. It is not part of the worker protocol, so a worker cannot send it.
 /// </summary>
 [GenerateSerializer, Alias("cavra.lease-frame"), Immutable]
 public sealed record LeaseFrame : SessionFrame
@@ -18,6 +18,12 @@ public sealed record LeaseFrame : SessionFrame
 
     /// <summary>True if the lease is confirmed to have ended; false if the lease started.</summary>
     [Id(6)] public required bool Revoked { get; init; }
+
+    /// <summary>The credential's version if the session must add the lease to the ledger, or null if it is already there.</summary>
+    [Id(260)] public long? VersionToRecord { get; init; }
+
+    /// <summary>An audit entry to commit with the lease.</summary>
+    [Id(261)] public AuditEntry? Audit { get; init; }
 
     public static LeaseFrame FromLease(CredentialLease lease, bool revoked) => new()
     {

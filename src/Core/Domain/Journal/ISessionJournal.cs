@@ -1,3 +1,4 @@
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
@@ -72,7 +73,13 @@ public sealed record SessionCommit
 
     /// <summary>The notifications to send.</summary>
     public ImmutableArray<OutboxRow> Outbox { get; init; } = [];
+
+    /// <summary>The leases of local credentials to add to the ledger.</summary>
+    public ImmutableArray<LeaseRow> Leases { get; init; } = [];
 }
+
+/// <summary>A new lease of a local credential.</summary>
+public sealed record LeaseRow(LeaseFrame Lease, WorkerId Worker, DateTimeOffset At);
 
 /// <summary>The read-model row of a session, with a column for each list filter. Static columns are written only on creation.</summary>
 public sealed record SessionRow

@@ -24,6 +24,8 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
 
     internal OutboxRowSet Notifications { get; } = new();
 
+    internal LeaseRowSet Leases { get; } = new();
+
     internal bool IsEmpty => CreatedSessions.Count + ChangedSessions.Count == 0;
 
     internal void Clear()
@@ -36,6 +38,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
         Hosts.Clear();
         Assignments.Clear();
         Audit.Clear();
+        Leases.Clear();
         Notifications.Clear();
     }
 
@@ -54,6 +57,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
         foreach (var host in commit.Hosts) Hosts.Add((session, host));
         foreach (var assignment in commit.Assignments) Assignments.Add((session, assignment));
         foreach (var entry in commit.Audit) Audit.Add((session, entry));
+        foreach (var lease in commit.Leases) Leases.Add((session, lease));
         foreach (var notice in commit.Outbox)
         {
             foreach (var provider in routing.GetQueues(commit.Tenant, notice))
@@ -75,6 +79,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
         if (parts.HasFlag(CommitRowKinds.Assignments)) Assignments.AddParameters(parameters);
         if (parts.HasFlag(CommitRowKinds.Audit)) Audit.AddParameters(parameters);
         if (parts.HasFlag(CommitRowKinds.Notifications)) Notifications.AddParameters(parameters);
+        if (parts.HasFlag(CommitRowKinds.Leases)) Leases.AddParameters(parameters);
         return command;
     }
 
@@ -83,6 +88,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
             | (Steps.Count > 0 ? CommitRowKinds.Steps : CommitRowKinds.None)
             | (Hosts.Count > 0 ? CommitRowKinds.Hosts : CommitRowKinds.None)
             | (Assignments.Count > 0 ? CommitRowKinds.Assignments : CommitRowKinds.None)
+            | (Leases.Count > 0 ? CommitRowKinds.Leases : CommitRowKinds.None)
             | (Audit.Count > 0 ? CommitRowKinds.Audit : CommitRowKinds.None)
             | (Notifications.Count > 0 ? CommitRowKinds.Notifications : CommitRowKinds.None)
             | (IdempotencyKeys.Count > 0 ? CommitRowKinds.IdempotencyKeys : CommitRowKinds.None);

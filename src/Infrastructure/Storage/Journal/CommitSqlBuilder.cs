@@ -15,6 +15,7 @@ internal enum CommitRowKinds
     Notifications = 16,
     IdempotencyKeys = 32,
     Hosts = 64,
+    Leases = 128,
 }
 
 /// <summary>
@@ -133,6 +134,17 @@ internal static class CommitSqlBuilder
         )
         """;
 
+    // A lease that already exists fails its append, so that no credential is issued twice.
+    private const string InsertLeasesCte = """
+        , cl AS (
+            INSERT INTO credential_leases (lease_id, tenant_id, credential_id, credential_version, source, session_id, step_number, attempt, is_rollback,
+                assignment_id, worker_id, state, ttl_s, granted_at, leased_at, expires_at)
+            SELECT c.lease_id, won.tenant_id, c.credential_id, c.credential_version, 'local', c.session_id, c.step_number, c.attempt, c.is_rollback,
+                c.assignment_id, c.worker_id, 'leased', c.ttl_s, c.at, c.at, c.at + make_interval(secs => c.ttl_s)
+            FROM {0} JOIN won USING (session_id)
+        )
+        """;
+
     private const string InsertOutboxCte = """
         , ob AS (
             INSERT INTO outbox (tenant_id, key, event_type, connector, payload, created_at, next_attempt_at)
@@ -187,6 +199,7 @@ internal static class CommitSqlBuilder
         if (parts.HasFlag(CommitRowKinds.Assignments)) AppendCte(UpsertAssignmentsCte, rows.Assignments.BuildUnnestSql("a", ref nextParameter));
         if (parts.HasFlag(CommitRowKinds.Audit)) AppendCte(InsertAuditCte, rows.Audit.BuildUnnestSql("l", ref nextParameter));
         if (parts.HasFlag(CommitRowKinds.Notifications)) AppendCte(InsertOutboxCte, rows.Notifications.BuildUnnestSql("n", ref nextParameter));
+        if (parts.HasFlag(CommitRowKinds.Leases)) AppendCte(InsertLeasesCte, rows.Leases.BuildUnnestSql("c", ref nextParameter));
         if (parts.HasFlag(CommitRowKinds.IdempotencyKeys)) text.Append(InsertIdempotencyKeysCte);
         return text.Append("\nSELECT session_id FROM won").ToString();
 

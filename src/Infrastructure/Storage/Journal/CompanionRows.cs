@@ -39,6 +39,25 @@ internal sealed class AuditRowSet : SqlRowSet<(long Session, AuditEntry Entry)>
     }
 }
 
+/// <summary>Rows of the credential ledger, which are committed with the events that announce them.</summary>
+internal sealed class LeaseRowSet : SqlRowSet<(long Session, LeaseRow Row)>
+{
+    internal LeaseRowSet()
+    {
+        AddBigintColumn("session_id", r => r.Session);
+        AddTextColumn("lease_id", r => r.Row.Lease.LeaseId);
+        AddTextColumn("credential_id", r => r.Row.Lease.CredentialId);
+        AddBigintColumn("credential_version", r => r.Row.Lease.VersionToRecord);
+        AddIntegerColumn("step_number", r => r.Row.Lease.StepNumber);
+        AddIntegerColumn("attempt", r => r.Row.Lease.Attempt);
+        AddBooleanColumn("is_rollback", r => r.Row.Lease.IsRollback);
+        AddTextColumn("assignment_id", r => r.Row.Lease.AssignmentId.Value);
+        AddTextColumn("worker_id", r => r.Row.Worker.Value);
+        AddIntegerColumn("ttl_s", r => r.Row.Lease.TtlS);
+        AddTimestampColumn("at", r => r.Row.At);
+    }
+}
+
 /// <summary>Outbox rows for notifications, which are sent only if the append commits.</summary>
 internal sealed class OutboxRowSet : SqlRowSet<(long Session, OutboxRow Row, string Connector, DateTimeOffset At)>
 {

@@ -67,6 +67,10 @@ internal sealed class GroupCommitWriter : IAsyncDisposable
         if (_options.OnChanged is not { } onChanged || commit.Events.All(e => e.EventType == EventTypes.StepOutput))
             return;
         onChanged(commit.Tenant, new(ChangeTypes.Session, commit.Session.ToString(), commit.Row.UpdatedAt));
+        foreach (var row in commit.Leases)
+        {
+            if (row.Lease.Audit is { } entry && ChangeTypes.FromAuditEntry(entry) is { } change) onChanged(commit.Tenant, change);
+        }
     }
 
     private void ReleaseQueueCapacity(PendingCommit pending)
