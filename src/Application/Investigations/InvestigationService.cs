@@ -27,6 +27,7 @@ public sealed class InvestigationService(
     TimeProvider time, IRegistryDirectory<KubernetesCluster> clusters, RunAuthorizer access)
 {
     private const int MaxUpdateAttempts = 5;
+    private const int PageSize = 200;
 
     /// <summary>An implicit investigation is replaced after this time, or once it has as many commands as a draft can include.</summary>
     private static readonly TimeSpan ImplicitLifetime = TimeSpan.FromDays(1);
@@ -53,6 +54,23 @@ public sealed class InvestigationService(
     /// <summary>Returns a refusal if a service account may not run commands under the profile, or null.</summary>
     public Refusal? CheckScope(Actor actor, EnvironmentProfile profile) =>
         accounts.CheckScope(actor, AdHocCommand.RunbookId, EnvironmentProfileCatalog.GetRules(profile).Environment);
+
+    /// <summary>Lists the open investigations with a ticket that the actor has joined, newest first, except those of other teams.</summary>
+    public async Task<List<Investigation>> ListJoinedAsync(Actor actor, TargetEnvironment? environment, CancellationToken cancellationToken)
+    {
+        List<Investigation> joined = [];
+        string? cursor = null;
+        do
+        {
+            var page = await investigations.ListInvestigationsAsync(actor.Tenant, null, true, false, PageSize, cursor, cancellationToken);
+            joined.AddRange(page.Items.Where(i => i.People.Contains(actor.Subject) && accounts.CanViewEnvironment(actor, GetEnvironment(i))));
+            cursor = page.NextCursor;
+        }
+        while (cursor is not null);
+        if (environment is not null) joined.RemoveAll(i => GetEnvironment(i) != environment);
+        var foreign = await access.FindForeignAsync(actor, joined, cancellationToken);
+        return joined.FindAll(i => !foreign.ContainsKey(i.InvestigationId));
+    }
 
     /// <summary>Joins the ticket's open investigation, or opens a new one.</summary>
     public async Task<EditResult<Investigation>> OpenOrJoinAsync(

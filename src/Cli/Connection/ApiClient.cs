@@ -15,13 +15,26 @@ namespace Cavra.Actors.Cli.Connection;
 /// <param name="wait">Waits between retries.</param>
 /// <param name="reportRetry">Prints a message that explains why a request is being retried.</param>
 internal sealed class ApiClient(
-    ApiConnectionSettings target, Func<TimeSpan, CancellationToken, Task>? wait = null, Action<string>? reportRetry = null, TimeProvider? time = null)
-    : ApiTransport(target.BaseUrl, target.Token, new BearerTokenHandler(target))
+    ApiConnectionSettings target, StartedRunHandler handler, Func<TimeSpan, CancellationToken, Task>? wait, Action<string>? reportRetry,
+    TimeProvider? time)
+    : ApiTransport(target.BaseUrl, target.Token, handler)
 {
     private static readonly TimeSpan[] ResumeDelays =
         [TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(8)];
 
+    internal ApiClient(
+        ApiConnectionSettings target, Func<TimeSpan, CancellationToken, Task>? wait = null, Action<string>? reportRetry = null,
+        TimeProvider? time = null)
+        : this(target, new StartedRunHandler(new BearerTokenHandler(target)), wait, reportRetry, time)
+    {
+    }
+
     internal ApiConnectionSettings Target { get; } = target;
+
+    internal StartedRunHandler StartedRuns { get; } = handler;
+
+    /// <summary>Whether the user has been told that their commands use none of their investigations.</summary>
+    internal bool HasReportedNoTicket { get; set; }
 
     internal CavraClient Client => field ??= new(this);
 

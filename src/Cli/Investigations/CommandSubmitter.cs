@@ -1,7 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
@@ -9,18 +9,59 @@ namespace Cavra.Actors.Cli.Investigations;
 /// <summary>Starts commands in the investigation of a ticket, in the one that the user has joined, or else in an implicit one.</summary>
 internal sealed class CommandSubmitter(string? ticket, string? environment)
 {
+    private static readonly string[] SelectionFields = [CommandStreamNames.UseJoinedField, "ticket_id", "environment"];
+
     /// <summary>The paused run that records the commands, instead of an investigation.</summary>
     internal long? PausedRunId { get; init; }
 
+    /// <summary>Starts a run. Watching it with the same API client usually needs no further request.</summary>
     internal async Task<SessionView> StartAsync(ApiCommandContext call, CommandOfHandRequest request)
     {
-        var investigation = PausedRunId is null ? await FindInvestigationAsync(call, request) : null;
-        var session = await PostAsync(call, investigation, request);
-        if (PausedRunId is null && investigation is null && ticket is not null && await HasOpenedInvestigationAsync(call, session))
-            call.Printer.PrintStatus($"opened an investigation for {ticket}, which also records your commands without --ticket. "
-                + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(ticket)} --close TEXT");
-        return session;
+        // All attempts share the key. During an upgrade, an older server can reject the retry of a request that a newer one has accepted.
+        var key = Guid.NewGuid().ToString("N");
+        try
+        {
+            if (PausedRunId is { } run) return await PostAsync(call, call.Client.Executions[run].Commands, request, key);
+            return await TryStartInOneRequestAsync(call, request, key) ?? await FindInvestigationAndStartAsync(call, request, key);
+        }
+        catch (CliFailureException error) when (error.Code == ApiError.TicketRequired)
+        {
+            throw new CliFailureException(error.Message, ExitCodes.Usage) { Code = error.Code };
+        }
+        catch (CliFailureException error) when (PausedRunId is null
+            && (ticket ?? environment) is null && error.Details.ReadCause().Kind == CauseKinds.WrongEnvironment)
+        {
+            if (await InvestigationResolver.ListJoinedAsync(call, null) is not [_]) throw;
+            throw new CliFailureException($"{error.Message} The command uses the investigation that you have joined.")
+            {
+                Code = error.Code,
+                Details = error.Details,
+            };
+        }
     }
+
+    private static Task<SessionView> SendAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key) =>
+        call.Api.SendAsync<SessionView>(
+            new(HttpMethod.Post, commands.Path) { Body = request.ToContent(), IdempotencyKey = key, Prefer = CommandStreamNames.Preference },
+            call.CancellationToken);
+
+    private static async Task<SessionView> PostAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key)
+    {
+        try
+        {
+            return await SendAsync(call, commands, request, key);
+        }
+        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("diff"))
+        {
+            // A server of an earlier release does not know the field.
+            request.Set("diff", null);
+            return await SendAsync(call, commands, request, key);
+        }
+    }
+
+    private static void ReportOpened(ApiCommandContext call, string opened) =>
+        call.Printer.PrintStatus($"opened an investigation for {opened}, which also records your commands without --ticket. "
+            + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(opened)} --close TEXT");
 
     // The ticket can have an investigation that was hidden, because it belongs to another team.
     private static async Task<bool> HasOpenedInvestigationAsync(ApiCommandContext call, SessionView session)
@@ -34,45 +75,50 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
         ? !hosts.Any(host => host.AsSpan().ContainsAny('=', '*'))
         : (request.Cluster ?? request.Database) is not null;
 
-    private Task<Investigation?> FindInvestigationAsync(ApiCommandContext call, CommandOfHandRequest request) =>
-        ticket is null && HasNamedTarget(request)
-            ? InvestigationResolver.FindOnlyJoinedAsync(call, environment)
-            : InvestigationResolver.FindOpenInvestigationAsync(call, ticket, environment);
-
-    private async Task<SessionView> PostAsync(ApiCommandContext call, Investigation? investigation, CommandOfHandRequest request)
+    private CommandRequest AddInvestigation(CommandOfHandRequest request)
     {
+        var standalone = new CommandRequest { TicketId = ticket, Environment = environment };
+        request.CopyTo(standalone);
+        return standalone;
+    }
+
+    /// <summary>Returns null if the server is of an earlier release, or cannot tell which investigation is meant.</summary>
+    private async Task<SessionView?> TryStartInOneRequestAsync(ApiCommandContext call, CommandOfHandRequest request, string key)
+    {
+        var standalone = AddInvestigation(request);
+        standalone.UseJoined = true;
         try
         {
-            if (PausedRunId is { } run) return await call.Client.Executions[run].Commands.PostAsync(request, call.CancellationToken);
-            if (investigation is not null)
-                return await call.Client.Investigations[investigation.InvestigationId.ToText()].Commands.PostAsync(request, call.CancellationToken);
-            var opening = new CommandRequest { TicketId = ticket, Environment = environment };
-            request.CopyTo(opening);
-            return await call.Client.Commands.PostAsync(opening, call.CancellationToken);
+            var session = await SendAsync(call, call.Client.Commands, standalone, key);
+            if (call.Api.StartedRuns.FindHeader(session.SessionId, CommandStreamNames.OpenedHeader) is not null) ReportOpened(call, session.TicketId);
+            if (call.Api.StartedRuns.FindHeader(session.SessionId, CommandStreamNames.JoinedTicketsHeader) is { } tickets)
+                InvestigationResolver.ReportNoTicket(call, tickets.Split(',').Select(Uri.UnescapeDataString));
+            return session;
         }
-        catch (CliFailureException error) when (request.Diff == true && error.Details.Errors.ContainsKey("diff"))
+        catch (CliFailureException error) when (error.Code == ApiError.NotFound
+            || (error.Code == ApiError.ValidationFailed && SelectionFields.Any(error.Details.Errors.ContainsKey)))
         {
-            // A server of an earlier release does not know the field.
-            request.Diff = null;
-            return await PostAsync(call, investigation, request);
+            return null;
         }
-        catch (CliFailureException error) when (PausedRunId is null && investigation is null && error.Code == ApiError.NotFound)
+    }
+
+    private async Task<SessionView> FindInvestigationAndStartAsync(ApiCommandContext call, CommandOfHandRequest request, string key)
+    {
+        var investigation = ticket is null && HasNamedTarget(request)
+            ? await InvestigationResolver.FindOnlyJoinedAsync(call, environment)
+            : await InvestigationResolver.FindOpenInvestigationAsync(call, ticket, environment);
+        if (investigation is not null)
+            return await PostAsync(call, call.Client.Investigations[investigation.InvestigationId.ToText()].Commands, request, key);
+        try
+        {
+            var session = await PostAsync(call, call.Client.Commands, AddInvestigation(request), key);
+            if (ticket is not null && await HasOpenedInvestigationAsync(call, session)) ReportOpened(call, ticket);
+            return session;
+        }
+        catch (CliFailureException error) when (error.Code == ApiError.NotFound)
         {
             // A server of an earlier release does not open investigations.
             throw InvestigationResolver.CreateNotFoundError(ticket, openOnly: true);
-        }
-        catch (CliFailureException error) when (error.Code == ApiError.TicketRequired)
-        {
-            throw new CliFailureException(error.Message, ExitCodes.Usage) { Code = error.Code };
-        }
-        catch (CliFailureException error) when (investigation is not null
-            && (ticket ?? environment) is null && error.Details.ReadCause().Kind == CauseKinds.WrongEnvironment)
-        {
-            throw new CliFailureException($"{error.Message} The command uses the investigation that you have joined.")
-            {
-                Code = error.Code,
-                Details = error.Details,
-            };
         }
     }
 }

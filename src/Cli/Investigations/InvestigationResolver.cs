@@ -12,6 +12,8 @@ internal static class InvestigationResolver
     /// <summary>The environment variable that sets the default ticket for a terminal.</summary>
     internal const string TicketVariableName = "CAVRA_TICKET";
 
+    private const int MaxListedTickets = 3;
+
     /// <summary>Returns the most recent investigation for a ticket.</summary>
     /// <exception cref="CliFailureException">The ticket has no matching investigation.</exception>
     internal static async Task<Investigation> GetLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly = false) =>
@@ -39,7 +41,7 @@ internal static class InvestigationResolver
             [var only] => only,
             [] => null,
             var several => throw new CliFailureException(
-                $"you are part of several investigations. Select one with --ticket {string.Join(" or ", several.Select(i => i.TicketId))}, or "
+                $"you are part of several investigations. Select one with --ticket {FormatTickets(several.ConvertAll(i => i.TicketId))}, or "
                     + $"set {TicketVariableName}.", ExitCodes.Usage),
         };
     }
@@ -68,13 +70,25 @@ internal static class InvestigationResolver
     internal static async Task<Investigation?> FindOnlyJoinedAsync(ApiCommandContext call, string? environment)
     {
         var joined = await ListJoinedAsync(call, environment);
-        if (joined.Count > 1)
-            call.Printer.PrintStatus($"using no ticket; to select one: --ticket {string.Join(" or ", joined.Select(i => i.TicketId))}");
+        if (joined.Count > 1) ReportNoTicket(call, joined.Select(i => i.TicketId));
         return joined is [var only] ? only : null;
     }
 
+    /// <summary>Says once that commands use none of the investigations that the user has joined.</summary>
+    internal static void ReportNoTicket(ApiCommandContext call, IEnumerable<string> tickets)
+    {
+        if (!call.Api.HasReportedNoTicket) call.Printer.PrintStatus($"using no ticket; to select one: --ticket {FormatTickets([.. tickets])}");
+        call.Api.HasReportedNoTicket = true;
+    }
+
+    private static string FormatTickets(List<string> tickets)
+    {
+        var newest = string.Join(" or ", tickets.Take(MaxListedTickets));
+        return tickets.Count <= MaxListedTickets ? newest : $"{newest} (`{CliExecutable.Name} investigation list` shows more)";
+    }
+
     /// <summary>Lists the open investigations with a ticket that the user has joined.</summary>
-    private static async Task<List<Investigation>> ListJoinedAsync(ApiCommandContext call, string? environment)
+    internal static async Task<List<Investigation>> ListJoinedAsync(ApiCommandContext call, string? environment)
     {
         var joined = await SelectJoinedAsync(call, await ListOpenAsync(call, includeImplicit: false), environment);
         return joined.FindAll(i => !GeneratedTicket.IsGenerated(i.TicketId));

@@ -13,6 +13,22 @@ public sealed class DoCommandStreamTests
     private const string CommandsPath = "/api/v1/executions/3/commands";
 
     [Fact]
+    public async Task Do_ServerCannotSelectInvestigation_AsksAgainWithTheSameKey()
+    {
+        await using var api = (await StartApiAsync("up\n"))
+            .AddResponse("POST /api/v1/commands", """{"code":"validation_failed","errors":{"use_joined":["is unknown"]}}""", 400)
+            .AddResponse("POST /api/v1/commands", ApiResponseSamples.BuildSession("queued", lastEvent: 1), 201)
+            .AddResponse("GET /api/v1/investigations", """{"items":[]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--", "uptime")).ShouldBe(0, cli.Error);
+
+        var posts = api.Requests.Where(request => request.Method == "POST").ToList();
+        posts.Select(request => request.Body.Contains("use_joined", StringComparison.Ordinal)).ShouldBe([true, false]);
+        posts[1].IdempotencyKey.ShouldNotBeNull().ShouldBe(posts[0].IdempotencyKey);
+    }
+
+    [Fact]
     public async Task Do_ServerDoesNotKnowDiffs_AsksAgainWithoutOne()
     {
         await using var api = (await StandInApi.StartAsync())

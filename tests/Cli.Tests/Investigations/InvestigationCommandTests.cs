@@ -44,7 +44,7 @@ public sealed class InvestigationCommandTests
         (await cli.RunAsync("do", "--", "ls")).ShouldBe(ExitCodes.Usage);
 
         cli.Error.ShouldContain("--ticket INC-1 or INC-0");
-        api.Requests.ShouldNotContain(r => r.Method == "POST");
+        api.Requests.Single(r => r.Method == "POST").Body.ShouldContain("use_joined");
     }
 
     [Theory]

@@ -76,7 +76,7 @@ public sealed class EnvironmentInferenceCommandTests
         (await cli.RunAsync("do", "--hosts", "web-1", "--", "touch", "a b")).ShouldNotBe(0);
 
         cli.Error.ShouldContain(fix);
-        api.Requests.Count.ShouldBe(2);
+        api.Requests.Count.ShouldBe(status == 404 ? 3 : 1);
     }
 
     [Fact]

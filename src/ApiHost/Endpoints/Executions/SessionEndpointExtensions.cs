@@ -17,6 +17,7 @@ internal static class SessionEndpointExtensions
         .AddSingleton<SessionQueryHandler>()
         .AddSingleton<SessionEventListHandler>()
         .AddSingleton<EventSocketHandler>()
+        .AddSingleton<NewSessionStreamer>()
         .AddSingleton<SessionFeedService>()
         .AddHostedService(s => s.GetRequiredService<SessionFeedService>());
 

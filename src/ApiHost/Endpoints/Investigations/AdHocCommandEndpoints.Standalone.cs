@@ -26,7 +26,8 @@ internal sealed partial class AdHocCommandEndpoints
         {
             Status = 201,
             ResponseType = typeof(SessionView),
-            Body = new("CommandRequest", static body => ReadStandaloneRequest(body)),
+            Body = new("CommandRequest", static body => ReadStartRequest(body)),
+            ResponseHeaders = InvestigationHeaders,
             BodyExample = ExampleBody,
             ErrorCodes = [.. StartErrorCodes, ApiError.EnvironmentProfileNotDerivable],
             SupportsIdempotencyKey = true,
@@ -58,9 +59,11 @@ internal sealed partial class AdHocCommandEndpoints
         var author = NamedResourceHelper.GetAuthor(context);
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
-        var request = ReadStandaloneRequest(body);
+        var (request, usesJoined) = ReadStartRequest(body);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, request.Body.IdempotencyKeyValue);
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body)) return;
+        if (usesJoined && request.Ticket is null) request = await SelectJoinedOrWriteProblemAsync(context, author.Actor, request);
+        if (request is null) return;
         var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(author.Actor.Tenant, request.Ticket, context.RequestAborted);
         var planRequest = open is null
             ? CreateStandalonePlanRequest(author.Actor, request)
@@ -69,9 +72,10 @@ internal sealed partial class AdHocCommandEndpoints
         var startRequest = new SessionStartRequest(planRequest)
         {
             Origin = CreateSessionHandler.CreateOrigin(author.Actor, request.Body.Reason),
-            OpenInvestigation = plan => OpenInvestigationAsync(author, request, open, plan.Environment, context.RequestAborted),
+            OpenInvestigation = plan => OpenInvestigationAsync(context, author, request, open, plan.Environment),
         };
-        await createEndpoints.StartSessionAsync(context, startRequest, key is null ? null : new(key, body.ComputeDigest(), "POST /api/v1/commands"));
+        var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), "POST /api/v1/commands");
+        if ((await createEndpoints.StartOrReplayAsync(context, startRequest, mark)).Body is { } view) await streamer.WriteAsync(context, view);
     }
 
     private async Task<ApiResult<PreviewSheet>> PreviewStandaloneAsync(HttpContext context)
@@ -123,12 +127,13 @@ internal sealed partial class AdHocCommandEndpoints
         return null;
     }
 
-    private Task<EditResult<Investigation>> OpenInvestigationAsync(
-        ChangeAuthor author, StandaloneRequest request, StoredInvestigation? open, TargetEnvironment environment,
-        CancellationToken cancellationToken)
+    private async Task<EditResult<Investigation>> OpenInvestigationAsync(
+        HttpContext context, ChangeAuthor author, StandaloneRequest request, StoredInvestigation? open, TargetEnvironment environment)
     {
-        if (request.Ticket is null) return service.OpenImplicitAsync(author, environment, cancellationToken);
+        if (request.Ticket is null) return await service.OpenImplicitAsync(author, environment, context.RequestAborted);
         var profile = open?.Investigation.EnvironmentProfile ?? EnvironmentProfileCatalog.GetAdHocProfile(environment);
-        return service.OpenOrJoinAsync(author, new(request.Ticket, profile, request.Body.Reason, null, null), cancellationToken);
+        var result = await service.OpenOrJoinAsync(author, new(request.Ticket, profile, request.Body.Reason, null, null), context.RequestAborted);
+        if (result.IsNew) context.Response.Headers[CommandStreamNames.OpenedHeader] = "true";
+        return result;
     }
 }

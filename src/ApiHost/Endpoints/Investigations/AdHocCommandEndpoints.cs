@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
@@ -23,7 +24,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 /// </summary>
 internal sealed partial class AdHocCommandEndpoints(
     CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
-    RequestSessionResolver sessions,
+    RequestSessionResolver sessions, NewSessionStreamer streamer,
     InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction,
     IClusterFormat format)
 {

@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
@@ -48,15 +49,26 @@ internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession
         }
     }
 
-    private async Task ReadEventsAsync()
+    // The response that started the run has its first events, and often all of them.
+    private async IAsyncEnumerable<SessionEvent> ReceiveEventsAsync()
     {
+        await foreach (var envelope in call.Api.StartedRuns.ReadEventsAsync(run.Id, call.CancellationToken))
+        {
+            if (envelope.EventId == run.LastEventId + 1) yield return envelope;
+        }
+
         var options = new SessionWatchOptions
         {
             LastEventId = run.LastEventId,
             OnConnectionLost = () => view.PrintStatus("connection lost; reconnecting (the run is not affected)"),
             ShouldStopAsync = async _ => await TryRefreshSessionAsync() && (run.HasEnded || (stopWhenPaused && run.State == "paused")),
         };
-        await foreach (var envelope in call.Client.Executions[run.Id].WatchAsync(options, call.CancellationToken))
+        await foreach (var envelope in call.Client.Executions[run.Id].WatchAsync(options, call.CancellationToken)) yield return envelope;
+    }
+
+    private async Task ReadEventsAsync()
+    {
+        await foreach (var envelope in ReceiveEventsAsync())
         {
             if (envelope.StepNumber is { } step) await _steps.LoadStepsAroundAsync(step);
             if (!run.TryApplyEvent(envelope)) continue;

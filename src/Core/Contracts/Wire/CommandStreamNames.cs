@@ -1,0 +1,20 @@
+namespace Cavra.Actors.Wire;
+
+/// <summary>The names with which one <c>POST /api/v1/commands</c> selects an investigation, starts a run and returns its events.</summary>
+public static class CommandStreamNames
+{
+    public const string UseJoinedField = "use_joined";
+
+    /// <summary>The value of the <c>Prefer</c> header that asks for the events.</summary>
+    public const string Preference = "events";
+
+    /// <summary>The type of a response whose first line is the run, and whose other lines are its events.</summary>
+    public const string MediaType = "application/x-ndjson";
+
+    public const string OpenedHeader = "Cavra-Investigation-Opened";
+
+    public const string JoinedTicketsHeader = "Cavra-Joined-Tickets";
+
+    /// <summary>Keeps the header within the buffers of common proxies.</summary>
+    public const int MaxJoinedTicketsLength = 2500;
+}
