@@ -115,6 +115,29 @@ public sealed class ApprovalFindingsQueryTests(StorageFixture fixture) : IClassF
         finding.Output.ShouldStartWith(start);
     }
 
+    [Theory]
+    [InlineData(0, "+size=50")]
+    [InlineData(1, null)]
+    public async Task ListInbox_DecidedApproval_KeepsItsPreviewUnlessThatRanAgain(int secondsAfterRequest, string? expected)
+    {
+        var tenant = new TenantId("reviewed-" + secondsAfterRequest);
+        var create = CreateFirstCommit(NextSessionId(), tenant: tenant);
+        var preview = create.Steps[0].Planned! with { Name = PlannedPreview.StepNamePrefix + "Apply" };
+        create = create with { Plan = create.Plan! with { Steps = create.Plan.Steps.SetItem(0, preview) } };
+        await fixture.Storage.Journal.AppendCommitAsync(create);
+        var row = CreateStepRow(1, StepState.Succeeded, 0) with { CompletedAt = Noon.AddSeconds(secondsAfterRequest) };
+        await fixture.Storage.Journal.AppendCommitAsync(
+            CreateNextCommit(create, CreateOutputEvent(0, 1, "stdout", "+size=50")) with { Steps = [row] });
+        var approval = CreatePendingApproval(create.Session, 1, tenant);
+        var step = ApprovalStep.FromPlannedStep(create.Steps[1].Planned!, [new("preview", "auto")], new(default, default, default, []));
+        var request = approval.Request with { StepNumbers = [2], Steps = [step], RequestedAt = Noon };
+        await fixture.Storage.Approvals.SaveApprovalAsync(approval with { Request = request, State = ApprovalState.Approved }, [], []);
+
+        var findings = (await ListInboxAsync(tenant, new("decided"))).ShouldHaveSingleItem().Findings;
+
+        (findings?.Steps.Single().Output).ShouldBe(expected);
+    }
+
     private async Task<ApprovalItem[]> ListInboxAsync(TenantId tenant, Queries.ApprovalFilter filter) =>
         [.. (await fixture.Storage.ApprovalReader.ListInboxAsync(tenant, filter, 10, null, default)).Items];
 

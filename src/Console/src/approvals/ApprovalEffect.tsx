@@ -27,6 +27,9 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
   const isPartial = truncated.length > 0 || item.findings?.has_more_previews
   const unpreviewed = item.steps.filter((step) => !isRead(step) && step.effect?.preview === 'none')
   const incomplete = item.steps.filter((step) => step.effect?.preview === 'incomplete')
+  const rowPreviews = previews.filter((step) => hasRows(item, step))
+  // Reading rows is audited, so a list of past requests shows only their counts.
+  const isDecided = item.state === 'approved' || item.state === 'rejected'
   return (
     <div className="stack tight" role="group" aria-label="Planned changes">
       <div className="row wrap">
@@ -35,7 +38,7 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
       </div>
       {isPartial && (
         <Note tone="wait" icon="waiting">
-          Your approval also covers changes that are not shown here. See the output of{' '}
+          {isDecided ? 'The request' : 'Your approval'} also covers changes that are not shown here. See the output of{' '}
           {item.findings?.has_more_previews ? 'the earlier steps' : `step ${truncated.join(', ')}`} for the rest.
         </Note>
       )}
@@ -44,13 +47,14 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
           <DiffLines lines={lines} />
         </Diff>
       ))}
-      {previews.filter((step) => hasRows(item, step)).map(({ step_number: step, ended_at: endedAt, output }) => (
+      {isDecided && rowPreviews.map((step) => <Command key={step.step_number} command={step.output} />)}
+      {!isDecided && rowPreviews.map(({ step_number: step, ended_at: endedAt, output }) => (
         <DeferredSqlResult key={step} run={item.session_id} step={step} version={endedAt} isProposed fallback={<Command command={output} />} />
       ))}
       {incomplete.length > 0 && <p className="small tone-wait">{formatSteps(incomplete)} could not be previewed completely.</p>}
       {unpreviewed.length > 0 && <p className="small tone-wait">{formatSteps(unpreviewed)} may make other changes, which were not previewed.</p>}
       <p className="small faint">
-        Previewed <Ago at={previews[0]!.ended_at} />. A step stops if its changes no longer match.
+        Previewed <Ago at={previews[0]!.ended_at} />.{!isDecided && ' A step stops if its changes no longer match.'}
       </p>
     </div>
   )

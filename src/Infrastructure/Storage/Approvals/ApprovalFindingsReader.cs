@@ -79,28 +79,34 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
         ORDER BY gate.at, step.step_number DESC
         """;
 
-    /// <summary>Returns the approvals, with the findings of the preceding steps attached to each open approval.</summary>
+    /// <summary>Returns the approvals, with the findings of the preceding steps. A decided approval keeps only its previews.</summary>
     internal async Task<ImmutableArray<ApprovalItem>> AttachFindingsAsync(
         TenantId tenant, ImmutableArray<ApprovalItem> items, CancellationToken cancellationToken)
     {
-        var open = items.Select((item, at) => (item, at)).Where(i => i.item.State.IsOpen()).ToList();
-        if (open.Count == 0) return items;
+        var shown = items.Index().Where(i => i.Item.State.IsOpen() || (i.Item.State != ApprovalState.Expired && HasPreview(i.Item))).ToList();
+        if (shown.Count == 0) return items;
         var command = DatabaseExecutor.CreateCommand(
-            SelectFindingsSql, tenant.Value, open.Select(i => i.item.SessionId.Value).ToArray(), open.Select(i => i.item.StepNumbers.Min()).ToArray(),
-            open.Select(i => HasPreview(i.item)).ToArray());
+            SelectFindingsSql, tenant.Value, shown.Select(i => i.Item.SessionId.Value).ToArray(),
+            shown.Select(i => i.Item.StepNumbers.Min()).ToArray(), shown.Select(i => HasPreview(i.Item)).ToArray());
         var findings = (await database.QueryAsTenantAsync(tenant, command, ReadFindingsAsync, cancellationToken))
             .ToLookup(f => f.At, f => f.Finding);
         var result = items.ToBuilder();
-        foreach (var (openIndex, (item, itemIndex)) in open.Index())
+        foreach (var (position, (itemIndex, item)) in shown.Index())
         {
-            if (!findings[openIndex].Any()) continue;
-            var previewCount = findings[openIndex].Count(f => f.IsPreview);
-            var extraPreview = previewCount > ApprovalFindings.MaxPreviews ? findings[openIndex].Last(f => f.IsPreview) : null;
-            result[itemIndex] =
-                item with { Findings = new([.. findings[openIndex].Where(f => f != extraPreview)]) { HasMorePreviews = extraPreview is not null } };
+            var steps = item.State.IsOpen() ? findings[position].ToList() : ListReviewedPreviews(item, findings[position]);
+            if (steps.Count == 0) continue;
+            var extraPreview = steps.Count(f => f.IsPreview) > ApprovalFindings.MaxPreviews ? steps.FindLast(f => f.IsPreview) : null;
+            result[itemIndex] = item with { Findings = new([.. steps.Where(f => f != extraPreview)]) { HasMorePreviews = extraPreview is not null } };
         }
 
         return result.MoveToImmutable();
+    }
+
+    /// <summary>A retry repeats a preview, whose output is then no longer what the approvers saw.</summary>
+    private static List<StepFinding> ListReviewedPreviews(ApprovalItem item, IEnumerable<StepFinding> findings)
+    {
+        var previews = findings.Where(finding => finding.IsPreview).ToList();
+        return previews.TrueForAll(preview => preview.EndedAt <= item.RequestedAt) ? previews : [];
     }
 
     private static bool HasPreview(ApprovalItem item) => item.Steps.Any(s => !s.Fields.IsDefault && s.Fields.Any(f => f.Name == "preview"));
