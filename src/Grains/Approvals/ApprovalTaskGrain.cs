@@ -53,7 +53,8 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
 
     public async Task<Approval> OpenApprovalAsync(ApprovalRequest request)
     {
-        var refusal = await ExecuteCommandAsync(now => new ApprovalCommand.Open(request, now), Actor.ForSystem(request.Tenant), null);
+        var predecessor = _approval is null && request.EscalatedFrom is { } id ? await store.LoadApprovalAsync(id) : null;
+        var refusal = await ExecuteCommandAsync(now => new ApprovalCommand.Open(request, now, predecessor), Actor.ForSystem(request.Tenant), null);
         return refusal is null ? _approval! : throw new StoreUnavailableException(refusal.Detail);
     }
 

@@ -54,6 +54,7 @@ internal sealed class ReferenceModelAdapter
         Steps = task.Request.StepNumbers,
         Digest = task.Request.Digest,
         Quorum = task.Request.Quorum,
+        RequestedAt = task.Request.RequestedAt,
         ExpiresAt = task.Request.ExpiresAt,
         State = ToWireName(task.State)!,
         Reason = task.Reason,
@@ -150,7 +151,7 @@ internal sealed class ReferenceModelAdapter
         _ => $"bad {result.ExitCode}",
     };
 
-    private static ModelVote ToModelVote(ApprovalVote vote) => new(vote.By, vote.Approved, vote.Held);
+    private static ModelVote ToModelVote(ApprovalVote vote) => new(vote.By, vote.Approved, vote.Held, vote.At);
 
     private static ModelEvent ToModelEvent(StoredEvent stored)
     {

@@ -17,6 +17,8 @@ internal sealed record ModelApprovalTask
 
     public required string Quorum { get; init; }
 
+    public DateTimeOffset RequestedAt { get; init; }
+
     public required DateTimeOffset ExpiresAt { get; init; }
 
     public required string State { get; init; }
@@ -40,7 +42,7 @@ internal static class ApprovalTaskModel
     {
         if (before is null)
         {
-            Require(after.IsOpen && after.Votes.IsEmpty, $"a task begins as {after.State} with {after.Votes.Length} votes");
+            Require(after.IsOpen, $"a task begins as {after.State}");
             return;
         }
 
@@ -81,6 +83,14 @@ internal static class ApprovalTaskModel
             default:
                 throw new Objection($"a task is never {after.State}");
         }
+    }
+
+    /// <summary>Throws unless a new task has exactly the last half hour's votes on the task that timed out before it.</summary>
+    public static void CheckKeptVotes(ModelApprovalTask? expired, ModelApprovalTask task)
+    {
+        var votes = expired is { Reason: "sla" } && expired.Digest == task.Digest ? expired.Votes : [];
+        var recent = votes.Where(vote => vote.At.AddMinutes(30) >= task.RequestedAt);
+        RequireSequenceEqual(task.Votes.Select(v => (v.By, v.At)), recent.Select(v => (v.By, v.At)), "the votes that a task begins with");
     }
 
     private static EqualityComparer<ModelVote> VoteComparer { get; } =

@@ -206,7 +206,7 @@ internal sealed record ModelGate(string Id, ImmutableArray<int> Steps, Immutable
 }
 
 /// <summary>A vote, with the roles that the voter held at the time.</summary>
-internal sealed record ModelVote(string By, bool Approved, ImmutableArray<string> Roles);
+internal sealed record ModelVote(string By, bool Approved, ImmutableArray<string> Roles, DateTimeOffset At = default);
 
 /// <summary>A rollback in progress.</summary>
 internal sealed record ModelRollback(ImmutableArray<int> Remaining, string Then, string? Cause)

@@ -105,6 +105,8 @@ internal sealed class ReferenceModelChecker(WorkerFleetModel fleet, Func<bool> i
             RequireEqual(task.Quorum, gate.Quorum, "its quorum");
             RequireSequenceEqual(task.Steps, gate.Steps, "its steps");
             RequireEqual(task.ExpiresAt, gate.ExpiresAt, "its end");
+            if (before is null)
+                ApprovalTaskModel.CheckKeptVotes(FindPredecessor(task), task);
             if (before is null || task.Votes.Length == before.Votes.Length)
                 return;
             var vote = task.Votes[^1];
@@ -139,6 +141,9 @@ internal sealed class ReferenceModelChecker(WorkerFleetModel fleet, Func<bool> i
 
     /// <summary>Formats votes as a string for comparison.</summary>
     public static string FormatVotes(IEnumerable<ModelVote> votes) => string.Join(',', votes.Select(v => $"{v.By}{(v.Approved ? "+" : "-")}"));
+
+    private ModelApprovalTask? FindPredecessor(ModelApprovalTask task) =>
+        GetStateHistory(task.Session)[^1].Gates.FirstOrDefault(gate => gate.Successor == task.Id) is { } expired ? _tasks[expired.Id][^1] : null;
 
     private TrackedRequest? FindIdenticalRequest(TrackedRequest request) =>
         _requests.Find(a => !a.HasReply && a.CausedCommit != request.CausedCommit && a.Command.Signature == request.Command.Signature);

@@ -1,5 +1,5 @@
 import { useMutation } from '@tanstack/react-query'
-import { useRef, useState, type ReactNode } from 'react'
+import { useRef, type ReactNode } from 'react'
 import { useCommands } from '../api/commands'
 import { useMe } from '../api/session'
 import type { ApprovalItem } from '../api/shapes'
@@ -16,6 +16,7 @@ import { SwitchIdentity } from './SwitchIdentity'
 import { count } from '../design/text'
 import { formatRunName } from '../executions/profiles'
 import { stepsOf } from './steps'
+import { useDraftComment } from './useDraftComment'
 
 const secondsPerHour = 3600
 
@@ -46,7 +47,7 @@ export function DecisionBar({ item, showsTicket, isSettling }: { item: ApprovalI
 
 function VoteForm({ item, hasShortcut, isSettling }: { item: ApprovalItem; hasShortcut: boolean; isSettling: boolean }) {
   const commands = useCommands()
-  const [comment, setComment] = useState('')
+  const [comment, setComment] = useDraftComment(item)
   const field = useRef<HTMLTextAreaElement>(null)
   const { asks: needsRole, isKnown, role, setRole } = useRole(item.ticket_id)
   // Among several requests, the key could not tell which one is meant.
@@ -61,6 +62,7 @@ function VoteForm({ item, hasShortcut, isSettling }: { item: ApprovalItem; hasSh
       if (needsRole && !role) throw new Error('Select a role for this review.')
       const request = { session: item.session_id, step: item.step_numbers[0]!, approval: item.approval_id, digest: item.digest }
       await commands.vote({ ...request, approved, notes, role, grantSeconds })
+      setComment('')
       toast(approved ? 'ok' : 'bad', approved ? 'completed' : 'failed', approved ? 'Approved.' : 'Rejected.')
     },
   })

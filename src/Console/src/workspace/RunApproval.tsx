@@ -18,7 +18,7 @@ export function RunApproval({ session, approval }: { session: Session; approval:
     setOpened(approval)
   }
   if (approval.approval_id === opened?.approval_id) {
-    return <OpenApproval key={approval.approval_id} session={session} approval={approval} isReplacement={isReplacement} />
+    return <OpenApproval key={findOriginalId(session, approval)} session={session} approval={approval} isReplacement={isReplacement} />
   }
   const previous = session.approvals.find((other) => other.approval_id === opened?.approval_id)
   const hasVoted = previous?.votes.some((vote) => vote.by === me.subject)
@@ -34,16 +34,25 @@ export function RunApproval({ session, approval }: { session: Session; approval:
   )
 }
 
+/** A renewed request keeps the form of the expired one, so that the user can go on typing. */
+function findOriginalId(session: Session, approval: Approval): string {
+  const expired = session.approvals.find((other) => other.approval_id === approval.escalated_from && other.digest === approval.digest)
+  return expired ? findOriginalId(session, expired) : approval.approval_id
+}
+
 /** The buttons appear only together with the commands. */
 function OpenApproval({ session, approval, isReplacement }: { session: Session; approval: Approval; isReplacement: boolean }) {
   const { isSettling } = useSettling(isReplacement)
-  const { data: request, error } = useAskedSteps(session.session_id, approval.approval_id)
+  const { data: loaded, error } = useAskedSteps(session.session_id, approval.approval_id)
+  const [request, setRequest] = useState(loaded)
+  if (loaded && loaded !== request) setRequest(loaded)
   const listed = useApprovals().data?.items.find((item) => item.approval_id === approval.approval_id)
   // The request is fetched once, but votes and eligibility change.
   const item = useMemo(() => {
     if (!request) return undefined
     const { eligible, ineligible_reason, may_decide, requester_problem } = listed ?? request
-    return { ...request, eligible, ineligible_reason, may_decide, requester_problem, votes: approval.votes, expires_at: approval.expires_at }
+    const { approval_id, votes, expires_at } = approval
+    return { ...request, eligible, ineligible_reason, may_decide, requester_problem, approval_id, votes, expires_at }
   }, [request, listed, approval])
   const isDestructive = session.steps.some((step) => step.destructive && approval.step_numbers.includes(step.step_number))
   return (

@@ -5,7 +5,8 @@ namespace Cavra.Actors.Domain.Approvals;
 /// <summary>A command for the approval state machine. Each command carries the current time.</summary>
 internal abstract record ApprovalCommand(DateTimeOffset Now)
 {
-    public sealed record Open(ApprovalRequest Request, DateTimeOffset Now) : ApprovalCommand(Now);
+    /// <param name="Predecessor">The expired approval that the request replaces.</param>
+    public sealed record Open(ApprovalRequest Request, DateTimeOffset Now, Approval? Predecessor = null) : ApprovalCommand(Now);
 
     public sealed record Vote(ApprovalBallot Ballot, DateTimeOffset Now) : ApprovalCommand(Now);
 
@@ -28,6 +29,9 @@ internal abstract record ApprovalEvent
     public sealed record Reminded(DateTimeOffset At) : ApprovalEvent;
 
     public sealed record Voted(ApprovalVote Vote) : ApprovalEvent;
+
+    /// <summary>A vote on the expired predecessor counts for this approval too.</summary>
+    public sealed record VoteKept(ApprovalVote Vote) : ApprovalEvent;
 
     public sealed record Decided(bool Approved, DateTimeOffset At) : ApprovalEvent;
 

@@ -25,9 +25,12 @@ internal static class ApprovalMachine
     /// <summary>The role whose vote can replace a quorum during break-glass.</summary>
     private const string AdminRole = "admin";
 
+    /// <summary>How old a vote can be when its request is renewed, and still count.</summary>
+    private static readonly TimeSpan MaxKeptVoteAge = TimeSpan.FromMinutes(30);
+
     public static ApprovalDecision HandleCommand(Approval? approval, ApprovalCommand command) => (approval, command) switch
     {
-        (null, ApprovalCommand.Open open) => new([new ApprovalEvent.Opened(open.Request), new ApprovalEvent.Notified()]),
+        (null, ApprovalCommand.Open open) => new([new ApprovalEvent.Opened(open.Request), new ApprovalEvent.Notified(), .. KeepRecentVotes(open)]),
         (not null, ApprovalCommand.Open) => new([]),
         (null, ApprovalCommand.Vote) => new([], Refusal.Create(ApiError.NotFound, "Approval not found.")),
         (not null, ApprovalCommand.Vote vote) => HandleVote(approval, vote),
@@ -52,6 +55,7 @@ internal static class ApprovalMachine
             ApprovalEvent.Notified => approval! with { State = ApprovalState.Notified },
             ApprovalEvent.Reminded reminded => approval! with { RemindedAt = reminded.At },
             ApprovalEvent.Voted voted => approval! with { Votes = approval.Votes.Add(voted.Vote) },
+            ApprovalEvent.VoteKept kept => approval! with { Votes = approval.Votes.Add(kept.Vote) },
             ApprovalEvent.Decided decided => approval! with
             {
                 State = decided.Approved ? ApprovalState.Approved : ApprovalState.Rejected,
@@ -73,6 +77,15 @@ internal static class ApprovalMachine
         return int.TryParse(text.AsSpan(text.LastIndexOf('-') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var ordinal)
             ? ApprovalId.ForSession(approval.Request.Session, ordinal + 1)
             : null;
+    }
+
+    /// <summary>These votes did not meet the same quorum before, so the renewed request always needs a new one.</summary>
+    private static IEnumerable<ApprovalEvent> KeepRecentVotes(ApprovalCommand.Open open)
+    {
+        var request = open.Request;
+        if (open.Predecessor is not { State: ApprovalState.Expired, Reason: SlaReason } expired) return [];
+        if (expired.Request.Digest != request.Digest || expired.Request.Quorum != request.Quorum) return [];
+        return expired.Votes.Where(vote => request.RequestedAt - vote.At <= MaxKeptVoteAge).Select(vote => new ApprovalEvent.VoteKept(vote));
     }
 
     private static ApprovalEvent.Expired CreateSlaBreachEvent(DateTimeOffset now) => new(SlaReason, "the approval timed out", now);

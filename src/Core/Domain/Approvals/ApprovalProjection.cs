@@ -33,6 +33,7 @@ internal static class ApprovalProjection
                     "approval.vote",
                     (voted.Vote.Approved ? "for" : "against") + (voted.Vote.BreakGlass is { } breakGlassId ? $", break-glass {breakGlassId}" : "")
                 ),
+                ApprovalEvent.VoteKept kept => ("approval.keep_vote", $"{kept.Vote.By}, from {approval.Request.EscalatedFrom}"),
                 ApprovalEvent.Decided decided => ("approval.decide", decided.Approved ? "approved" : "rejected"),
                 ApprovalEvent.Expired expired => ("approval.expire", $"{expired.Reason}: {expired.Detail}"),
                 _ => throw new InvalidOperationException($"Cannot create an audit record for the unsupported event type {e.GetType().Name}."),
