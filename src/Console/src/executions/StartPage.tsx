@@ -16,6 +16,7 @@ import { Inputs } from './Inputs'
 import { isGeneratedTicket, listChoices, modeToRepeat, toChoice, toRequestFields } from './profiles'
 import { RunbookChoice } from './RunbookChoice'
 import { Sheet } from './Sheet'
+import { lacksTargets, useInferredEnvironment } from './useInferredEnvironment'
 import { givenOf, valuesOf, withHosts } from './values'
 import './sessions.css'
 
@@ -57,11 +58,14 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
   }, [])
   const runbook = useRunbook(chosen).data
   const profiles = listChoices(runbook?.runbook.environments)
-  // A ticket alone finds its runbook, which says where it runs.
-  const selected = asked ?? (chosen ? profiles[0]! : '')
-  const profile = toChoice(selected, runbook?.runbook.environments)
   const inputs = runbook?.runbook.inputs ?? []
   const given = withHosts(inputs, typed, search.hosts, taken)
+  // The runbook whose targets turned out not to be in its first environment.
+  const [misplaced, setMisplaced] = useState<string>()
+  const inferred = useInferredEnvironment(asked === undefined && misplaced === chosen ? chosen : undefined, valuesOf(inputs, given))
+  // A ticket alone finds its runbook, which says where it runs.
+  const selected = asked ?? (chosen ? (profiles.find((name) => name === inferred.environment) ?? profiles[0]!) : '')
+  const profile = toChoice(selected, runbook?.runbook.environments)
   const files = Object.fromEntries(Object.entries(before).map(([name, value]) => [name, fileOf(value)?.name]))
   const changeProfile = (name: string) => {
     setProfile(name)
@@ -81,7 +85,8 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
     expected_outcome: said('expected_outcome'),
     security_effect: said('security_effect'),
   }
-  const { preview, problem, checking } = usePreview(body, ready(chosen, ticket, inputs, given) && emergency?.trim() !== '')
+  const { preview, problem, checking } = usePreview(body, !inferred.isLoading && ready(chosen, ticket, inputs, given) && emergency?.trim() !== '')
+  if (preview && lacksTargets(preview) && misplaced !== preview.runbook_id) setMisplaced(preview.runbook_id)
   const start = useStart(body, preview)
   return (
     <div className="page">
@@ -147,7 +152,7 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
         </form>
         <section aria-label="Plan" aria-busy={checking} className="stack">
           {problem && !isOpen(problem) && <Refusal problem={problem} />}
-          {preview && !problem ? <Sheet preview={preview} summarized /> : (!problem || isOpen(problem)) && <Before runbook={chosen} checking={checking} says={problem?.message} />}
+          {preview && !problem ? <Sheet preview={preview} summarized /> : (!problem || isOpen(problem)) && <Before runbook={chosen} checking={checking || inferred.isLoading} says={problem?.message} />}
         </section>
       </div>
     </div>
