@@ -96,7 +96,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             planned = planned with { Omitted = planned.Omitted ?? "this run is read-only", Template = null };
         else if (omitted is null && step.Ask is null)
             _changedHosts.UnionWith((hosts.IsDefault ? [] : hosts.Select(h => h.Name)).Concat(step.Wave?.TargetHosts ?? []));
-        planned = ConfineAndLock(planned, step);
+        planned = ReadOnEveryHost(ConfineAndLock(planned, step));
         planned = _changePlanner.AddHostChange(planned, step);
         return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
     }
@@ -267,6 +267,12 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             LockedTargets = isPrivilegedRead && planned.ActionBudget is null ? planned.Targets : default,
         };
     }
+
+    /// <summary>An ad hoc read that fails on one host, as when <c>grep</c> finds nothing, still runs on the others.</summary>
+    private PlannedStep ReadOnEveryHost(PlannedStep planned) =>
+        request.Runbook.RunbookId == AdHocCommand.RunbookId && planned is { IsProvenReadOnly: true, IsDryRun: false, Rollout: { } rollout }
+            ? planned with { Rollout = rollout with { StopAfter = planned.Hosts.Length } }
+            : planned;
 
     private bool IsPrivilegedRead(PlannedStep planned)
     {
