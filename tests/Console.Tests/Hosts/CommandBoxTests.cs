@@ -29,6 +29,53 @@ public sealed class CommandBoxTests(ConsoleFixture fixture)
     }
 
     [SshHostsFact]
+    public async Task Home_TypingAhead_RunsReadsAndQueuesChangesForOneApproval()
+    {
+        await using var person = await fixture.SignInAsync("operator");
+        await using var approver = await fixture.SignInAsync("approver");
+        await person.Page.GotoAsync("/");
+        var box = person.Page.GetByRole(AriaRole.Region, new() { Name = "Run a command" });
+        var command = box.GetByLabel("Command or query");
+        person.IsExpectedError = error => error.Contains("409 (Conflict)", StringComparison.Ordinal);
+        // Without a finished check, Enter behaves the same on a machine of any speed.
+        await person.Page.RouteAsync("**/commands/preview", _ => Task.CompletedTask);
+        await box.GetByLabel("Target").FillAsync("host-1 host-2");
+
+        await command.PressSequentiallyAsync("cat /etc/motd\nmkdir /home/deploy/queued\ntouch /home/deploy/queued/a\n");
+
+        foreach (var host in new[] { "host-1", "host-2" })
+            await box.GetByRole(AriaRole.Group, new() { Name = host }).GetByText($"Welcome to {host}.", new() { Exact = true }).WaitForAsync();
+        await box.GetByText("2 commands queued").WaitForAsync();
+        (await PageQualityChecker.FindAccessibilityViolationsAsync(person.Page, "'.command-box'", "command queue")).ShouldBeEmpty();
+        await person.Page.UnrouteAllAsync();
+        await person.Page.ReloadAsync();
+        await command.PressAsync("ArrowUp");
+        await Assertions.Expect(command).ToHaveValueAsync("touch /home/deploy/queued/a");
+        await command.PressAsync("ArrowDown");
+        await Assertions.Expect(command).ToHaveValueAsync("");
+        await ClickAsync(person, "Submit queue");
+        await box.GetByRole(AriaRole.Link, new() { Name = "Review run" }).ClickAsync();
+        await ApproveAsync(person, approver);
+        (await fixture.Hosts!.RunCommandAsync("host-2", "ls /home/deploy/queued")).Output.ShouldBe("a\n");
+    }
+
+    [SshHostsFact]
+    public async Task Home_ReadFailsOnTheFirstHost_StillRunsOnTheSecond()
+    {
+        await using var person = await fixture.SignInAsync("operator");
+        await person.Page.GotoAsync("/");
+        var box = person.Page.GetByRole(AriaRole.Region, new() { Name = "Run a command" });
+        await box.GetByLabel("Target").FillAsync("host-1 host-2");
+
+        await box.GetByLabel("Command or query").PressSequentiallyAsync("grep host-2 /etc/motd\n");
+
+        await box.GetByRole(AriaRole.Group, new() { Name = "host-1" }).GetByText("Exit code 1").WaitForAsync();
+        await box.GetByRole(AriaRole.Group, new() { Name = "host-2" }).GetByText("Welcome to host-2.").WaitForAsync();
+        await box.GetByRole(AriaRole.Link, new() { Name = "Open run" }).ClickAsync();
+        await person.WaitForStateAsync("Failed");
+    }
+
+    [SshHostsFact]
     public async Task Undo_ChangeFromHome_RestoresTheFileOnlyAfterApproval()
     {
         await fixture.Hosts!.RunCommandAsync("host-1", $"echo size=10 >{Settings}");

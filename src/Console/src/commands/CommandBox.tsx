@@ -1,20 +1,20 @@
 import { useState, type KeyboardEvent, type ReactNode } from 'react'
 import { summarizeReversibility } from '../approvals/reversibility'
+import { Command } from '../design/Command'
 import { defer } from '../design/deferred'
 import { Field } from '../design/Form'
 import { Environment, Mark, Wrong } from '../design/Mark'
 import { isUnlisted, outlookOf, runLabel } from '../investigations/outlook'
-import { parseTarget } from './target'
 import { TargetPicker } from './TargetPicker'
 import { useCommand, type CommandState } from './useCommand'
+import { usePrompt, type Form, type Result } from './usePrompt'
 import './commands.css'
 
 const BlockOutput = defer(async () => (await import('../investigations/BlockOutput')).BlockOutput)
+const CommandQueue = defer(async () => (await import('./CommandQueue')).CommandQueue)
 const ProposeEntry = defer(async () => (await import('../investigations/ProposeEntry')).ProposeEntry)
 
-const emptyForm = { command: '', reason: '', ticket_id: '', environment: '', rollback: '', no_rollback: '' }
 const environmentChoices = ['', 'dev', 'staging', 'prod'].map((name) => [name, name || 'From the target'] as const)
-type Form = typeof emptyForm
 
 interface CommandBoxProps {
   investigation?: number
@@ -24,22 +24,34 @@ interface CommandBoxProps {
 
 /** Runs a command or query on a target, and first shows whether it needs approval and can be undone. */
 export function CommandBox({ investigation, initialTarget = '', initialCommand = '' }: CommandBoxProps): ReactNode {
-  const [target, setTarget] = useState(initialTarget)
-  const [form, setForm] = useState({ ...emptyForm, command: initialCommand })
-  const request = { ...parseTarget(target), ...Object.fromEntries(Object.entries(form).filter(([, text]) => text.trim())) }
+  const prompt = usePrompt({ target: initialTarget, command: initialCommand }, investigation)
+  const { form, edit, request } = prompt
   const state = useCommand(request, investigation)
-  const { plan, isCurrent, start } = state
+  const { plan, isCurrent } = state
   const outlook = plan && isCurrent ? outlookOf(plan) : undefined
-  const isReady = !!outlook?.startable && !start.isPending
+  const hasCommand = form.command.trim() !== ''
+  const hasQueue = prompt.queue.length > 0
+  const isReady = !!outlook?.startable
+  // A change must not overtake those that were entered before it.
+  const joinsQueue = hasQueue && isReady && !outlook.looks
+  // The verdict already shows the problem of the command in the box.
+  const results = prompt.results.filter((result) => 'run' in result || result.error !== state.problem?.words)
   const submit = (event: { preventDefault: () => void }) => {
     event.preventDefault()
-    if (isReady) start.mutate(undefined, { onSuccess: () => setForm({ ...emptyForm, ticket_id: form.ticket_id, environment: form.environment }) })
+    if (!hasCommand) return
+    if (!outlook || prompt.isSending) prompt.readOrQueue()
+    else if (joinsQueue) prompt.enqueue()
+    else if (isReady) prompt.run()
   }
-  const submitOnEnter = (event: KeyboardEvent) => event.key === 'Enter' && !event.shiftKey && !event.nativeEvent.isComposing && submit(event)
+  const handleKey = (event: KeyboardEvent<HTMLTextAreaElement>) => {
+    if (event.shiftKey || event.nativeEvent.isComposing) return
+    if (event.key === 'Enter') submit(event)
+    else prompt.recallOnArrow(event)
+  }
   return (
     <form className="command-box stack tight" onSubmit={submit}>
       <div className="command-fields">
-        <TargetPicker value={target} onChange={setTarget} />
+        <TargetPicker value={form.target} onChange={(target) => edit({ target })} />
         <textarea
           className="input mono"
           aria-label="Command or query"
@@ -48,19 +60,33 @@ export function CommandBox({ investigation, initialTarget = '', initialCommand =
           autoCapitalize="off"
           spellCheck={false}
           value={form.command}
-          onChange={(event) => setForm({ ...form, command: event.target.value })}
-          onKeyDown={submitOnEnter}
+          onChange={(event) => edit({ command: event.target.value })}
+          onKeyDown={handleKey}
         />
-        <button type="submit" className="button primary" disabled={!isReady}>{runLabel(outlook)}</button>
+        <button type="submit" className="button primary" disabled={!isReady}>{joinsQueue ? 'Add to queue' : runLabel(outlook)}</button>
       </div>
-      <div className="row wrap small" role="status">{form.command.trim() && <Verdict state={state} hasTarget={target.trim() !== ''} />}</div>
-      {form.command.trim() && <Options form={form} state={state} isStandalone={investigation === undefined} onChange={setForm} />}
-      <Wrong>{start.error?.message}</Wrong>
+      <div className="row wrap small" role="status">
+        {prompt.isSending && <span className="muted">Sending…</span>}
+        {hasCommand && <Verdict state={state} hasTarget={form.target.trim() !== ''} />}
+        {isReady && !joinsQueue && <button type="button" className="button small" onClick={prompt.enqueue}>Add to queue</button>}
+      </div>
+      {(hasCommand || hasQueue) && <Options form={form} state={state} isStandalone={investigation === undefined} hasQueue={hasQueue} onChange={edit} />}
       {investigation !== undefined && plan && isCurrent && isUnlisted(plan) && (
         <ProposeEntry id={investigation} body={request} profile={plan.environment_profile} />
       )}
-      {investigation === undefined && start.data && <BlockOutput id={start.data.session_id} canCancel showsCommand />}
+      {hasQueue && <CommandQueue prompt={prompt} investigation={investigation} />}
+      {results.map((result) => <CommandResult key={result.id} result={result} showsRun={investigation === undefined} />)}
     </form>
+  )
+}
+
+function CommandResult({ result, showsRun }: { result: Result; showsRun: boolean }) {
+  if ('run' in result) return showsRun && <BlockOutput id={result.run} canCancel showsCommand />
+  return (
+    <div className="row wrap small">
+      <Command command={result.command} inline />
+      <Wrong>{result.error}</Wrong>
+    </div>
   )
 }
 
@@ -86,23 +112,24 @@ interface OptionsProps {
   form: Form
   state: CommandState
   isStandalone: boolean
-  onChange: (form: Form) => void
+  hasQueue: boolean
+  onChange: (fields: Partial<Form>) => void
 }
 
 /** The fields that a read does not need. Once shown, they stay until the command is cleared. */
-function Options({ form, state: { plan, problem, isCurrent }, isStandalone, onChange }: OptionsProps) {
+function Options({ form, state: { plan, problem, isCurrent }, isStandalone, hasQueue, onChange }: OptionsProps) {
   const [wasFocused, setFocused] = useState(false)
   const outlook = plan && outlookOf(plan)
-  const hasValues = Object.entries(form).some(([name, text]) => name !== 'command' && text !== '')
+  const hasValues = Object.entries(form).some(([name, text]) => name !== 'command' && name !== 'target' && text !== '')
   const isNeeded = outlook ? !outlook.looks || outlook.tone !== 'calm' : isCurrent && !!problem
-  if (!isNeeded && !hasValues && !wasFocused) return null
-  const bind = (name: keyof Form) => ({ value: form[name], onChange: (value: string) => onChange({ ...form, [name]: value }) })
+  if (!isNeeded && !hasQueue && !hasValues && !wasFocused) return null
+  const bind = (name: keyof Form) => ({ value: form[name], onChange: (value: string) => onChange({ [name]: value }) })
   return (
     <div className="command-options" onFocus={() => setFocused(true)}>
       <Field label="Reason" {...bind('reason')} />
       {isStandalone && <Field label="Ticket" {...bind('ticket_id')} />}
       {isStandalone && <Field label="Environment" choices={environmentChoices} {...bind('environment')} />}
-      {(!outlook?.looks || form.rollback) && <Field label="Rollback command, or auto" mono {...bind('rollback')} />}
+      {form.command && (!outlook?.looks || form.rollback) && <Field label="Rollback command, or auto" mono {...bind('rollback')} />}
       {(outlook?.lacksRollback || form.no_rollback) && <Field label="Or why there is no rollback" {...bind('no_rollback')} />}
     </div>
   )

@@ -1,6 +1,6 @@
-import { keepPreviousData, useMutation, useQuery, useQueryClient, type UseMutationResult } from '@tanstack/react-query'
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { byExample, post, Problem, type BodyOf } from '../api/request'
-import type { Preview, Session } from '../api/shapes'
+import type { Preview } from '../api/shapes'
 import { usePause } from '../design/usePause'
 
 export type CommandRequest = BodyOf<'post', '/api/v1/commands'>
@@ -11,12 +11,10 @@ export interface CommandState {
   /** Whether the plan or the problem is for the request as it is now. */
   isCurrent: boolean
   problem: Problem | undefined
-  start: UseMutationResult<Session, Error, void>
 }
 
-/** Checks a command while the user types, and starts it. Without an investigation, the server picks one. */
+/** Checks a command while the user types. Without an investigation, the server picks one. */
 export function useCommand(request: CommandRequest, investigation: number | undefined): CommandState {
-  const queries = useQueryClient()
   const params = { path: { id: String(investigation) } }
   const typed = JSON.stringify({ ...request, diff: true })
   const checked = usePause(typed)
@@ -34,15 +32,9 @@ export function useCommand(request: CommandRequest, investigation: number | unde
     retry: false,
     gcTime: 0,
   })
-  const start = useMutation({
-    mutationFn: () =>
-      investigation === undefined ? post('/api/v1/commands', { body }) : post('/api/v1/investigations/{id}/commands', { params, body }),
-    onSuccess: () => void queries.invalidateQueries({ queryKey: ['sessions'] }),
-  })
   return {
     plan: request.command && !preview.error ? preview.data : undefined,
     isCurrent: typed === checked && !preview.isPlaceholderData && !preview.isPending,
     problem: preview.error instanceof Problem ? preview.error : undefined,
-    start,
   }
 }

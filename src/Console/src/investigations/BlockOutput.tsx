@@ -1,12 +1,13 @@
 import { Link } from '@tanstack/react-router'
 import { live } from '../api/queries'
 import { post } from '../api/request'
-import { Command, Visible } from '../design/Command'
+import { Command } from '../design/Command'
 import { Mark } from '../design/Mark'
 import { lookOf, sessionLooks } from '../design/states'
 import { confirm } from '../shell/confirm'
 import { TakeOverButton } from '../workspace/TakeOver'
 import { UserText } from '../workspace/UserText'
+import { RunOutput } from './RunOutput'
 import { useRun } from './useNotebook'
 import { StepRows } from '../databases/StepRows'
 
@@ -15,8 +16,6 @@ export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCa
   const run = useRun(id)
   if (!run) return null
   const step = run.steps.findLast((candidate) => candidate.started_at) ?? run.steps[0]
-  const output = run.outputs[String(step?.step_number)]
-  const text = [output?.stdout_tail, output?.stderr_tail].map((tail) => tail?.trimEnd()).filter(Boolean).join('\n')
   const detail = step?.exit_code ? `Exit code ${step.exit_code}` : run.state !== 'completed' && (step?.detail ?? run.detail)
   const cancel = () =>
     confirm({
@@ -43,13 +42,8 @@ export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCa
           {run.state === 'waiting_for_approval' ? `Review run ${id}` : `Open run ${id}`}
         </Link>
       </div>
-      {text && (
-        <pre className="done-output small" tabIndex={0} aria-label="Output">
-          <Visible>{text}</Visible>
-        </pre>
-      )}
+      <RunOutput run={run} />
       <StepRows run={run} />
-      {output && output.bytes > 8192 && <span className="small muted">Earlier output may be truncated. Open the run to see the full output.</span>}
     </div>
   )
 }

@@ -5,6 +5,7 @@ import { Mark } from '../design/Mark'
 import { sessionLooks } from '../design/states'
 import { timeOfDay } from '../design/Time'
 import { UserText } from '../workspace/UserText'
+import { RunOutput } from './RunOutput'
 import { useCommandsBelow, useTold } from './useInvestigation'
 import { useRun } from './useNotebook'
 import { StepRows } from '../databases/StepRows'
@@ -65,9 +66,11 @@ function shownOf({ steps, outputs }: Session): string[] {
 function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
   const id = listed.session_id
   const run = useRun(id)
-  // Reading rows is audited, so earlier results load only on request.
+  // Reading rows is audited, and each host takes a request, so earlier results load only on request.
   const [showsRows, setShowsRows] = useState(isLatest)
-  const lines = run ? shownOf(run) : []
+  const hasSeveralHosts = run?.steps.some((s) => (s.hosts?.length ?? 0) > 1)
+  const showsHosts = hasSeveralHosts && showsRows
+  const lines = run && !showsHosts ? shownOf(run) : []
   const look = sessionLooks[(run ?? listed).state]
   return (
     <div className="stack tight">
@@ -90,11 +93,12 @@ function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
           <Visible>{lines.join('\n')}</Visible>
         </pre>
       )}
+      {run && showsHosts && <RunOutput run={run} />}
       {run && showsRows && <StepRows run={run} />}
-      {!showsRows && run?.steps.some((s) => s.connector === 'database') && (
+      {!showsRows && (hasSeveralHosts || run?.steps.some((s) => s.connector === 'database')) && (
         <div>
           <button type="button" className="button small" onClick={() => setShowsRows(true)}>
-            Show result
+            {hasSeveralHosts ? 'Show by host' : 'Show result'}
           </button>
         </div>
       )}

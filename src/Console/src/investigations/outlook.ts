@@ -16,9 +16,9 @@ export interface Outlook {
 
 /** What the preview of a command says to somebody who is still typing it. */
 export function outlookOf(preview: Preview): Outlook {
-  // Any earlier step is the command's preview.
-  const step = preview.steps.at(-1)
-  const looks = step?.effect?.action === 'read' || !!step?.gate?.rules.some((r) => r.id === 'auto.reads')
+  const { steps } = preview
+  const step = steps.find(({ verdict }) => verdict === 'deny') ?? steps.findLast(({ gate }) => gate && !gate.automatic)
+  const looks = steps.length > 0 && steps.every(({ effect, gate }) => effect?.action === 'read' || gate?.rules.some((r) => r.id === 'auto.reads'))
   const problem = preview.problems[0]
   const lacksRollback = problem?.code === 'rollback_required'
   const common = { looks, lacksRollback, startable: preview.problems.length === 0 && step?.verdict !== 'deny' }
@@ -27,7 +27,7 @@ export function outlookOf(preview: Preview): Outlook {
   if (step?.verdict === 'deny') return { ...common, words: step.reason, tone: 'bad' }
   const does = looks ? 'Read-only' : 'May make changes'
   const waits = preview.awaits_worker ? ' No eligible worker is connected, so the command will wait in the queue.' : ''
-  if (!step?.gate || step.gate.automatic) return { ...common, words: `${does}. No approval required.${waits}`, tone: 'calm' }
+  if (!step?.gate) return { ...common, words: `${does}. No approval required.${waits}`, tone: 'calm' }
   return { ...common, words: `${does}. Requires approval: ${quorumText(step.gate.quorum)}.${waits}`, tone: 'wait' }
 }
 

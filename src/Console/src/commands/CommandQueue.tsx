@@ -1,0 +1,42 @@
+import type { ReactNode } from 'react'
+import { isRead, summarizeReversibility } from '../approvals/reversibility'
+import { Command } from '../design/Command'
+import { Environment, Mark } from '../design/Mark'
+import { count } from '../design/text'
+import { outlookOf } from '../investigations/outlook'
+import { UserText } from '../workspace/UserText'
+import { useCommand } from './useCommand'
+import type { Prompt } from './usePrompt'
+
+/** The commands that have not run yet. They are submitted as one run, with one approval. */
+export function CommandQueue({ prompt, investigation }: { prompt: Prompt; investigation: number | undefined }): ReactNode {
+  const { queue, isSending } = prompt
+  const { plan, isCurrent, problem } = useCommand(prompt.queueRequest, investigation)
+  const outlook = plan && isCurrent ? outlookOf(plan) : undefined
+  const verdict = outlook?.lacksRollback ? 'A change has no rollback. Remove it, and add it again with one.' : outlook?.words
+  // A database's preview has an unknown effect, but is always rolled back.
+  const changes = plan?.steps.filter((step) => !isRead(step) && !(step.connector === 'database' && step.effect?.action === 'unknown')) ?? []
+  return (
+    <div className="command-queue stack tight" role="group" aria-label="Queue">
+      <strong role="status">{count(queue.length, 'command')} queued, not run yet</strong>
+      <ol>
+        {queue.map((line, index) => (
+          <li key={line.id}>
+            <span className="mono small muted">{index + 1}. <UserText>{line.target.trim() || 'worker'}</UserText></span>
+            <Command command={line.command} />
+            <button type="button" className="button small" aria-label={`Remove command ${index + 1}`} disabled={isSending} onClick={() => prompt.dequeue([line])}>
+              Remove
+            </button>
+          </li>
+        ))}
+      </ol>
+      <div className="row wrap small">
+        <button type="button" className="button primary" disabled={!outlook?.startable || isSending} onClick={prompt.submitQueue}>Submit queue</button>
+        {!isCurrent && <span className="muted">Checking…</span>}
+        {isCurrent && problem && <span className="tone-bad">{problem.words}</span>}
+        {plan && outlook && <><Environment name={plan.environment} /><span className={`tone-${outlook.tone}`}>{verdict}</span></>}
+        {outlook?.startable && changes.length > 0 && <Mark look={summarizeReversibility(changes)} />}
+      </div>
+    </div>
+  )
+}

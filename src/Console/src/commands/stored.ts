@@ -1,0 +1,43 @@
+import { parseTarget } from './target'
+import type { CommandRequest } from './useCommand'
+
+const maxHistory = 50
+
+/** One command as it was entered. */
+export interface CommandLine {
+  id: string
+  target: string
+  command: string
+  rollback: string
+  no_rollback: string
+}
+
+function parseList(text: string | null): unknown[] {
+  try {
+    const value: unknown = JSON.parse(text ?? '')
+    return Array.isArray(value) ? value : []
+  } catch {
+    return []
+  }
+}
+
+const isLine = (item: unknown): item is CommandLine =>
+  ['id', 'target', 'command', 'rollback', 'no_rollback'].every((name) => typeof (item as Record<string, unknown> | null)?.[name] === 'string')
+
+export const parseQueue = (text: string | null): CommandLine[] => parseList(text).filter(isLine)
+
+export const parseHistory = (text: string | null): string[] => parseList(text).filter((item) => typeof item === 'string')
+
+/** Returns the history, newest first. */
+export const addToHistory = (history: string[], command: string): string[] => [...new Set([command, ...history])].slice(0, maxHistory)
+
+const omitBlank = (fields: Record<string, string>) => Object.fromEntries(Object.entries(fields).filter(([, text]) => text.trim()))
+
+/** Builds the request for one run of all the lines, each on its own target. */
+export function toRequest(lines: readonly Omit<CommandLine, 'id'>[], runFields: Record<string, string>): CommandRequest {
+  const [first, ...then] = lines.map(({ target, command, rollback, no_rollback }) => ({
+    ...parseTarget(target),
+    ...omitBlank({ command, rollback, no_rollback }),
+  }))
+  return { ...first, ...omitBlank(runFields), ...(then.length > 0 && { then }) }
+}

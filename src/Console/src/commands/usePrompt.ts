@@ -1,0 +1,94 @@
+import { useState, type KeyboardEvent } from 'react'
+import { useKept } from '../api/kept'
+import { newKey, Problem } from '../api/request'
+import { parseQueue, toRequest, type CommandLine } from './stored'
+import type { CommandRequest } from './useCommand'
+import { useHistory } from './useHistory'
+import { useSender } from './useSender'
+
+const maxResults = 3
+const emptyLine = { command: '', rollback: '', no_rollback: '' }
+const emptyForm = { ...emptyLine, target: '', reason: '', ticket_id: '', environment: '' }
+
+export type Form = typeof emptyForm
+
+/** A run that started, or the reason that none did. */
+export type Result = { id: string; run: number } | { id: string; command: string; error: string }
+
+export interface Prompt {
+  form: Form
+  edit: (fields: Partial<Form>) => void
+  recallOnArrow: (event: KeyboardEvent<HTMLTextAreaElement>) => void
+  request: CommandRequest
+  /** Starts the typed command, whatever it does. */
+  run: () => void
+  /** Starts the typed command if the server proves it to be a read, and otherwise queues it. */
+  readOrQueue: () => void
+  enqueue: () => void
+  queue: CommandLine[]
+  queueRequest: CommandRequest
+  dequeue: (lines: CommandLine[]) => void
+  submitQueue: () => void
+  isSending: boolean
+  results: Result[]
+}
+
+/** The state of a command box. Entering a command clears the box at once, so that the user can type the next one. */
+export function usePrompt(initial: Partial<Form>, investigation: number | undefined): Prompt {
+  const [form, setForm] = useState({ ...emptyForm, ...initial })
+  const [results, setResults] = useState<Result[]>([])
+  const [queue, changeQueue] = useKept(`command-queue.${investigation ?? 'own'}`, parseQueue)
+  const edit = (fields: Partial<Form>) => setForm((current) => ({ ...current, ...fields }))
+  const { remember, recallOnArrow } = useHistory(form.command, (command) => edit({ command }))
+  const { send, isPending } = useSender(investigation)
+  const { reason, ticket_id, environment, ...line } = form
+  const request = toRequest([line], { reason, ticket_id, environment })
+  const queueRequest = toRequest(queue, { reason, ticket_id, environment })
+
+  const show = (result: Result) => setResults((earlier) => [result, ...earlier].slice(0, maxResults))
+  const showError = (command: string, error: unknown) => show({ id: newKey(), command, error: error instanceof Problem ? error.words : String(error) })
+  const dequeue = (lines: CommandLine[]) => changeQueue((queued) => queued.filter(({ id }) => lines.every((removed) => removed.id !== id)))
+  const addToQueue = () => {
+    remember(line.command)
+    changeQueue((queued) => [...queued, { ...line, id: newKey() }])
+  }
+  const sendLine = async (body: CommandRequest) => {
+    edit(emptyLine)
+    try {
+      show({ id: newKey(), run: (await send(body)).session_id })
+      remember(line.command)
+      if (reason && queue.length === 0) edit({ reason: '' })
+    } catch (error) {
+      if (error instanceof Problem && error.code === 'not_read_only') return addToQueue()
+      showError(line.command, error)
+      setForm((current) => (current.command === '' && current.target === line.target ? { ...current, ...line } : current))
+    }
+  }
+  const sendQueue = async () => {
+    try {
+      show({ id: newKey(), run: (await send(queueRequest)).session_id })
+      dequeue(queue)
+      edit({ reason: '' })
+    } catch (error) {
+      showError(queue.map(({ command }) => command).join('; '), error)
+    }
+  }
+  return {
+    form,
+    edit,
+    recallOnArrow,
+    request,
+    run: () => void sendLine(request),
+    readOrQueue: () => void sendLine({ ...request, read_only: true }),
+    enqueue: () => {
+      addToQueue()
+      edit(emptyLine)
+    },
+    queue,
+    queueRequest,
+    dequeue,
+    submitQueue: () => void sendQueue(),
+    isSending: isPending,
+    results,
+  }
+}
