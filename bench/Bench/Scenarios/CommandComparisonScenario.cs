@@ -87,7 +87,7 @@ internal sealed class CommandComparisonScenario(string otherPackage) : IScenario
         {
             var word = $"read-{++_commandCount}";
             var command = RepeatedCommandScenario.CreateCliStartInfo(
-                cli, installation, "operator", "do", "--hosts", RepeatedCommandScenario.HostName, "--", "echo", word);
+                cli, installation, "operator", "do", "--hosts", RepeatedCommandScenario.HostName, "--", "basename", word);
             var (output, _, exit) = await RepeatedCommandScenario.RunProgramAsync(command, cancellationToken);
             return output == word + "\n" ? exit.TotalMilliseconds : throw new InvalidOperationException($"{cli} printed '{output}' instead of '{word}'");
         }
