@@ -13,6 +13,10 @@ internal sealed class SecretAutomaton : IDisposable
     internal const int FragmentLength = 48;
 
     private const int MaxTableCells = 1 << 19;
+    private const int MinTableRows = 1024;
+
+    // Ordinary text rarely matches more than the first bytes of a fragment, and every step that has a key builds a new table.
+    private const int TableDepth = 4;
     private const int SlowPathMarker = int.MinValue;
     private readonly SecretTrie _nodes;
     private readonly byte[] _classes = PinnedArrayAllocator.Allocate<byte>(256);
@@ -28,7 +32,10 @@ internal sealed class SecretAutomaton : IDisposable
         _nodes = nodes;
         _width = AssignByteClasses();
         var order = nodes.GetBreadthFirstOrder();
-        var rows = Math.Max(1, Math.Min(order.Length, MaxTableCells / _width));
+        var shallowCount = 0;
+        while (shallowCount < order.Length && (shallowCount < MinTableRows || nodes[order[shallowCount]].Depth <= TableDepth))
+            shallowCount++;
+        var rows = Math.Min(shallowCount, MaxTableCells / _width);
         (_table, _row, _nodeByRow) = (PinnedArrayAllocator.Allocate<int>(rows * _width), PinnedArrayAllocator.Allocate<int>(order.Length),
             PinnedArrayAllocator.Allocate<int>(rows));
         (_fail, _output) = (PinnedArrayAllocator.Allocate<int>(order.Length), PinnedArrayAllocator.Allocate<int>(order.Length));

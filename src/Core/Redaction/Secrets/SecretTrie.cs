@@ -5,6 +5,8 @@ namespace Cavra.Actors.Redaction.Secrets;
 /// <summary>A trie of all encoded forms of the registered secrets, stored in pinned memory. Node 0 is the root.</summary>
 internal sealed class SecretTrie : IDisposable
 {
+    // Most failure links pass through the root, which has the longest list of children.
+    private readonly int[] _rootChildren = PinnedArrayAllocator.Allocate<int>(256);
     private SecretTrieNode[] _nodes = PinnedArrayAllocator.Allocate<SecretTrieNode>(1024);
 
     internal int Count { get; private set; } = 1;
@@ -23,6 +25,8 @@ internal sealed class SecretTrie : IDisposable
     /// <summary>Returns the child of a node for the given byte, or 0 if there is none.</summary>
     internal int FindChild(int node, byte b)
     {
+        if (node == 0)
+            return _rootChildren[b];
         var child = _nodes[node].FirstChild;
         while (child != 0 && _nodes[child].Byte != b)
             child = _nodes[child].NextSibling;
@@ -39,7 +43,11 @@ internal sealed class SecretTrie : IDisposable
         return order;
     }
 
-    public void Dispose() => Array.Clear(_nodes);
+    public void Dispose()
+    {
+        Array.Clear(_nodes);
+        Array.Clear(_rootChildren);
+    }
 
     private int AppendChild(int parent, byte b)
     {
@@ -47,6 +55,8 @@ internal sealed class SecretTrie : IDisposable
             _nodes = PinnedArrayAllocator.Resize(_nodes, Count * 2);
         _nodes[Count] = new SecretTrieNode { Parent = parent, Byte = b, Depth = _nodes[parent].Depth + 1, NextSibling = _nodes[parent].FirstChild };
         _nodes[parent].FirstChild = Count;
+        if (parent == 0)
+            _rootChildren[b] = Count;
         return Count++;
     }
 }
