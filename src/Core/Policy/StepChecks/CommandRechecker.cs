@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
@@ -10,6 +11,9 @@ namespace Cavra.Actors.Policy.StepChecks;
 /// </summary>
 public static class CommandRechecker
 {
+    // Runs of a cached plan share its step objects. A step whose values were substituted is a new object.
+    private static readonly ConditionalWeakTable<PlannedStep, Evaluation> LatestEvaluations = [];
+
     /// <summary>Creates the denial for a step whose decision became stricter once values from earlier steps were substituted.</summary>
     public static PolicyDecision CreateValueDenial(PolicyDecision current) => current with
     {
@@ -23,12 +27,12 @@ public static class CommandRechecker
         var (profile, policy) = (request.Plan.EnvironmentProfile, request.Policy);
         var isFilled = request.Progress.IsFilled(step.Number);
         var isCausedByValues = isFilled && !request.HasPolicyChanged;
-        var variants = PerHostOutputResolver.GetDistinctCommandVariants(step).ToList();
-        var current = EvaluateStrictest(variants.Select(s => PolicyQuestion.ForStep(s, profile)), policy)!;
+        var current = EvaluateStep(step, profile, policy);
         if (DecisionStrictnessComparer.IsStricterThanApproved(current, step, request.Plan.ValidationMode))
             return new(CreateDenial(request, current, isCausedByValues), isCausedByValues);
         if (!isFilled && !request.HasPolicyChanged)
             return null;
+        var variants = PerHostOutputResolver.GetDistinctCommandVariants(step).ToList();
         if (variants.Select(s => DeferredReadChecker.FindViolation(s, profile, policy)).FirstOrDefault(hit => hit is not null) is { } violation)
             return new(ToDenial(violation, policy), isCausedByValues);
         if (ShellStateVerifier.FindDenial(step, profile, policy) is { } stateDenial)
@@ -77,6 +81,16 @@ public static class CommandRechecker
                 : null;
     }
 
+    private static PolicyDecision EvaluateStep(PlannedStep step, EnvironmentProfile profile, PolicyData policy)
+    {
+        if (LatestEvaluations.TryGetValue(step, out var latest) && latest.Profile == profile && ReferenceEquals(latest.Policy, policy))
+            return latest.Decision;
+        var questions = PerHostOutputResolver.GetDistinctCommandVariants(step).Select(s => PolicyQuestion.ForStep(s, profile));
+        var decision = EvaluateStrictest(questions, policy)!;
+        LatestEvaluations.AddOrUpdate(step, new(profile, policy, decision));
+        return decision;
+    }
+
     private static PolicyDecision? EvaluateStrictest(IEnumerable<PolicyQuestion> questions, PolicyData policy) =>
         questions.Select(question => PolicyEvaluator.Evaluate(question, policy)).MaxBy(DecisionStrictnessComparer.GetStrictnessLevel);
 
@@ -91,4 +105,6 @@ public static class CommandRechecker
                 ? $"The policy changed after this run was planned: {current.Reason} Start a new run to evaluate it under the new policy."
                 : $"This version of Cavra evaluates the command more strictly than the one that planned the run: {current.Reason} Start a new run.",
         };
+
+    private sealed record Evaluation(EnvironmentProfile Profile, PolicyData Policy, PolicyDecision Decision);
 }
