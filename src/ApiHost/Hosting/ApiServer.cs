@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Installation.Runtime;
 using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Notifications;
@@ -117,6 +118,8 @@ internal sealed partial class ApiServer : IAsyncDisposable
         LogListening(logger, apiUrl, workerUrl, settings.Data.Root);
         // Resume unfinished sessions only now, when workers can reach this server.
         host.Services.GetRequiredService<ServerListeningSignal>().MarkListening();
+        _ = StartupWarmUp.RunIfEnabledAsync(
+            token => ActivatorUtilities.CreateInstance<CommandWarmUp>(host.Services).RunAsync(token), e => LogWarmUpFailed(logger, e.Message));
         return devFile;
     }
 
@@ -130,4 +133,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
 
     [LoggerMessage(5000, LogLevel.Information, "The API is listening on {Api}; worker port: {Agent}; data directory: {DataDirectory}")]
     private static partial void LogListening(ILogger logger, string api, string agent, string dataDirectory);
+
+    [LoggerMessage(5096, LogLevel.Information, "The warm-up did not finish, so the first command may be slow: {Problem}")]
+    private static partial void LogWarmUpFailed(ILogger logger, string problem);
 }

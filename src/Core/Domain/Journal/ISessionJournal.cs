@@ -76,6 +76,9 @@ public sealed record SessionCommit
 
     /// <summary>The leases of local credentials to add to the ledger.</summary>
     public ImmutableArray<LeaseRow> Leases { get; init; } = [];
+
+    /// <summary>Whether the commit only warms up the journal. Its session does not exist, so its conflict is expected.</summary>
+    public bool IsRehearsal { get; init; }
 }
 
 /// <summary>A new lease of a local credential.</summary>

@@ -57,6 +57,7 @@ internal sealed class GroupCommitWriter : IAsyncDisposable
     private void OnAppendCompleted(PendingCommit pending)
     {
         ReleaseQueueCapacity(pending);
+        if (pending.Commit.IsRehearsal) return;
         if (pending.FinalOutcome == AppendOutcome.Committed) NotifySessionChanged(pending.Commit);
         if (pending.FinalOutcome is { } outcome) _metrics?.RecordAppend(outcome, _clock.GetElapsedTime(pending.ExpiresAt - _timeoutTicks));
     }
