@@ -16,6 +16,7 @@ using Cavra.Actors.Cli.Dev.StaticConsole;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Dev.Verify;
 using Cavra.Actors.Cli.Doctor;
+using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Evidence;
 using Cavra.Actors.Cli.Help;
 using Cavra.Actors.Cli.Hooks;
@@ -56,6 +57,7 @@ internal static class CliApplication
         ("investigate", InvestigateCommand.Create),
         ("investigation", InvestigationCommands.Create),
         ("do", DoCommand.Create),
+        ("edit", EditCommand.Create),
         ("sql", SqlCommand.Create),
         ("approve", ApprovalCommands.CreateApproveCommand),
         ("reject", ApprovalCommands.CreateRejectCommand),

@@ -177,6 +177,14 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return [.. list.EnumerateArray().Select((value, index) => ReadNestedObject($"{name}[{index}]", value, read)).OfType<T>()];
     }
 
+    /// <summary>Reads an object as a nested body.</summary>
+    public T? ReadObject<T>(string name, string description, Func<JsonBody, T> read)
+        where T : class
+    {
+        var shape = IsRecording ? InferShape(inner => read(inner)) : new ObjectShape("");
+        return ReadElement(name, shape with { Description = description }) is { } value ? ReadNestedObject(name, value, read) : null;
+    }
+
     /// <summary>Returns true if all fields are known and valid. Otherwise, writes a 400 response and returns false.</summary>
     public async ValueTask<bool> ValidateOrWriteProblemAsync(HttpContext context)
     {

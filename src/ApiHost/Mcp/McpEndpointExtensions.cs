@@ -40,6 +40,7 @@ internal static class McpEndpointExtensions
             .WithTools<RunPageTools>()
             .WithTools<ReadCommandTools>()
             .WithTools<HostTools>()
+            .WithTools<FileTools>()
             .WithTools<InvestigationTools>()
             .WithTools<DatabaseTools>()
             .WithRequestFilters(filters =>

@@ -43,6 +43,7 @@ internal static class ToolSchemaValidator
         ["read_sql"] = SessionSchema,
         ["read_command"] = SessionSchema,
         ["find_runbooks"] = ListSchema,
+        ["edit_file"] = SessionSchema,
         ["read_runbook"] = """{"type":"object","properties":{"version":{"type":"integer"},"runbook":{"type":"object"}},"required":["runbook"]}""",
         ["propose_runbook"] = """{"type":"object","properties":{"proposed":{"type":"string"}},"required":["proposed"]}""",
     }.ToFrozenDictionary(a => a.Key, a => JsonElement.Parse(a.Value));

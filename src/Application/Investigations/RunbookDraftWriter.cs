@@ -6,6 +6,7 @@ using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -40,8 +41,8 @@ public sealed class RunbookDraftWriter(
         foreach (var session in listed.OrderBy(s => s.SessionId.Value))
         {
             if (await sessions.GetViewAtEventAsync(tenant, session.SessionId, session.LastEventSeq, cancellationToken) is { } fullView)
-                timeline.AddRange(
-                    ListCommands(await sessions.AttachOutputTailsAsync(fullView, cancellationToken)).Select(c => (session.CreatedAt, (object)c)));
+                timeline.AddRange(ListCommands(await sessions.AttachOutputTailsAsync(fullView, cancellationToken))
+                    .SelectMany(ToEntries).Select(entry => (session.CreatedAt, entry)));
         }
 
         var commentPage = await comments.ListCommentsAsync(tenant, investigation.InvestigationId, RunComment.MaxPerSession, null, cancellationToken);
@@ -72,6 +73,15 @@ public sealed class RunbookDraftWriter(
         return inputs.Json.Select(i => (i.Key, Value: ReadString(i.Value))).Where(i => i.Value is not null)
             .ToDictionary(i => i.Key, i => i.Value!, StringComparer.Ordinal);
     }
+
+    /// <summary>An edit fits only one version of its file, so a runbook cannot repeat it.</summary>
+    private static IEnumerable<object> ToEntries(DraftCommand command) => FileEditCommand.Parse(command.Text) switch
+    {
+        null => [command],
+        { Action: FileEditAction.Edit } edit when command.Succeeded =>
+            [new DraftComment("Cavra", $"{edit.Subject} was edited by hand here. Add a step that makes this change.")],
+        _ => [],
+    };
 
     private static IEnumerable<DraftCommand> ListCommands(SessionView session)
     {

@@ -90,6 +90,7 @@ internal static class CommandExamples
         "db check shop",
         "sql shop \"SELECT count(*) FROM orders\"",
         "sql shop --file report.sql --csv",
+        "edit web-1:/etc/nginx/nginx.conf",
         "credential put cred-ssh --env prod < id_ed25519",
         "credential list",
         "worker list",

@@ -5,6 +5,7 @@ using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 using ApprovalAuthorityFormatter = Cavra.Actors.Approvals.ApprovalAuthorityFormatter;
 
@@ -107,6 +108,12 @@ internal static class RunShowCommand
             printer.PrintWrapped($"step {step.StepNumber} {StateNameFormatter.FormatStepState(step.State)}"
                 + (step.Detail is { Length: > 0 } detail ? ": " + detail : ""));
             if (verbose) StepDetailsPrinter.PrintStepFields(printer, step.Fields);
+        }
+
+        foreach (var step in session.Steps.Where(s => FileEditCommand.Parse(s.Command.Text) is { Action: not FileEditAction.Open }))
+        {
+            printer.PrintLine($"--- step {step.StepNumber} diff");
+            printer.PrintIndented(step.Command.Text);
         }
 
         foreach (var step in session.Steps.Where(s => s.Rollback.State == "failed"))

@@ -1,5 +1,6 @@
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Terminal;
@@ -53,6 +54,7 @@ internal static class ApiTextFormatter
 
     private static string Summarize(string text)
     {
+        text = FileEditCommand.Parse(text)?.Label ?? text;
         if (text.StartsWith(ScriptInputFormatter.AdHocHeader, StringComparison.Ordinal))
             text = text[ScriptInputFormatter.AdHocHeader.Length..];
         var line = string.Join("; ", text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));

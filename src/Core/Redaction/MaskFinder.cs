@@ -7,7 +7,7 @@ namespace Cavra.Actors.Redaction;
 public static partial class MaskFinder
 {
     // Long enough for every rule that recognizes a secret by its context.
-    private const string SampleSecret = "qZwkRvTbNpLmHsGdJfYcXaQeUiOzWkVr";
+    internal const string SampleSecret = "qZwkRvTbNpLmHsGdJfYcXaQeUiOzWkVr";
 
     private static readonly Lazy<RedactionRules> SettingRules = new(() => new([.. SettingRedactionRules.CreateRules()]));
 

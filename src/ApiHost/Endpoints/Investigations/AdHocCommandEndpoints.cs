@@ -141,6 +141,7 @@ internal sealed partial class AdHocCommandEndpoints(
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services, Kubernetes objects or rows", AdHocCommand.MaxTextLength),
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };
+        command = FileEditReader.ReadInto(command, body);
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
         return command;
     }
@@ -196,6 +197,7 @@ internal sealed partial class AdHocCommandEndpoints(
         var refusal = format.Level < FormatLevel.Eighth && command.GetAllCommands().Any(c => c.Database is not null)
             ? DatabaseEditor.UpgradeRefusal
             : CommandSecretValidator.CheckForSecrets(command, redaction);
+        refusal ??= FileEditReader.Check(command, redaction, format.Level);
         // In a notebook's block, a mask is a placeholder that gets its value later.
         if (request.BlockId is null)
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction);

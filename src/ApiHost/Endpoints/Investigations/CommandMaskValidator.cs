@@ -2,6 +2,7 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
@@ -25,7 +26,7 @@ internal static class CommandMaskValidator
 
     private static Refusal? CheckField(string field, string? text, RedactionRules rules)
     {
-        if (text is null || text.Contains(AllowMarker, StringComparison.Ordinal))
+        if (text is null || text.Contains(AllowMarker, StringComparison.Ordinal) || FileEditCommand.Parse(text) is not null)
             return null;
         if (MaskFinder.FindMaskedLine(text, rules) is not { } line || !WrittenValueAnalyzer.MayWrite(text))
             return null;

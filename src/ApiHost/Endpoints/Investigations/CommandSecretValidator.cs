@@ -1,5 +1,6 @@
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
@@ -27,7 +28,8 @@ internal static class CommandSecretValidator
 
     private static Refusal? CheckFieldForSecret(string field, string? text, RedactionRules rules)
     {
-        if (text is null || CommandSecretFinding.FindFirstSecret(text, rules) is not { } secret)
+        // FileEditReader checks the lines of an edit.
+        if (text is null || FileEditCommand.Parse(text) is not null || CommandSecretFinding.FindFirstSecret(text, rules) is not { } secret)
             return null;
         var problem = $"contains a secret at line {secret.Line}, column {secret.Column} (redaction rule '{secret.Rule}')";
         return Refusal.Create(ApiError.SecretInCommand, $"{field} {problem}. {RemediationHint}") with

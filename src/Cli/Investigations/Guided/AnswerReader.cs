@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Cavra.Actors.Cli.Editing;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
 
@@ -68,14 +68,10 @@ internal sealed class AnswerReader
         {
             var file = Path.Combine(folder.FullName, "block.sh");
             await File.WriteAllTextAsync(file, command + "\n", _context.CancellationToken);
-            // As in Git, the variable can contain arguments, such as `code --wait`.
-            using var process = Process.Start(OperatingSystem.IsWindows()
-                ? new ProcessStartInfo("cmd.exe", $"/s /c \"{editor} \"{file}\"\"")
-                : new ProcessStartInfo("/bin/sh", ["-c", editor + " \"$1\"", "sh", file]))!;
-            await process.WaitForExitAsync(_context.CancellationToken);
-            return process.ExitCode == 0
+            var exitCode = await LocalEditor.RunAsync(editor, file, _context.CancellationToken);
+            return exitCode == 0
                 ? (await File.ReadAllTextAsync(file, _context.CancellationToken)).ReplaceLineEndings("\n").Trim('\n')
-                : throw new CliFailureException($"the editor '{editor}' exited with code {process.ExitCode}, so the command was not changed");
+                : throw new CliFailureException($"the editor '{editor}' exited with code {exitCode}, so the command was not changed");
         }
         finally
         {

@@ -5,6 +5,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -39,6 +40,9 @@ public sealed record PolicyQuestion
 
     /// <summary>The command that rolls the step back. Null if there is none, or if the rollback is automatic or manual.</summary>
     internal StepCommand? RollbackCommand { get; init; }
+
+    /// <summary>A script with the same effect as the command. Rules also match it, but the allow list ignores it.</summary>
+    internal StepCommand? EquivalentScript { get; init; }
 
     /// <summary>The requested egress destinations, as <c>host:port</c>.</summary>
     public ImmutableArray<string> Network { get; init; } = [];
@@ -87,6 +91,7 @@ public sealed record PolicyQuestion
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become),
         BecomePrograms = GetBecomePrograms(step),
         Credentials = DeclaredCredentials.ForStep(step, StepConnectorRegistry.GetForStep(step).RequiresHosts),
+        EquivalentScript = FileEditEffects.GetEquivalentScript(step.Command),
         BlastRadius = step.BlastRadius,
         Destructive = step.Destructive,
         LacksMandatoryRollback = step.Irreversible && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
@@ -109,6 +114,7 @@ public sealed record PolicyQuestion
         Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, TerminalStepBinder.GetCommandWithState(step, isRollback: true)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Rollback?.Become),
+        EquivalentScript = FileEditEffects.GetEquivalentScript(step.Rollback!.Command),
         Credentials = DeclaredCredentials.ForStep(step, StepConnectorRegistry.GetForStep(step).RequiresHosts),
         BecomePrograms = GetBecomePrograms(step),
         Network = GetNetworkDestinations(step),
@@ -176,9 +182,10 @@ public static class PolicyEvaluator
         if (data.DenyAllReason is { } problem)
             return BuildDecision(question.Profile, data, [(RuleEffect.Deny, new RuleHit(UnreadableRule, problem))]);
         var facts = question.AnalyzeCommand(data);
+        var ruleFacts = AddEquivalentCommands(question, facts);
         foreach (var rule in data.Rules)
         {
-            if (!RowPreviewRule.IsWaived(rule, question) && CommandRuleMatcher.FindMatch(rule, question, facts) is { } match)
+            if (!RowPreviewRule.IsWaived(rule, question) && CommandRuleMatcher.FindMatch(rule, question, ruleFacts) is { } match)
                 hits.Add((rule.Effect, new RuleHit(rule.Id, FormatRuleReason(rule, match, data))));
         }
 
@@ -204,6 +211,14 @@ public static class PolicyEvaluator
         if (RowPreviewRule.FindUnknownFunction(question) is { } unknownFunction)
             hits.Add((RuleEffect.Approval, unknownFunction));
         return BuildDecision(question.Profile, data, hits);
+    }
+
+    private static CommandAnalysisResult AddEquivalentCommands(PolicyQuestion question, CommandAnalysisResult facts)
+    {
+        if (question.EquivalentScript is not { } script)
+            return facts;
+        var equivalents = (question with { Command = script }).AnalyzeCommand().Commands.Where(command => command.Origin == CommandOrigin.Script);
+        return new([.. facts.Commands, .. equivalents], facts.Opaque, facts.Functions);
     }
 
     private static (RuleEffect, RuleHit) DecideOnIrreversibleStep(PolicySettings settings, bool hasUnknownProgram) =>

@@ -37,6 +37,7 @@ public static class HostChangeItems
         IEnumerable<string> paths = operation.Kind switch
         {
             Copy or Install => [operation.Source],
+            Write when operation.Edit?.Source is { } source => [source],
             _ => operation.Content?.Files ?? [],
         };
         return paths.Where(path => !HostPaths.IsStepFile(path)).Select(path => new HostChangeItem("read", path))

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Network;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -44,6 +45,8 @@ public sealed class HostCommandAnalyzer
 
     internal static HostCommandEffects Analyze(StepCommand command, string directory, string? account, ImmutableArray<DeclaredTool> tools)
     {
+        if (FileEditCommand.Parse(command) is { } edit)
+            return FileEditEffects.Analyze(edit, account);
         var effects = Analyze(command, new Context(directory == "/work" ? null : directory, account, tools, 0));
         if (effects.Problem is not null || ActionRequestFinder.FindAction(command, tools) is not { } action)
             return effects;

@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.FileEdits;
+
 namespace Cavra.Actors.Runbooks.HostChanges;
 
 public enum HostOperationKind
@@ -43,6 +45,9 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
 
     /// <summary>What a write or an edit puts in the file, or null if only the host can tell.</summary>
     public ContentSource? Content { get; init; }
+
+    /// <summary>The edit whose patch a write applies, in place of <see cref="Content"/>.</summary>
+    public FileEditCommand? Edit { get; init; }
 
     /// <summary>Whether this stops a service, and the command does nothing but that beforehand.</summary>
     public bool IsLeadingStop { get; init; }

@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Runbooks.Pages;
@@ -26,7 +27,7 @@ public static class AdHocRunbookBuilder
         refusal = null;
         // Reject angle-bracket placeholders, which a shell would parse as two redirections.
         var placeholder = command.Database is not null ? null : command.Block is null
-            ? MarkdownPlaceholderParser.FindSingleWord(string.Join('\n', command.GetAllCommands().Select(c => c.Text)))
+            ? MarkdownPlaceholderParser.FindSingleWord(string.Join('\n', command.GetAllCommands().Select(c => ToValidatedText(c.Text))))
             : NotebookPlaceholders.FindUnfilled(command.Text) ?? NotebookPlaceholders.FindUnfilled(command.Rollback ?? "");
         if (placeholder is not null)
             return FailValidation("command",
@@ -69,10 +70,15 @@ public static class AdHocRunbookBuilder
         return hidden.ToString();
     }
 
+    /// <summary>An edit's label stands in for it, because the lines of a file are neither shell code nor templates.</summary>
+    private static string ToValidatedText(string text) => FileEditCommand.Parse(text)?.Label ?? text;
+
+    private static bool IsReplacedForValidation(string text) => InputTemplateParser.HasTemplate(text) || FileEditCommand.Parse(text) is not null;
+
     private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command, int formatLevel)
     {
-        if (InputTemplateParser.HasTemplate(command.Text)) step = step with { Command = ToStepCommand(command.Text, command, formatLevel) };
-        return command.Rollback is { } rollback && InputTemplateParser.HasTemplate(rollback)
+        if (IsReplacedForValidation(command.Text)) step = step with { Command = ToStepCommand(command.Text, command, formatLevel) };
+        return command.Rollback is { } rollback && IsReplacedForValidation(rollback)
             ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command, formatLevel) } }
             : step;
     }
@@ -131,6 +137,8 @@ public static class AdHocRunbookBuilder
     {
         if (source.Database is not null)
             return new() { Argv = [text] };
+        if (FileEditCommand.Parse(text) is not null)
+            return new() { Argv = [text], Shell = true };
         if (source.Block is not { } block)
             return source.Hosts.IsDefaultOrEmpty ? ToStepCommand(text) : ToHostCommand(text, formatLevel);
         if (MarkdownTerminalTracker.CreateCommand(text, block.Shell) is { Shell: false } plain)
@@ -148,7 +156,7 @@ public static class AdHocRunbookBuilder
     }
 
     // In SQL, a line break does not end a statement. It does end a comment, and what follows must not look commented out.
-    private static string GetTitleText(AdHocCommand command) => command.Database is null ? command.Text : string.Join(
+    private static string GetTitleText(AdHocCommand command) => command.Database is null ? ToValidatedText(command.Text) : string.Join(
         command.Text.Contains("--", StringComparison.Ordinal) || command.Text.Contains('#', StringComparison.Ordinal) ? " ↵ " : " ",
         command.Text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
 
@@ -221,7 +229,7 @@ public static class AdHocRunbookBuilder
             return;
         }
 
-        var command = ToStepCommand(HideForeignTemplates(text), source, formatLevel);
+        var command = ToStepCommand(HideForeignTemplates(ToValidatedText(text)), source, formatLevel);
         if (command.Shell)
         {
             json.WriteString("command", command.Argv[0]);

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
@@ -45,6 +46,10 @@ public sealed class SshConnector : StepConnector
     internal override StepCommand RestrictToReadOnly(StepCommand command) => command;
 
     /// <inheritdoc/>
+    public override StepCommand ToPolicyCommand(StepCommand command) =>
+        FileEditCommand.Parse(command) is { } edit ? FileEditEffects.ToPolicyCommand(edit) : command;
+
+    /// <inheritdoc/>
     public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
     [
         new(Capability, "install the OpenSSH client on a worker and restart the worker") { RequiredProgram = "ssh" },
@@ -52,6 +57,7 @@ public sealed class SshConnector : StepConnector
         new(CertificateCapability) { RequiredProgram = "ssh" },
         .. HostFieldDefinitions.SshOptions.Select(option => new BuiltInCapability(option.Capability) { RequiredProgram = "ssh" }),
         new(LoginProfileCapability) { RequiredProgram = "ssh" },
+        new(FileEditCommand.Capability) { RequiredProgram = "ssh" },
     ];
 
     /// <inheritdoc/>
@@ -60,6 +66,8 @@ public sealed class SshConnector : StepConnector
         var capabilities = ImmutableArray.Create(Capability);
         if ((step.Become ?? step.Rollback?.Become) is not null)
             capabilities = capabilities.Add(BecomeCapability);
+        if ((FileEditCommand.Parse(step.Command) ?? FileEditCommand.Parse(step.Rollback?.Command)) is not null)
+            capabilities = capabilities.Add(FileEditCommand.Capability);
         capabilities = capabilities.AddRange(ListOptionCapabilities(step));
         if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
             capabilities = capabilities.Add(LoginProfileCapability);
@@ -82,6 +90,8 @@ public sealed class SshConnector : StepConnector
         ImmutableArray<ConnectorLogin> hops = [.. host.ConnectionChain.Reverse().Select(CreateLogin)];
         // Apply the read-only restriction here, so that the worker and the server that signs the certificate build the same script.
         var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
+        if (FileEditCommand.Parse(call.Command) is { } edit)
+            command = FileEditScript.Build(edit);
         var adHoc = AdHocShellScript.FromCall(call);
         var input = BuildInputScript(call with { Command = command }, become, marks, adHoc);
         var legacyInput = (host.Certificate, adHoc) switch
