@@ -11,6 +11,12 @@ internal static class ShutdownSignalHandler
     /// <summary>The number of signals received. A second signal requests an immediate stop.</summary>
     internal static int ReceivedCount { get; private set; }
 
+    /// <summary>Whether SIGTERM or SIGHUP arrived. Unlike Ctrl-C, they do not mean that the user wants a run stopped.</summary>
+    internal static bool IsTerminated { get; private set; }
+
+    /// <summary>If set, it handles Ctrl-C, which then does not end the process.</summary>
+    internal static Action? InterruptHandler { get; set; }
+
     internal static CancellationToken RegisterHandlers()
     {
         var source = new CancellationTokenSource();
@@ -19,6 +25,13 @@ internal static class ShutdownSignalHandler
             Registrations.Add(PosixSignalRegistration.Create(signal, context =>
             {
                 context.Cancel = true;
+                if (signal == PosixSignal.SIGINT && InterruptHandler is { } handler)
+                {
+                    handler();
+                    return;
+                }
+
+                IsTerminated |= signal != PosixSignal.SIGINT;
                 ReceivedCount++;
                 source.Cancel();
             }));

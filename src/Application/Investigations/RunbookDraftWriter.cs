@@ -104,6 +104,8 @@ public sealed class RunbookDraftWriter(
         string? GetInput(string name) => inputs.GetValueOrDefault(name) is { } json ? ReadString(json) : null;
         var isCommand = session.RunbookId == AdHocCommand.RunbookId;
         var commandText = GetInput("command") ?? step.Command.ToString();
+        if (GetInput("cwd") is { } directory)
+            commandText = $"cd {ShellQuoting.Quote(directory)}\n{commandText}";
         return new(isCommand ? commandText : null, isCommand ? ReadHosts(inputs) : [])
         {
             Runbook = isCommand ? null : session.RunbookId,

@@ -186,9 +186,8 @@ internal sealed class DoCommand
         }
         catch (OperationCanceledException) when (call.CancellationToken.IsCancellationRequested)
         {
-            call.Printer.PrintStatus(
-                $"stopped watching; run {watched.Id} is still active. To cancel it: {CliExecutable.Name} run cancel {watched.Id} --reason TEXT");
-            return ExitCodes.StillRunning;
+            await view.CloseAsync();
+            return await CommandInterrupter.InterruptAsync(call, session);
         }
 
         await view.CloseAsync();

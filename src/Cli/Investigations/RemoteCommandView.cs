@@ -12,9 +12,7 @@ namespace Cavra.Actors.Cli.Investigations;
 /// </summary>
 internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession run, SessionView session) : SessionWatchView
 {
-    // Among the steps of commands, only generated previews have an ID.
-    private readonly bool _startsWithDiff =
-        session is { RunbookId: AdHocCommand.RunbookId, Steps: [{ StepId.Length: > 0, Connector: not "database" }, _] };
+    private readonly HashSet<long> _diffSteps = [.. session.Steps.Where(step => IsDiff(session, step)).Select(step => step.StepNumber)];
     private readonly OutputLineAssembler _output = new();
     private readonly HashSet<(int Step, string Reason)> _hostFailures = [];
     private bool _hasBinaryOutput;
@@ -25,13 +23,15 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     // A mask can be split between two chunks.
     private string _stdoutTail = "";
 
+    private bool IsOnlyCommand => run.StepCount - _diffSteps.Count <= 1;
+
     internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
 
     internal override void PrintEvent(SessionEvent envelope)
     {
         var payload = envelope.Payload;
         var step = (int)(envelope.StepNumber ?? 0);
-        var isDiff = _startsWithDiff && step == 1;
+        var isDiff = _diffSteps.Contains(step);
         _isTruncated |= !isDiff && payload.Truncated;
         _isMasked |= !isDiff && payload.Redactions.Count > 0;
         switch (envelope.Event)
@@ -41,6 +41,12 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 break;
             case "approval.requested":
                 PrintStatus($"waiting for approval ({payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
+                break;
+            case "approval.vote" when payload.Notes.Length > 0:
+                PrintStatus($"{payload.By}: {payload.Notes}");
+                break;
+            case "execution.step.started" when !isDiff && !IsOnlyCommand && session.RunbookId == AdHocCommand.RunbookId:
+                PrintStatus($"+ {run.GetOrAddStep(step).Name}");
                 break;
             case "policy.decided":
                 foreach (var rule in payload.Rules.Where(r => r.Id == "target.locked"))
@@ -96,6 +102,10 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         return _hasBinaryOutput || _isTruncated;
     }
 
+    // Among the steps of commands, only generated previews have an ID.
+    private static bool IsDiff(SessionView session, StepView step) =>
+        session.RunbookId == AdHocCommand.RunbookId && step is { StepId.Length: > 0, Connector: not "database" };
+
     private static string FormatFailure(string reason, string detail) => (reason, detail) switch
     {
         (_, "") => reason,
@@ -114,8 +124,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
         // The worker replaces NUL and invalid UTF-8 with this character.
         _hasBinaryOutput |= stream == "stdout" && data.Contains('\uFFFD', StringComparison.Ordinal);
-        var isOnlyCommand = _startsWithDiff || run.StepCount <= 1;
-        if (stream == "stdout" && !call.Context.IsTerminal && run.GetOrAddStep(step).HostStates.Count <= 1 && isOnlyCommand)
+        if (stream == "stdout" && !call.Context.IsTerminal && run.GetOrAddStep(step).HostStates.Count <= 1 && IsOnlyCommand)
             call.Context.Out.Write(data);
         else foreach (var line in _output.AppendChunk(step, stream, data, host)) WriteOutputLine(step, stream, line, host);
     }

@@ -69,7 +69,11 @@ internal sealed class SessionCommandRequestHandler(
                 + "to finish all their steps, and 'now' pauses immediately") ?? PauseAt.Step,
     };
 
-    public static CancelSession ReadCancelCommand(JsonBody body, Actor actor) => new(ReadReason(body)) { Actor = actor };
+    public static CancelSession ReadCancelCommand(JsonBody body, Actor actor) => new(ReadReason(body))
+    {
+        Actor = actor,
+        OnlyBeforeChanges = body.Flag("only_before_changes", "Refuse with 'not_awaiting_approval' if the run has started a change") == true,
+    };
 
     public static TakeOverLocks ReadTakeoverCommand(JsonBody body, Actor actor)
     {

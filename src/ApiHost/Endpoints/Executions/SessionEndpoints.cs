@@ -142,7 +142,7 @@ internal sealed class SessionEndpoints(
             group, "cancel", SessionCommandRequestHandler.ReadCancelCommand,
             CreateRouteDocWithReason("Cancel a run. Any running processes are killed") with
             {
-                ErrorCodes = [ApiError.AlreadyEnded, ApiError.PolicyDenied],
+                ErrorCodes = [ApiError.AlreadyEnded, ApiError.PolicyDenied, ApiError.NotAwaitingApproval],
             })
             .RequireAuthorization(AccessPolicies.Operator);
         // Responds with 202 because the rollback commands run after the response is sent.

@@ -30,6 +30,7 @@ internal sealed partial class AdHocCommandEndpoints(
 {
     private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
+    private const int MaxPathLength = 1024;
     private const int MaxNameLength = 256;
 
     private static readonly ApiError[] StartErrorCodes =
@@ -136,12 +137,14 @@ internal sealed partial class AdHocCommandEndpoints(
             Namespace = body.ReadName("namespace", "The default Kubernetes namespace. The command cannot change anything outside this namespace", MaxNameLength),
             Database = body.ReadName("database", "The database that receives the command and its rollback as SQL", MaxNameLength),
             MaxRows = body.ReadInt32("max_rows", "The number of rows that the SQL can change. If it changes more, nothing is committed", 0, int.MaxValue),
+            Cwd = body.ReadString("cwd", "The absolute path of the directory on the hosts in which the command starts", MaxPathLength),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m, or 30s for SQL)", MaxNameLength),
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services, Kubernetes objects or rows", AdHocCommand.MaxTextLength),
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };
         command = FileEditReader.ReadInto(command, body);
+        if (command is { Cwd: not null, Hosts.IsEmpty: true }) body.Fail("cwd", "requires 'hosts'");
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
         return command;
     }
@@ -198,6 +201,8 @@ internal sealed partial class AdHocCommandEndpoints(
             ? DatabaseEditor.UpgradeRefusal
             : CommandSecretValidator.CheckForSecrets(command, redaction);
         refusal ??= FileEditReader.Check(command, redaction, format.Level);
+        if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.Cwd is not null))
+            refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'cwd' is unavailable until all servers and workers are upgraded.");
         // In a notebook's block, a mask is a placeholder that gets its value later.
         if (request.BlockId is null)
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction);

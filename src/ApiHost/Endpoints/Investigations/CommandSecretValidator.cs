@@ -19,6 +19,7 @@ internal static class CommandSecretValidator
         {
             var prefix = index == 0 ? "" : $"then[{index - 1}].";
             var refusal = CheckFieldForSecret(prefix + "command", command.Text, rules)
+                ?? CheckFieldForSecret(prefix + "cwd", command.Cwd, rules)
                 ?? CheckFieldForSecret(prefix + "rollback", command.Rollback, rules);
             if (refusal is not null) return refusal;
         }

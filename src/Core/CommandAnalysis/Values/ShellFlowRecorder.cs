@@ -23,6 +23,9 @@ internal sealed class ShellFlowRecorder(bool isBash)
     /// <summary>Whether the blocks are not nested as expected, in which case any definition may reach any command.</summary>
     public bool IsUnstructured { get => field || _block.Parent is not null; private set; }
 
+    /// <summary>Whether the latest command begins a list of its own, outside any block.</summary>
+    public bool IsLastCommandStandalone { get; private set; }
+
     public void RecordFunctionHeader(string name) => _awaitedFunction = name;
 
     public void RecordKeyword(string word)
@@ -94,6 +97,7 @@ internal sealed class ShellFlowRecorder(bool isBash)
     public ShellSite RecordCommand(ScriptCommandBuilder command)
     {
         List<ShellWord> words = command.IsLoopHeader ? [] : command.Words;
+        IsLastCommandStandalone = !_isAfterOperator && _block.Parent?.Parent is null;
         // In dash, a function's body can be a simple command.
         if (_awaitedFunction is not null)
             IsUnstructured = true;

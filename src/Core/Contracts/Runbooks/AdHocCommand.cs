@@ -21,6 +21,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The user to run the command as on the hosts.</summary>
     [Id(2)] public string? Become { get; init; }
 
+    /// <summary>The directory on the hosts in which the command and its rollback start. Null means the login directory.</summary>
+    [Id(200)] public string? Cwd { get; init; }
+
     /// <summary>The command's timeout, such as <c>5m</c>.</summary>
     [Id(3)] public string? Timeout { get; init; }
 
@@ -79,6 +82,7 @@ public sealed record AdHocCommand(string Text)
             if (value is not null) inputs[name] = ToJsonString(value);
         }
 
+        if (Cwd is not null) inputs["cwd"] = ToJsonString(Cwd);
         if (Cluster is not null) inputs["cluster"] = ToJsonString(Cluster);
         if (Namespace is not null) inputs["namespace"] = ToJsonString(Namespace);
         if (Database is not null) inputs["database"] = ToJsonString(Database);

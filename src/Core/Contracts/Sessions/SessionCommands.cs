@@ -137,6 +137,9 @@ public sealed record CancelSession(string Reason, bool Backout = false) : Sessio
 {
     /// <summary>Whether to refuse the cancellation unless the run is waiting for a worker or an approval.</summary>
     [Id(2)] public bool OnlyWhileWaiting { get; init; }
+
+    /// <summary>Whether to refuse the cancellation once a step that can make changes has started.</summary>
+    [Id(3)] public bool OnlyBeforeChanges { get; init; }
 }
 
 /// <summary>Rolls back one step, or all executed steps in reverse order.</summary>

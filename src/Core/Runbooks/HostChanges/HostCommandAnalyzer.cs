@@ -38,6 +38,10 @@ public sealed class HostCommandAnalyzer
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
         && !effects.Operations.SelectMany(HostChangeItems.ListSaved).Any(HostPaths.IsProtected);
 
+    /// <summary>Analyzes an ad hoc command as typed, without the policy's declared tools.</summary>
+    public static HostCommandEffects AnalyzeTyped(string text, string? directory, string? account) =>
+        Analyze(new StepCommand { Argv = [AdHocScript.Header + text], Shell = true }, new Context(directory, account, [], 0));
+
     internal static HostCommandEffects Analyze(PlannedStep step, StepCommand command, ImmutableArray<DeclaredTool> tools) =>
         StepConnectorRegistry.GetForStep(step).SupportsScripts
             ? Analyze(command, step.WorkingDirectory, step.Become, tools)

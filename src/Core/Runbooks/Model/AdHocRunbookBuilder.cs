@@ -18,7 +18,7 @@ public static class AdHocRunbookBuilder
     private static readonly (string Step, string Request)[] RequestFieldMap =
     [
         ("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback"),
-        ("cluster", "cluster"), ("namespace", "namespace"), ("database", "database"), ("max_rows", "max_rows"),
+        ("cluster", "cluster"), ("namespace", "namespace"), ("database", "database"), ("max_rows", "max_rows"), ("cwd", "cwd"),
     ];
 
     /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
@@ -197,6 +197,7 @@ public static class AdHocRunbookBuilder
             json.WriteEndArray();
         }
 
+        WriteOptionalString(json, "cwd", ToLiteralDirectory(command.Cwd));
         WriteOptionalString(json, "cluster", command.Cluster);
         WriteOptionalString(json, "namespace", command.Namespace);
         WriteOptionalString(json, "become", command.Become);
@@ -242,6 +243,10 @@ public static class AdHocRunbookBuilder
             json.WriteStringValue(word);
         json.WriteEndArray();
     }
+
+    /// <summary>In a runbook, these directories stand for the login directory and the step's folder, so they need another spelling.</summary>
+    private static string? ToLiteralDirectory(string? directory) =>
+        directory is not null && (directory == "/work" || StepFolder.IsInCopy(directory)) ? "/." + directory : directory;
 
     private static void WriteOptionalString(Utf8JsonWriter json, string name, string? value)
     {

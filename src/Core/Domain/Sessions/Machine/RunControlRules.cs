@@ -34,6 +34,11 @@ internal static class RunControlRules
         return session.WithSteps(rejected.Request.StepNumbers.AsSpan(), step => step with { RevivedBy = reviver });
     }
 
+    /// <summary>Returns whether a step that is neither a proven read nor a preview is running, or may have had an effect.</summary>
+    public static bool HasStartedChange(Session session) => session.Steps
+        .Where(step => step.State == StepState.Running || step.MayHaveActed || session.Run?.Key.Step == step.Number)
+        .Any(step => session.Plan.Steps[step.Number - 1] is { IsProvenReadOnly: false, IsDryRun: false });
+
     private static bool IsChecked(Session session, SessionCommand command)
     {
         // A backout and a webhook's withdrawal of its own request are automatic.

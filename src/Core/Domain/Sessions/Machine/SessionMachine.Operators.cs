@@ -17,6 +17,8 @@ internal static partial class SessionMachine
             && turn.Session.State is not (SessionState.Queued or SessionState.AssigningWorker or SessionState.WaitingForApproval)
         )
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run is not waiting for a worker or an approval");
+        if (cancel.OnlyBeforeChanges && RunControlRules.HasStartedChange(turn.Session))
+            return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run has already started a change");
         VoidOpenApproval(turn);
         if (turn.Session.Run is { } execution)
         {
