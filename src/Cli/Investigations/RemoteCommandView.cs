@@ -23,6 +23,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     // A mask can be split between two chunks.
     private string _stdoutTail = "";
 
+    internal bool IsTruncated => _isTruncated;
+
     private bool IsOnlyCommand => run.StepCount - _diffSteps.Count <= 1;
 
     internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);

@@ -42,17 +42,17 @@ public sealed class TypedLine(string text)
         return script is { Commands: [.., { Words: [{ Text: NextCommand }] }], Flow.IsLastCommandStandalone: true };
     }
 
-    /// <summary>Splits the text at the first <c>;</c> or <c>&amp;&amp;</c> outside quotes and blocks. The operator is empty if there is none.</summary>
-    public static (string First, string Operator, string Others) SplitFirst(string text)
+    /// <summary>Splits the text at the first <c>;</c> or <c>&amp;&amp;</c> outside quotes and blocks.</summary>
+    public static (string First, string Others) SplitFirst(string text)
     {
         for (var index = 1; index < text.Length && text[index] is not ('\n' or '#'); index++)
         {
             var separator = text.AsSpan(index) is ['&', '&', ..] ? "&&" : text[index..(index + 1)];
             if (separator is "&&" or ";" && IsComplete(text[..index]))
-                return (text[..index].TrimEnd(), separator, text[(index + separator.Length)..].TrimStart());
+                return (text[..index].TrimEnd(), text[(index + separator.Length)..].TrimStart());
         }
 
-        return (text, "", "");
+        return (text, "");
     }
 
     private static TypedWord ToWord(ShellWord word) => new(word.Text, !word.Dynamic, word.Source!.Start, word.Source.Start + word.Source.Length);

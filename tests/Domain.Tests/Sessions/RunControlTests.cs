@@ -27,6 +27,19 @@ public class RunControlTests
     }
 
     [Fact]
+    public void Withdraw_OnceTheChangeIsSent_IsRefused()
+    {
+        var run = new CompiledRun([Change], Require("!('sre' in requester.groups)", "approval: 1 of approver"));
+        var withdrawal = new CancelSession("interrupted") { Actor = Operator, OnlyBeforeChanges = true };
+        run.Scenario.EvaluateCommand(withdrawal).ShouldBeOfType<SessionDecision.Accepted>();
+
+        run.Scenario.CastVote(approved: true);
+
+        FindRefusal(run, withdrawal).ShouldBe("not_awaiting_approval");
+        FindRefusal(run.Fail(), withdrawal).ShouldBe("not_awaiting_approval");
+    }
+
+    [Fact]
     public void Control_AgentInTheRequestersName_IsRefused()
     {
         var run = new CompiledRun([Change], Require("requester.kind == 'agent'")).Fail();

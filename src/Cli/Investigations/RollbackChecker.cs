@@ -1,0 +1,36 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.HostChanges;
+
+namespace Cavra.Actors.Cli.Investigations;
+
+/// <summary>Checks on the hosts, before anyone is asked, whether the automatic rollback of a command can work.</summary>
+internal static class RollbackChecker
+{
+    internal static HostCommandEffects Analyze(CommandOfHandRequest request) =>
+        HostCommandAnalyzer.AnalyzeTyped(request.Command ?? "", request.Cwd, request.Become);
+
+    /// <summary>Returns whether Cavra knows all changes of a command whose rollback is left to it.</summary>
+    internal static bool AppearsRestorable(CommandOfHandRequest request) =>
+        request is { Hosts: not null, Rollback: null, NoRollback: null }
+        && Analyze(request) is { Problem: null } effects
+        && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory);
+
+    /// <summary>Returns why a host could not undo the command. Returns null if all can, or if finding out would cost an approval.</summary>
+    internal static async Task<string?> FindObstacleAsync(
+        ApiCommandContext call, CommandSubmitter submitter, CommandOfHandRequest request, IEnumerable<CommandOfHandRequest> earlier)
+    {
+        var finder = new SaveObstacleFinder(Analyze(request).Operations, [.. earlier.SelectMany(other => Analyze(other).Operations)]);
+        try
+        {
+            var read = new CommandOfHandRequest { Hosts = request.Hosts, Command = finder.CreateCommand() };
+            var outputs = await new OutputReader(call, submitter).TryReadUnaskedAsync(read);
+            return outputs?.Select(finder.FindObstacle).FirstOrDefault(obstacle => obstacle is not null);
+        }
+        catch (CliFailureException)
+        {
+            // The command itself reports a server or host that cannot be used.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,100 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Shell.Input;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Shell;
+
+/// <summary>Implements <c>cavra shell</c>, a local prompt whose lines become ordinary recorded runs.</summary>
+internal sealed class ShellCommand
+{
+    private const string DatabasePrefix = "db:";
+
+    private readonly Argument<string> _target = new("TARGET")
+    {
+        Description = "Host, selector such as role=web, or database. If a host has the database's name, write db:NAME.",
+    };
+    private readonly Option<string?> _ticket = new("--ticket", "-t")
+    {
+        Description = "Ticket whose investigation records the commands (default: as in `cavra do`)",
+        HelpName = "ID",
+    };
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption("that of the target");
+    private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason to show to approvers", HelpName = "TEXT" };
+    private readonly Option<string?> _timeout = new("--timeout")
+    {
+        Description = "Timeout of each command (default: 5m, or 30s for SQL)",
+        HelpName = "TIME",
+    };
+
+    internal static Command Create(CliContext context)
+    {
+        var instance = new ShellCommand();
+        var command = new Command("shell", "Work on hosts or a database at a prompt\nReads run at once. Changes are queued for one approval.")
+        {
+            instance._target, instance._ticket, instance._environment, instance._reason, instance._timeout,
+        };
+        return command.WithRawApiHandler(context, "operator", instance.ExecuteAsync);
+    }
+
+    private static async Task<ShellTarget> OpenAsync(ApiCommandContext call, ShellSettings settings)
+    {
+        var name = settings.Target;
+        if (name.StartsWith(DatabasePrefix, StringComparison.Ordinal))
+            return await OpenDatabaseAsync(call, settings with { Target = name[DatabasePrefix.Length..] });
+        try
+        {
+            return await OpenHostsAsync(call, settings);
+        }
+        catch (CliFailureException error) when (error.Code is not null)
+        {
+            if (!await call.Client.Databases.ListAsync(call.CancellationToken).AnyAsync(database => database.Name == name, call.CancellationToken))
+                throw;
+            return await OpenDatabaseAsync(call, settings);
+        }
+    }
+
+    private static async Task<DatabaseShell> OpenDatabaseAsync(ApiCommandContext call, ShellSettings settings)
+    {
+        var database = await call.Client.Databases[settings.Target].GetAsync(call.CancellationToken);
+        PrintWelcome(call, database.Name, database.Environment);
+        return new(settings with { Environment = settings.Environment ?? database.Environment }, database.Engine == "postgresql");
+    }
+
+    private static async Task<HostShell> OpenHostsAsync(ApiCommandContext call, ShellSettings settings)
+    {
+        var submitter = new CommandSubmitter(settings.Ticket, settings.Environment);
+        try
+        {
+            var preview = await submitter.PreviewAsync(call, new() { Command = "true", Hosts = [settings.Target], Cwd = "/" });
+            if (preview.Problems is [var problem, ..])
+                throw CliFailureException.WithCode(problem.Code, problem.Detail);
+            var hosts = preview.Steps[0].Hosts;
+            var shell = new HostShell(settings with { Environment = preview.Environment }, hosts);
+            await shell.State.ConnectAsync(call);
+            PrintWelcome(call, RangeListFormatter.FormatNames([.. hosts]), preview.Environment);
+            return shell;
+        }
+        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("cwd"))
+        {
+            throw CliFailureException.WithCode("server_too_old", "this server has no shell. Upgrade it, or use `cavra do`.");
+        }
+    }
+
+    private static void PrintWelcome(ApiCommandContext call, string targets, string environment)
+    {
+        if (call.Context.CanPrompt)
+            call.Printer.PrintStatus($"{targets} ({environment}). Reads run at once, and changes wait for :submit. See :help.");
+    }
+
+    private async Task<int> ExecuteAsync(ApiCommandContext call)
+    {
+        var ticket = call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName);
+        var settings = new ShellSettings(call.GetValue(_target), ticket, call.GetValue(_environment), call.GetValue(_reason), call.GetValue(_timeout));
+        var target = await OpenAsync(call, settings);
+        var history = new ShellHistory(call.Context, target is DatabaseShell ? "sql-history" : "shell-history");
+        return await new ShellSession(target, new(call.Context, history)).RunAsync(call);
+    }
+}

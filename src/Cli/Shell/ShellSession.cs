@@ -1,0 +1,212 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Shell.Input;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Runbooks;
+
+namespace Cavra.Actors.Cli.Shell;
+
+/// <summary>Reads lines until the user leaves, and implements the commands that start with a colon.</summary>
+internal sealed class ShellSession(ShellTarget target, LineReader reader)
+{
+    private const string Help = """
+        Reads run at once. Changes, and files that you open with vim or nano, are queued.
+          :submit [REASON]      Run the queue, with one approval (--detach: do not wait)
+          :now COMMAND          Submit one change, without the queue
+          :add COMMAND          Queue a read, as a check after the changes
+          :queue                Show what has not run yet
+          :drop [NUMBER|all]    Remove the last or another queued change
+          :rollback COMMAND     Say how to undo the last queued change
+          :no-rollback REASON   Say why it cannot be undone
+          :undo [REASON]        Reverse the changes that this shell has made
+          :put FROM [TO]        Queue an upload (--become USER)
+          :get FROM [TO]        Download a file (--become USER)
+          :quit                 Leave, also with exit or Ctrl-D
+        Ctrl-C stops a read, and withdraws a change that has not started.
+        """;
+
+    private readonly ChangeQueue _queue = new(target.Submitter);
+    private bool _hasWarned;
+    private int _exitCode;
+
+    internal async Task<int> RunAsync(ApiCommandContext call)
+    {
+        while (true)
+        {
+            var text = await ReadStatementAsync(call);
+            if (text is null or "exit" or "quit" or "logout" or ":quit" or ":q" or @"\q")
+            {
+                if (CanLeave(call, text)) break;
+            }
+            else if (text is not ("" or ['#', ..]))
+            {
+                _hasWarned = false;
+                _exitCode = await RunInterruptiblyAsync(call, text);
+            }
+        }
+
+        if (_queue.Items.Count == 0)
+            return call.Context.CanPrompt ? ExitCodes.Ok : _exitCode;
+        foreach (var change in _queue.Items)
+            _queue.Print(call, change, "not run: ");
+        return ExitCodes.Failed;
+    }
+
+    private static (string Name, string Argument) SplitCommand(string text) =>
+        text.Split([' ', '\t'], 2, StringSplitOptions.TrimEntries) is [var name, var argument] ? (name, argument) : (text, "");
+
+    private static bool IsOwnCommand(string text) => text is [':', >= 'a' and <= 'z', ..] or "exit" or "quit" or "help" or "clear" or @"\q";
+
+    private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
+
+    private bool CanLeave(ApiCommandContext call, string? text)
+    {
+        if (text is not [':', ..] && target is HostShell { State: { Become: not null } state })
+        {
+            state.Become = null;
+            return false;
+        }
+
+        if (_queue.Items.Count == 0 || _hasWarned || !call.Context.CanPrompt)
+            return true;
+        call.Printer.PrintStatus("the queue has not run. Use :submit, or leave again to drop it. Drafts of edits are kept");
+        _hasWarned = true;
+        return false;
+    }
+
+    /// <summary>Returns null at the end of the input.</summary>
+    private async Task<string?> ReadStatementAsync(ApiCommandContext call)
+    {
+        var prompt = target.FormatPrompt(_queue.Items.Count == 0 ? "" : $" [{_queue.Items.Count} queued]");
+        var text = (await reader.ReadAsync(prompt, isContinuation: false))?.TrimStart();
+        while (text is not null && !IsComplete(text))
+        {
+            var line = await reader.ReadAsync("> ", isContinuation: true);
+            if (line is null || (target is DatabaseShell && line is @"\q" or ":submit" or ":quit"))
+            {
+                call.Printer.PrintStatus("the unfinished input was discarded");
+                _exitCode = ExitCodes.Usage;
+                return "";
+            }
+
+            text += "\n" + line;
+            // Continuing would run the rest of a pasted here-document as commands.
+            if (text.Length > AdHocCommand.MaxTextLength * 4)
+                throw new CliFailureException($"a command has at most {AdHocCommand.MaxTextLength} characters. Upload a file with :put.");
+        }
+
+        if (text is { Length: > 0 }) reader.History.Add(text);
+        return text?.TrimEnd();
+    }
+
+    private bool IsComplete(string text) => SplitCommand(text.TrimEnd()) switch
+    {
+        (":now" or ":add" or ":rollback", var command) => target is DatabaseShell || target.IsComplete(command),
+        _ => IsOwnCommand(text.TrimEnd()) || target.IsComplete(text),
+    };
+
+    private async Task<int> RunInterruptiblyAsync(ApiCommandContext call, string text)
+    {
+        using var interrupt = new InterruptScope(call.Context);
+        try
+        {
+            var count = _queue.Items.Count;
+            var exitCode = await ExecuteAsync(call with { CancellationToken = interrupt.Token }, text);
+            foreach (var change in _queue.Items.Skip(count))
+                _queue.Print(call, change, "queued ");
+            return exitCode;
+        }
+        catch (OperationCanceledException) when (!call.CancellationToken.IsCancellationRequested)
+        {
+            return ExitCodes.Cancelled;
+        }
+        catch (Exception error) when (error is CliFailureException or IOException or UnauthorizedAccessException)
+        {
+            await call.Context.Error.WriteLineAsync("cavra: " + TerminalTextEscaper.EscapeMultiline(error.Message));
+            return ExitCodes.Failed;
+        }
+    }
+
+    private async Task<int> ExecuteAsync(ApiCommandContext call, string text)
+    {
+        if (!IsOwnCommand(text))
+            return await target.EnterAsync(call, text == "echo $?" ? $"echo {_exitCode}" : text, _queue);
+        var (name, argument) = SplitCommand(text);
+        return name switch
+        {
+            ":submit" => await SubmitAsync(call, argument),
+            ":now" when argument.Length > 0 => await SubmitAloneAsync(call, argument),
+            ":undo" => await target.Runner.UndoAsync(call, NullIfEmpty(argument)),
+            ":put" or ":get" when target is HostShell hosts => await hosts.CopyAsync(call, argument, name == ":put", _queue),
+            _ => await ManageQueueAsync(call, name, argument),
+        };
+    }
+
+    private async Task<int> ManageQueueAsync(ApiCommandContext call, string name, string argument)
+    {
+        switch (name)
+        {
+            case ":add" when argument.Length > 0:
+                await _queue.AddAsync(call, target.CreateChange(argument));
+                break;
+            case ":rollback" when argument.Length > 0:
+                await _queue.SetRollbackAsync(call, target.CreateChange(argument).Request.Command, null);
+                break;
+            case ":no-rollback":
+                await _queue.SetRollbackAsync(call, null, argument);
+                break;
+            case ":drop":
+                foreach (var change in SelectChanges(argument))
+                    await _queue.DiscardAsync(call, change);
+                PrintQueue(call);
+                break;
+            case ":queue":
+                PrintQueue(call);
+                break;
+            case ":help" or "help":
+                call.Printer.WriteLines(Help);
+                break;
+            case "clear":
+                await call.Context.Out.WriteAsync(call.Context.IsTerminal ? "\e[H\e[2J" : "");
+                break;
+            default:
+                throw new CliFailureException($"{name} is unknown here, or lacks its argument. See :help.", ExitCodes.Usage);
+        }
+
+        return ExitCodes.Ok;
+    }
+
+    private List<QueuedChange> SelectChanges(string argument) => argument switch
+    {
+        "" => [.. _queue.Items.TakeLast(1)],
+        "all" => [.. _queue.Items],
+        _ when int.TryParse(argument, CultureInfo.InvariantCulture, out var number) && _queue.Items.ElementAtOrDefault(number - 1) is { } item => [item],
+        _ => throw new CliFailureException($"the queue has no entry {argument}. See :queue.", ExitCodes.Usage),
+    };
+
+    private void PrintQueue(ApiCommandContext call)
+    {
+        if (_queue.Items.Count == 0)
+            call.Printer.PrintStatus("nothing is queued");
+        foreach (var change in _queue.Items)
+            _queue.Print(call, change);
+    }
+
+    private async Task<int> SubmitAsync(ApiCommandContext call, string argument)
+    {
+        var (option, rest) = SplitCommand(argument);
+        var shouldDetach = option == "--detach";
+        var exitCode = await target.Runner.SubmitAsync(call, _queue, NullIfEmpty(shouldDetach ? rest : argument), shouldDetach);
+        foreach (var change in _queue.Items)
+            _queue.Print(call, change, "still queued: ");
+        return exitCode;
+    }
+
+    private async Task<int> SubmitAloneAsync(ApiCommandContext call, string text)
+    {
+        var alone = new ChangeQueue(target.Submitter);
+        var exitCode = await target.EnterAsync(call, text, alone);
+        foreach (var change in alone.Items)
+            alone.Print(call, change, "submitting ");
+        return alone.Items.Count == 0 ? exitCode : await target.Runner.SubmitAsync(call, alone, null);
+    }
+}

@@ -1,0 +1,29 @@
+using Cavra.Actors.Client.Models;
+
+namespace Cavra.Actors.Cli.Shell;
+
+/// <summary>Finds the changes of a submitted queue that are safe to submit again.</summary>
+internal static class UnappliedChangeFinder
+{
+    internal static List<QueuedChange> Find(List<QueuedChange> changes, SessionView run)
+    {
+        if (run.State is not ("failed" or "cancelled"))
+            return [];
+        // Among the steps of commands, only generated previews have an ID.
+        var steps = run.Steps.Where(step => step.StepId.Length == 0).ToList();
+        // A single command that failed is retyped, not repeated.
+        if (changes is [{ Edit: null, Upload: null }] && run.Steps.Any(step => step.Outcome == "failed"))
+            return [];
+        // The server joins some SQL statements into one step.
+        if (steps.Count != changes.Count)
+            return steps.TrueForAll(HasNoEffect) ? changes : [];
+        return [.. changes.Where((_, index) => HasNoEffect(steps[index]))];
+    }
+
+    private static bool HasNoEffect(StepView step) => step switch
+    {
+        { State: "rolled_back" } or { Rollback.Outcome: "succeeded" } => true,
+        { Outcome: "failed" } => step.IsUnchanged || step.Effect.Action == "read",
+        _ => step is { Outcome: "not_run" } or { Outcome: "", StartedAt: null },
+    };
+}

@@ -1,0 +1,99 @@
+namespace Cavra.Actors.SystemTests.Hosts;
+
+/// <summary>Does jobs in <c>cavra shell</c>, on a real terminal and a prod host with systemd and nginx.</summary>
+public sealed class ShellSystemTests : IClassFixture<NginxHostFixture>
+{
+    private const string Waiting = "waiting for approval";
+    private const string Idle = "web-1:~$";
+    private readonly NginxHostFixture _site;
+
+    public ShellSystemTests(NginxHostFixture site)
+    {
+        Assert.SkipWhen(NginxHostFixture.SkipReason is not null, NginxHostFixture.SkipReason ?? "");
+        Assert.SkipUnless(File.Exists("/usr/bin/tmux"), "needs tmux");
+        _site = site;
+    }
+
+    [Fact]
+    public async Task EditAndReload_TakesOneApprovalWithTheDiff_AndIsUndone()
+    {
+        const string Prompt = "web-1:/etc/nginx$";
+        var original = await _site.RunOnWebAsync("cat /etc/nginx/nginx.conf");
+        await using var terminal = await OpenAsync("sed -i s/768/2048/g");
+        await terminal.EnterAsync("cd /etc/nginx", Prompt);
+        await terminal.EnterAsync("file=$(ls nginx.c*)", Prompt);
+        (await terminal.EnterAsync("grep -c absent $file; grep -c 768 $file", Prompt)).ShouldStartWith("0\n2\n");
+        await terminal.EnterAsync("vim $file", "[1 queued]");
+        await terminal.EnterAsync("sudo nginx -t && sudo systemctl reload nginx", "[2 queued]");
+
+        var run = ReadRun(await terminal.EnterAsync(":submit", Waiting));
+
+        (await _site.RunCliAsync("run", "show", $"{run}")).ShouldContain("+events { worker_connections 2048; }");
+        (await _site.RunOnWebAsync("cat /etc/nginx/nginx.conf")).ShouldBe(original);
+        await _site.ApproveAsync(run, "completed");
+        await terminal.WaitForAsync(Prompt);
+        await WaitForAnswerAsync("2048");
+
+        await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":undo", Waiting)), "completed");
+
+        (await _site.RunOnWebAsync("cat /etc/nginx/nginx.conf")).ShouldBe(original);
+        await WaitForAnswerAsync("768");
+    }
+
+    [Fact]
+    public async Task CtrlC_StopsAReadAndWithdrawsAChange_WhichStaysQueued()
+    {
+        await using var terminal = await OpenAsync();
+        await terminal.EnterAsync("tail -n 1 -f /etc/hosts", "127.0.0.1 localhost");
+        (await terminal.PressAsync(Idle, "C-c")).ShouldMention("stopped run");
+        await terminal.EnterAsync("touch ~/unwanted", "[1 queued]");
+        var run = ReadRun(await terminal.EnterAsync(":submit", Waiting));
+
+        await terminal.PressAsync("[1 queued]", "C-c");
+
+        (await _site.Client.GetSessionAsync(run))["state"]!.ToString().ShouldBe("cancelled");
+    }
+
+    [Fact]
+    public async Task Queue_HostCouldNotSaveACommand_SaysSoFirstAndRunsToItsEnd()
+    {
+        await _site.RunOnWebAsync("""
+            mkdir -p /work/app /work/data; chown deploy /work/data; touch /work/app/a /work/data/b; truncate -s 65M /work/big
+            printf '[Service]\nType=oneshot\nExecStart=/bin/touch /work/done\n' >/etc/systemd/system/job.service
+            """);
+        await using var terminal = await OpenAsync();
+        await terminal.EnterAsync("cd /work", "/work$");
+        string[] commands = ["cp -a app copy", "mv copy moved", "rm big", "rm data/b", "systemctl start job"];
+        foreach (var command in commands)
+            (await terminal.EnterAsync("sudo " + command, "queued]")).ShouldMention("cannot be undone");
+
+        await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":submit", Waiting)), "completed");
+
+        (await _site.RunOnWebAsync("find /work -type f | sort")).ShouldBe("/work/app/a\n/work/done\n/work/moved/a");
+    }
+
+    [Fact]
+    public async Task History_RecallsALineForEditing_AndSavesNoSecret()
+    {
+        await using var terminal = await OpenAsync();
+        await terminal.EnterAsync("echo one two", Idle);
+
+        (await terminal.PressAsync(Idle, "Up", "C-w", "three", "Enter")).ShouldStartWith("one three\n");
+        (await terminal.EnterAsync("mysql --password=Zk39fjLq02xPw -e status", Idle)).ShouldContain("secret_in_command");
+
+        terminal.History.ShouldBe("echo one two\necho one three\n");
+    }
+
+    private static long ReadRun(string screen) => long.Parse(screen.Split(' ')[^1], CultureInfo.InvariantCulture);
+
+    // A reload is asynchronous.
+    private Task<string> WaitForAnswerAsync(string text) =>
+        _site.RunOnWebAsync($"timeout 30 sh -c \"until curl -s --noproxy '*' localhost | grep {text}; do :; done\"");
+
+    private async Task<TmuxTerminal> OpenAsync(string editor = "false")
+    {
+        var terminal = new TmuxTerminal();
+        await terminal.StartAsync(_site.Installation, editor, "shell", "web-1");
+        return terminal;
+    }
+}

@@ -1,0 +1,57 @@
+using Cavra.Actors.Testing;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+/// <summary>Runs the CLI in a terminal of a private tmux server, and reads its screen.</summary>
+internal sealed class TmuxTerminal : IAsyncDisposable
+{
+    private static readonly Poller ScreenPoller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100));
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("cavra-tmux-").FullName;
+
+    internal string Screen { get; private set; } = "";
+
+    internal string History => File.ReadAllText(Path.Combine(_folder, "cavra", "shell-history"));
+
+    public async ValueTask DisposeAsync()
+    {
+        TestContext.Current.TestOutputHelper!.WriteLine(Screen);
+        await RunAsync("kill-server");
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    internal async Task StartAsync(RunningInstallation installation, string editor, params string[] arguments)
+    {
+        var cli = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
+        string[] variables = [$"CAVRA_DATA={installation.Data.Root}", $"XDG_CONFIG_HOME={_folder}", $"XDG_STATE_HOME={_folder}", $"VISUAL={editor}"];
+        await RunAsync(["new-session", "-d", "-x", "200", "-y", "300", "env", "-u", "CI", .. variables, "dotnet", cli, .. arguments]);
+        await WaitForAsync("$");
+    }
+
+    /// <summary>Enters a line, and returns what appears until the last line of the screen contains the text.</summary>
+    internal async Task<string> EnterAsync(string line, string expected)
+    {
+        await RunAsync("send-keys", "-l", line);
+        return await PressAsync(expected, "Enter");
+    }
+
+    internal async Task<string> PressAsync(string expected, params string[] keys)
+    {
+        await RunAsync(["send-keys", .. keys]);
+        return await WaitForAsync(expected);
+    }
+
+    internal async Task<string> WaitForAsync(string expected)
+    {
+        var seen = Screen.Split('\n').Length;
+        await ScreenPoller.UntilAsync(async () =>
+        {
+            Screen = (await RunAsync("capture-pane", "-p")).TrimEnd();
+            return Screen.Split('\n').Skip(seen).LastOrDefault()?.Contains(expected, StringComparison.Ordinal) == true;
+        });
+        return string.Join('\n', Screen.Split('\n').Skip(seen));
+    }
+
+    private Task<string> RunAsync(params string[] arguments) =>
+        SetupProgramRunner.RunAsync(_folder, "tmux", ["-f", "/dev/null", "-S", Path.Combine(_folder, "socket"), .. arguments]);
+}
