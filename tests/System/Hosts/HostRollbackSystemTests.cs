@@ -6,7 +6,7 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>Tests automatic previews, rollbacks and undos in prod, with a real server, worker, sshd, systemd and nginx.</summary>
-public sealed class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
+public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
 {
     private const string ListState = "sha256sum /etc/nginx/*; curl -s --noproxy '*' localhost; systemctl show -p MainPID nginx";
     private readonly NginxHostFixture _site;

@@ -1,5 +1,5 @@
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Testing;
-using Cavra.Actors.WorkerAgent.HostChanges;
 
 namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;
 

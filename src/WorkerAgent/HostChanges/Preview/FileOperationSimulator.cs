@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.HostChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
@@ -132,6 +133,12 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         var path = tree.Resolve(operation.Target, true);
         if (!tree[path].Exists)
             Create(path, HostFileKind.File, FileModes.ReadWrite);
+        if (operation.Edit is { } edit)
+        {
+            ApplyPatch(path, edit);
+            return;
+        }
+
         if (!operation.Has("a"))
             SetContent(path, []);
         var added = await ProduceAsync(operation.Content, cancellationToken);
@@ -140,6 +147,13 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         var privacy = CombinePrivacy((operation.Content?.Files ?? []).Select(source => ReadSource(source)).Append(tree[path]));
         SetContent(path, added is not null && tree[path].Content is { } start ? [.. start, .. added] : null);
         tree.Update(path, tree[path] with { Privacy = privacy });
+    }
+
+    private void ApplyPatch(string path, FileEditCommand edit)
+    {
+        var original = ReadSource(edit.Source ?? path);
+        var text = original.Content is { } bytes ? FilePatch.Parse(edit.Patch)!.Apply(edit.Encoding.GetString(bytes)) : null;
+        SetContent(path, text is null ? null : edit.Encoding.GetBytes(text), original with { Digest = null });
     }
 
     /// <summary>Several restricted parts are private together, because a comparison with one of them would show all of the others.</summary>

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 

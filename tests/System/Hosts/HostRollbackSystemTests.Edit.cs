@@ -1,0 +1,110 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli;
+using Cavra.Actors.Testing;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+/// <summary>Tests <c>cavra edit</c> and <c>edit_file</c>.</summary>
+public sealed partial class HostRollbackSystemTests
+{
+    private static readonly Poller EditPoller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200));
+
+    [Fact]
+    public async Task Edit_CheckFails_FileIsRestored()
+    {
+        var start = await _site.RunOnWebAsync(ListState);
+        var edit = EditAsync("sed -i s/events/evnts/", "signed:/etc/./nginx/nginx.conf", "--then", "sudo nginx -t && sudo systemctl reload nginx");
+        var run = await FindWaitingRunAsync(edit, "edit /etc/nginx/nginx.conf");
+
+        (await _site.RunCliAsync("run", "show", $"{run}")).ShouldContain("+evnts {");
+        await _site.ApproveAsync(run, "failed");
+
+        (await edit).Code.ShouldBe(ExitCodes.Failed);
+        (await _site.RunCliAsync("run", "logs", $"{run}")).ShouldContain("restored /etc/nginx/nginx.conf");
+        (await _site.RunOnWebAsync(ListState)).ShouldBe(start);
+    }
+
+    [Fact]
+    public async Task Edit_FileChangesDuringApproval_DraftIsAppliedToTheNewVersion()
+    {
+        await _site.RunOnWebAsync("seq 20 >/etc/counted");
+        var first = EditAsync("sed -i s/^2$/two/", "web-1:/etc/counted");
+        var run = await FindWaitingRunAsync(first, "edit /etc/counted");
+        await _site.RunOnWebAsync("echo 21 >>/etc/counted");
+        await _site.ApproveAsync(run, "failed");
+        (await first).Code.ShouldBe(ExitCodes.Failed);
+        await _site.RunOnWebAsync("seq 21 | cmp - /etc/counted");
+
+        var second = EditAsync("true", "web-1:/etc/counted", "--resume", "--then", "sudo sed -i s/two/TWO/ /etc/counted");
+        run = await FindWaitingRunAsync(second, "edit /etc/counted");
+        (await _site.RunCliAsync("run", "logs", $"{run}", "--step", "1")).ShouldContain("+TWO");
+        await _site.ApproveAsync(run, "completed");
+
+        (await second).Code.ShouldBe(ExitCodes.Ok);
+        await _site.RunOnWebAsync("seq 21 | sed s/^2$/TWO/ | cmp - /etc/counted");
+        Directory.GetFiles(Path.Combine(_site.Installation.Data.Root, ".config"), "counted*", SearchOption.AllDirectories).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task EditFile_PrivateFileOfAService_KeepsItsSecretAndCanBeUndone()
+    {
+        const string Show = "cat /etc/shop/db.conf; stat -c '%a %U' /etc/shop/db.conf";
+        const string Secret = "Zq8xw3Lk29fTr7Bn";
+        var start = await _site.RunOnWebAsync(
+            $"umask 077; mkdir /etc/shop; echo url=postgres://app:{Secret}@db-1/shop >/etc/shop/db.conf; chown -R nobody: /etc/shop; {Show}");
+        using var http = _site.Installation.CreateClient();
+        http.DefaultRequestHeaders.Add("Accept", "application/json, text/event-stream");
+        using var body = new StringContent("""
+            {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "edit_file", "_meta": {"progressToken": 1}, "arguments": {
+              "host": "web-1", "path": "/etc/shop/db.conf", "become": "root", "old_text": ":***@db-1", "new_text": ":***@db-2",
+              "reason": "failover", "ticket_id": "EDIT-1"}}}
+            """, Encoding.UTF8, "application/json");
+        async Task<string> CallAsync()
+        {
+            using var response = await http.PostAsync(new Uri("/mcp", UriKind.Relative), body);
+            return await response.Content.ReadAsStringAsync();
+        }
+
+        var call = CallAsync();
+        var read = await FindWaitingRunAsync(call, "open /etc/shop/db.conf");
+        await _site.Client.ApproveStepAsync(read, 1);
+        var run = await FindWaitingRunAsync(call, "edit /etc/shop/db.conf");
+        var session = await _site.ApproveAsync(run, "completed");
+
+        (await call + session.ToJsonString() + await _site.RunCliAsync("run", "logs", $"{read}")).ShouldNotContain(Secret);
+        (await _site.RunOnWebAsync(Show)).ShouldBe(start.Replace("db-1", "db-2", StringComparison.Ordinal));
+        var undo = await _site.UndoAsync(run);
+        await _site.ApproveAsync(undo, "completed");
+        (await _site.RunOnWebAsync(Show)).ShouldBe(start);
+    }
+
+    private async Task<(int Code, string Output)> EditAsync(string editor, params string[] arguments)
+    {
+        using var output = new StringWriter(CultureInfo.InvariantCulture);
+        var root = _site.Installation.Data.Root;
+        var context = new CliContext
+        {
+            Out = output,
+            Error = output,
+            In = TextReader.Null,
+            GetVariable = name => name switch { "CAVRA_DATA" or "HOME" => root, "EDITOR" => editor, _ => null },
+            CurrentDirectory = root,
+        };
+        var code = await CliApplication.RunAsync(["edit", .. arguments, "--ticket", "EDIT-1"], context).WaitAsync(TimeSpan.FromMinutes(4));
+        return (code, output.ToString());
+    }
+
+    private async Task<long> FindWaitingRunAsync<T>(Task<T> requester, string title)
+    {
+        JsonNode? request = null;
+        await EditPoller.UntilAsync(async () =>
+        {
+            if (requester.IsCompleted)
+                Assert.Fail($"ended without asking: {await requester}");
+            var pending = JsonNode.Parse(await _site.RunCliAsync("approvals", "-o", "json"))!["items"]!.AsArray();
+            request = pending.FirstOrDefault(item => item!["title"]!.ToString().StartsWith(title, StringComparison.Ordinal));
+            return request is not null;
+        });
+        return request!["session_id"]!.GetValue<long>();
+    }
+}
