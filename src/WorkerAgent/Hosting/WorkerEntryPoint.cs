@@ -89,6 +89,7 @@ internal static partial class WorkerEntryPoint
         if (await Task.WhenAny(startTask, signals.FirstSignal) != startTask)
             return await WorkerProcessTerminator.KillSandboxesAndExitAsync(settings.Options.DataFolder);
         var worker = await startTask;
+        _ = StartupWarmUp.RunIfEnabledAsync(_ => WorkerWarmUp.RunAsync(options.Redaction), e => LogWarmUpFailed(log, e.Message));
         var exitCode = RejectedExitCode;
         try
         {
@@ -137,6 +138,9 @@ internal static partial class WorkerEntryPoint
 
     [LoggerMessage(3304, LogLevel.Error, "the server rejected this worker ({Code}): {Problem}")]
     private static partial void LogWorkerRejected(ILogger logger, string code, string problem);
+
+    [LoggerMessage(3309, LogLevel.Information, "the warm-up did not finish, so the first command may be slow: {Problem}")]
+    private static partial void LogWarmUpFailed(ILogger logger, string problem);
 
     [LoggerMessage(3305, LogLevel.Warning, "could not parse a protocol message: {Problem}")]
     private static partial void LogInvalidFrame(ILogger logger, string problem);
