@@ -37,6 +37,7 @@ internal static class McpEndpointExtensions
             .WithHttpTransport(options => options.Stateless = true)
             .WithTools<RunbookTools>()
             .WithTools<RunTools>()
+            .WithTools<UndoTools>()
             .WithTools<RunPageTools>()
             .WithTools<ReadCommandTools>()
             .WithTools<HostTools>()

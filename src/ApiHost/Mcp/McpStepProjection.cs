@@ -12,7 +12,7 @@ namespace Cavra.Actors.ApiHost.Mcp;
 /// </summary>
 internal static class McpStepProjection
 {
-    private static readonly string[] Routes = ["/api/v1/executions", "/api/v1/executions/{id}", "/api/v1/executions/{id}/cancel"];
+    private static readonly string[] Routes = ["/api/v1/executions", "/api/v1/executions/{id}", "/api/v1/executions/{id}/cancel", UndoTools.Route];
 
     private static readonly string[] Fields =
     [

@@ -29,6 +29,7 @@ internal static class ToolSchemaValidator
             """{"type":"object","properties":{"startable":{"type":"boolean"},"awaits_worker":{"type":"boolean"},"warnings":{"type":"array","items":{"type":"string"}},"steps":{"type":"array","items":{"type":"object"}}},"required":["startable","steps"]}""",
         ["start_run"] = SessionSchema,
         ["get_run"] = SessionSchema,
+        ["undo_changes"] = SessionSchema,
         ["cancel_run"] = SessionSchema,
         ["take_over_lock"] = SessionSchema,
         ["run_commands"] = SessionSchema,

@@ -29,7 +29,9 @@ public sealed class SavedObjectService(
         if (request.Action == SavedObjectAction.SaveResult)
             return (null, await results.SavePageAsync(worker, view, request));
         var current = view.State == SessionState.Executing ? view.Steps.FirstOrDefault(s => s.StepNumber == view.CurrentStep) : null;
-        var id = new SavedObjectId(view.TenantId, current?.Undo?.Run ?? request.Session, request.StepNumber, request.Position);
+        var (_, run, stepNumber) = (current?.Undo?.ListSavedSteps() ?? [])
+            .FirstOrDefault(saved => saved.Key == request.StepNumber, (Key: 0, Run: request.Session, Step: request.StepNumber));
+        var id = new SavedObjectId(view.TenantId, run, stepNumber, request.Position);
         var (found, refusal) = (current?.Undo is null ? FindRefusal(view, request) : FindUndoRefusal(current, request)) is { } refused
             ? (null, refused)
             : await PerformAsync(worker, id, request, cancellationToken);
@@ -37,7 +39,7 @@ public sealed class SavedObjectService(
         if (refusal is not null || IsFirstRequest(request))
             await audit.WriteEntryAsync(
                 new(time.GetUtcNow(), "worker:" + worker.Value, view.TenantId, GetAuditAction(request.Action),
-                    FormattableString.Invariant($"{id.Session}/{request.StepNumber}"), refusal?.Code ?? "ok", null, null),
+                    FormattableString.Invariant($"{run}/{stepNumber}"), refusal?.Code ?? "ok", null, null),
                 CancellationToken.None);
         return (found, refusal);
     }
@@ -72,7 +74,7 @@ public sealed class SavedObjectService(
 
     /// <summary>A step that undoes another run names that run's steps. Its preview, which is the step with an ID, can only load.</summary>
     private static Refusal? FindUndoRefusal(StepView step, SavedObjectRequest request) =>
-        step.State == StepState.Running && step.Undo!.Steps.Contains(request.StepNumber)
+        step.State == StepState.Running && step.Undo!.ListSavedSteps().Any(saved => saved.Key == request.StepNumber)
         && (request.Action == SavedObjectAction.LoadPrevious || (request.Action == SavedObjectAction.Remove && step.StepId is null))
             ? null
             : Refusal.Create(ApiError.StaleAssignment, $"The run is not undoing step {request.StepNumber}.");

@@ -32,7 +32,7 @@ internal static class RunCommands
         RunControlCommands.CreateTakeoverCommand(context),
         RunControlCommands.CreateDirectiveCommand(context),
         RunControlCommands.CreateRollbackCommand(context),
-        RunStartCommand.CreateUndoCommand(context),
+        RunUndoCommand.Create(context),
     };
 
     internal static RunIdArgument CreateIdArgument() => new("ID") { Description = "Run ID or ticket ID. A ticket ID selects the ticket's active or latest run." };

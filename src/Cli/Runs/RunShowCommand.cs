@@ -63,6 +63,8 @@ internal static class RunShowCommand
             printer.PrintLine("--- " + hint);
         if (NextActionFormatter.FormatUndoHint(session) is { } undo)
             printer.PrintLine("--- " + undo);
+        if (session.UndoneBy is { } undoneBy)
+            printer.PrintLine($"--- undone by run {undoneBy}");
     }
 
     private static void PrintAllHostResults(CliOutputPrinter printer, SessionView session)

@@ -5,10 +5,10 @@ using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>Implements <c>cavra run start</c>, <c>rerun</c> and <c>undo</c>, which start a run and optionally watch it.</summary>
+/// <summary>Implements <c>cavra run start</c> and <c>rerun</c>, which start a run and optionally watch it.</summary>
 internal static class RunStartCommand
 {
-    private delegate Task<SessionView> RunStarter(ApiCommandContext call, string idempotencyKey);
+    internal delegate Task<SessionView> RunStarter(ApiCommandContext call, string idempotencyKey);
 
     internal static Command Create(CliContext context) =>
         AddStartOptions(context, new Command("start", "Run a runbook"), new SessionRequestOptions());
@@ -22,27 +22,13 @@ internal static class RunStartCommand
                 + "do not carry over."),
         new SessionRequestOptions { EarlierRun = RunCommands.CreateIdArgument() });
 
-    internal static Command CreateUndoCommand(CliContext context)
-    {
-        var id = RunCommands.CreateIdArgument();
-        var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket of the new run (default: the finished run's)", HelpName = "ID" };
-        var reason = new Option<string?>("--reason", "-r") { Description = "Reason for undoing the run (shown to approvers)", HelpName = "TEXT" };
-        var command = new Command(
-            "undo",
-            "Reverse the automatic changes of a finished run\n"
-            + "A new run previews what it would restore for the steps with `rollback: auto`, and waits for approval.") { id, ticket, reason };
-        return AddStartHandler(context, command, (call, key) => call.Client.Executions[call.GetValue(id)].Undo.PostAsync(
-            new UndoRequest { TicketId = call.GetValue(ticket), Reason = call.GetValue(reason) }, new() { IdempotencyKey = key },
-            call.CancellationToken));
-    }
-
     private static Command AddStartOptions(CliContext context, Command command, SessionRequestOptions request)
     {
         request.AddToCommand(command);
         return AddStartHandler(context, command, request.StartAsync);
     }
 
-    private static Command AddStartHandler(CliContext context, Command command, RunStarter start)
+    internal static Command AddStartHandler(CliContext context, Command command, RunStarter start)
     {
         var key = new Option<string?>("--idempotency-key")
         {
@@ -62,8 +48,7 @@ internal static class RunStartCommand
             var session = await StartSessionAsync(call, start, call.GetValue(key) ?? CreateIdempotencyKey());
             var id = session.SessionId;
             if (id == 0) throw new CliFailureException("the server's response has no session_id.");
-            if (!call.Printer.IsJson)
-                StepDetailsPrinter.PrintUndoWarnings(call.Printer, session.RunbookId, session.Steps.SelectMany(step => step.Fields));
+            JobUndoStarter.PrintWarnings(call, session);
             var url = ConsoleLinks.GetRunUrl(call, id);
             if (call.GetValue(web) && !context.OpenBrowser(url)) call.Printer.PrintStatus($"no browser is available to open {url}");
             // When watching with JSON output, print only the events, one per line.

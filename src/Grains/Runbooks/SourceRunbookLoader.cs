@@ -31,11 +31,22 @@ internal sealed class SourceRunbookLoader(TenantId tenant, IRunbookStore store, 
 
     public async Task<UndoableChanges> AddOwnerAsync(UndoableChanges changes)
     {
-        if (changes.Runbook is not { } source) return changes;
+        if (changes.Parts[0].Runbooks.IsDefault)
+            return changes.Runbook is { } only ? changes with { Runbook = await AddOwnerAsync(only) } : changes;
+
+        var owned = new Dictionary<SourceRunbook, SourceRunbook>();
+        foreach (var source in changes.Parts.SelectMany(part => part.Runbooks).Distinct())
+            owned[source] = await AddOwnerAsync(source);
+        var parts = changes.Parts.Select(part => part with { Runbooks = [.. part.Runbooks.Select(source => owned[source])] });
+        return changes with { Parts = [.. parts] };
+    }
+
+    private async Task<SourceRunbook> AddOwnerAsync(SourceRunbook source)
+    {
         var document = await store.LoadVersionAsync(tenant, source.RunbookId, source.Version);
-        if (document is null) return changes with { Runbook = source with { Owner = "" } };
+        if (document is null) return source with { Owner = "" };
 
         var entry = await threads.RunAsync(tenant, () => CatalogEntry.FromDocument(document, out _));
-        return entry is null ? changes : changes with { Runbook = source with { Owner = entry.Runbook.Owner ?? "" } };
+        return entry is null ? source : source with { Owner = entry.Runbook.Owner ?? "" };
     }
 }

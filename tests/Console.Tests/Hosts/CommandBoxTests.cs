@@ -91,6 +91,7 @@ public sealed class CommandBoxTests(ConsoleFixture fixture)
         await box.GetByRole(AriaRole.Link, new() { Name = "Review run" }).ClickAsync();
         await ApproveAsync(person, approver);
 
+        var changeUrl = person.Page.Url;
         await ClickAsync(person, "Undo");
         await person.Page.GetByRole(AriaRole.Dialog).GetByLabel("Reason").FillAsync("The pool is too large.");
         await ClickAsync(person, "Preview the undo");
@@ -100,6 +101,8 @@ public sealed class CommandBoxTests(ConsoleFixture fixture)
         (await PageQualityChecker.FindProblemsAsync(person, "console-undo")).ShouldBeEmpty();
         await ApproveAsync(person, approver);
         (await ReadSettingsAsync()).ShouldBe("size=10\n");
+        await person.Page.GotoAsync(changeUrl);
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Undone by run" }).ClickAsync();
 
         // These runs have generated tickets, which mean nothing to a user.
         foreach (var address in new[] { person.Page.Url, "/", "/executions", "/hosts/host-1" })

@@ -19,7 +19,7 @@ public sealed class HostScriptVersionTests
     /// <summary>Update these hashes only until this version is released.</summary>
     [Theory]
     [InlineData("inspect", "3f8649dfdf2d7ebc621c5c1f7b1f65f774fafe62d4dbb4f34947a6cf542bc0a9")]
-    [InlineData("previewed", "f437131a46a606371958af080f92602654d8b61c35a6c5e4a79cd9cbdd89443a")]
+    [InlineData("previewed", "6d387ed3109b44e48d033cc1c678d308a589f43195cea2bf40b9ba452e3e47b6")]
     [InlineData("observe", "442aabe9e1c2813dbdb8cdd60ac771c906fac6289a48745349de9f3aef91c3b1")]
     public void Certificate_CurrentScript_IsThePinnedOne(string use, string hash)
     {

@@ -62,6 +62,33 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
     }
 
     [Fact]
+    public async Task UndoAll_RowChangedTwiceAndWrittenRollback_NeedsOneApproval()
+    {
+        var written = await PostAsync("/api/v1/commands", new()
+        {
+            ["database"] = _name,
+            ["ticket_id"] = _name,
+            ["command"] = "UPDATE accounts SET plan = 'trial' WHERE id = 2",
+            ["rollback"] = "UPDATE accounts SET plan = 'free' WHERE id = 2",
+        });
+        await WaitForApprovalAsync(written);
+        await ApproveAsync(written, step: 1);
+        foreach (var sql in new[] { Upgrade, "UPDATE accounts SET plan = 'max' WHERE id = 1" })
+        {
+            var run = await StartAsync(sql);
+            await WaitForApprovalAsync(run);
+            await ApproveAsync(run);
+        }
+
+        var undo = await PostAsync("/api/v1/executions/undo", new() { ["ticket_id"] = _name });
+
+        await WaitForApprovalAsync(undo);
+        (await RunAsync("approvals", $"{undo}")).ShouldNotContain("anyway");
+        await ApproveAsync(undo);
+        (await ReadAsync()).ShouldBe(Original);
+    }
+
+    [Fact]
     public async Task CascadeAboveThePolicysRowCount_NeedsTwoApprovals_AndSoDoesItsUndoOverALaterEdit()
     {
         var run = await StartAsync("UPDATE accounts SET id = 9 WHERE id = 2");

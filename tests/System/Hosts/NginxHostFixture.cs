@@ -48,7 +48,7 @@ public sealed class NginxHostFixture : IAsyncLifetime
     {
         if (SkipReason is not null)
             return;
-        Hosts = await SshHostFixture.StartAsync([.. "web-1 app-1 app-2 mixed".Split().Select(
+        Hosts = await SshHostFixture.StartAsync([.. "web-1 app-1 app-2 mixed job-1 job-2".Split().Select(
             name => new SshHostOptions(name) { HasWebServer = name != "web-1", Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" })]);
         var settings = new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
         Installation = await RunningInstallation.StartAsync(workerCount: 1, settings, "--policy", "team");

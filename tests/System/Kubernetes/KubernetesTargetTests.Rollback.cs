@@ -78,6 +78,44 @@ public sealed partial class KubernetesTargetTests
         (await fixture.Cluster.SendAsync(HttpMethod.Get, $"/api/v1/namespaces/{name}/configmaps/added")).Status.ShouldBe(404);
     }
 
+    [RealKubernetesFact]
+    public async Task UndoAll_ObjectChangedByTwoRunsAndWrittenRollback_RestoresTheFirstState()
+    {
+        var name = await fixture.CreateDeploymentAsync();
+        string[] steps =
+        [
+            "command: kubectl create configmap added, rollback: {command: kubectl delete configmap added}",
+            "command: kubectl scale deployment web --replicas=3, rollback: auto",
+            "command: kubectl scale deployment web --replicas=4, rollback: auto",
+        ];
+        foreach (var step in steps)
+        {
+            await fixture.Client.PutRunbookAsync($"rb-{name}", $"cluster: dev-eu\nnamespace: {name}\nsteps: [{{{step}, critical: true}}]");
+            await ApproveUntilCompletedAsync(await fixture.Client.StartSessionAsync($"KUBE-{name}", $"rb-{name}", "dev-flex"));
+        }
+
+        var undo = JsonNode.Parse(await fixture.RunSuccessfulCliAsync("run", "undo", "--all", $"KUBE-{name}", "-o", "json"))!;
+        await ApproveUntilCompletedAsync(undo["session_id"]!.GetValue<long>());
+
+        (await fixture.Cluster.GetAsync($"/apis/apps/v1/namespaces/{name}/deployments/web"))["spec"]!["replicas"]!.GetValue<int>().ShouldBe(2);
+        (await fixture.Cluster.SendAsync(HttpMethod.Get, $"/api/v1/namespaces/{name}/configmaps/added")).Status.ShouldBe(404);
+    }
+
+    private async Task ApproveUntilCompletedAsync(long run) => await new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200))
+        .UntilAsync(async () =>
+        {
+            var session = await fixture.Client.GetSessionAsync(run);
+            var state = $"{session["state"]}";
+            (state is "paused" or "failed").ShouldBeFalse($"{session["detail"]}");
+            if (state == "waiting_for_approval")
+            {
+                var voter = session["approvals"]!.AsArray()[^1]!["votes"]!.AsArray().Count == 0 ? "approver" : "approver2";
+                await fixture.Client.ApproveStepAsync(run, session["current_step"]!.GetValue<int>(), voter: voter);
+            }
+
+            return state == "completed";
+        });
+
     /// <summary>Runs a step that must succeed, followed by a check that fails, and approves everything.</summary>
     private async Task<long> RunAndRollBackAsync(string name, string stepFields)
     {

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.ReversibleChanges;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
@@ -11,6 +12,9 @@ internal static class SessionEndpointExtensions
         .AddSingleton<SessionSnapshotReader>()
         .AddSingleton<SessionPageEndpoints>()
         .AddSingleton<CreateSessionHandler>()
+        .AddSingleton<UndoHistoryReader>()
+        .AddSingleton<UndoRequestBuilder>()
+        .AddSingleton<JobUndoSelector>()
         .AddSingleton<PreviewSessionHandler>()
         .AddSingleton<WorkerAcceptanceChecker>()
         .AddSingleton<SessionCommandRequestHandler>()

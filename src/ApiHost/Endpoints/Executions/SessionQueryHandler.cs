@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
@@ -21,7 +22,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 internal sealed class SessionQueryHandler(
     IGrainFactory grains, ISessionReader reader, RequestSessionResolver sessionResolver, IRetentionStore retention,
     ServiceAccountAuthorizer accountLimits, SessionLeaseGapReader leaseGaps, RunAuthorizer access,
-    SessionSnapshotReader snapshots, TimeProvider time)
+    SessionSnapshotReader snapshots, UndoHistoryReader undos, TimeProvider time)
 {
     private const int MaxHistogramIntervals = 1000;
     private static readonly TimeSpan DefaultHistogramPeriod = TimeSpan.FromDays(14);
@@ -94,6 +95,7 @@ internal sealed class SessionQueryHandler(
             : await GetPastViewOrWriteNotFoundAsync(context, atEventId.Value);
         if (view is null) return;
         if (atEventId is null) view = await leaseGaps.AddLeaseGapsAsync(view, context.RequestAborted);
+        if (atEventId is null) view = await undos.MarkIfUndoneAsync(view, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(
             context, StatusCodes.Status200OK, await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted));
     }

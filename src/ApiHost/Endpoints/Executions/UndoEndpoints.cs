@@ -2,30 +2,70 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Sessions;
-using Cavra.Actors.Queries;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>Starts the run that reverses the automatic changes of a finished run.</summary>
-internal sealed class UndoEndpoints(CreateSessionHandler createHandler, ISessionReader reader, TimeProvider time)
+/// <summary>Starts the run that reverses the changes of a finished run, or of a whole job.</summary>
+internal sealed class UndoEndpoints(
+    CreateSessionHandler createHandler, UndoRequestBuilder requests, JobUndoSelector jobs, IdempotentRequestExecutor idempotentRequests)
 {
-    public void Map(IEndpointRouteBuilder group) =>
+    private const string RunsField = "session_ids";
+    private const int MaxTicketLength = 200;
+
+    private static readonly ListShape RunsShape = new(
+        "The runs to undo (default: all runs of the ticket)", new IntegerShape("A run ID", 1, long.MaxValue), 1, UndoHistoryReader.MaxRuns);
+
+    private static readonly ApiError[] ErrorCodes =
+    [
+        ApiError.NothingToUndo, ApiError.TicketBusy, ApiError.TicketRequired, ApiError.PolicyDenied, ApiError.HostsInvalid,
+        ApiError.QuorumUnsatisfiable, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress, ApiError.DatabaseInvalid,
+    ];
+
+    public void Map(IEndpointRouteBuilder group)
+    {
         group.MapTypedPost("/{id}/undo", StartUndoAsync, new RouteDoc("Start a run that previews and reverses a finished run's automatic changes")
         {
             Status = 201,
             Body = new("UndoRequest", static body => ReadRequest(body)),
             BodyExample = """{"reason":"the new limit causes timeouts"}""",
-            ErrorCodes =
-            [
-                ApiError.NothingToUndo, ApiError.TicketBusy, ApiError.TicketRequired, ApiError.PolicyDenied, ApiError.HostsInvalid,
-                ApiError.QuorumUnsatisfiable, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress, ApiError.DatabaseInvalid,
-            ],
+            ErrorCodes = [.. ErrorCodes],
             SupportsIdempotencyKey = true,
         }).RequireAuthorization(AccessPolicies.Operator);
+        group.MapTypedPost("/undo", StartJobUndoAsync, new RouteDoc("Start one run that reverses the changes of a ticket or of several runs")
+        {
+            Status = 201,
+            Body = new("JobUndoRequest", static body => ReadJobRequest(body)),
+            BodyExample = """{"ticket_id":"INC-1234"}""",
+            ErrorCodes = [.. ErrorCodes, ApiError.NotFound, ApiError.ClusterUpgrading],
+            SupportsIdempotencyKey = true,
+        }).RequireAuthorization(AccessPolicies.Operator);
+    }
+
+    private static (string? Ticket, ImmutableArray<SessionId> Runs, string? Reason, string? Key) ReadJobRequest(JsonBody body) => (
+        body.ReadName("ticket_id", "The ticket whose changes to undo. Required without session_ids", MaxTicketLength),
+        ReadRuns(body),
+        body.ReadMaskedString("reason", "The reason for undoing the changes (shown to approvers)", SessionOrigin.MaxReasonLength),
+        IdempotencyKeyReader.ReadFromBody(body));
+
+    private static ImmutableArray<SessionId> ReadRuns(JsonBody body)
+    {
+        if (body.ReadElement(RunsField, RunsShape) is not { } list)
+            return [];
+        // An empty list must not select the whole ticket.
+        if (list.GetArrayLength() is > 0 and <= UndoHistoryReader.MaxRuns && list.EnumerateArray().All(IsRunId))
+            return [.. list.EnumerateArray().Select(item => new SessionId(item.GetInt64())).Distinct()];
+        body.Fail(RunsField, $"must have 1 to {UndoHistoryReader.MaxRuns} run IDs");
+        return [];
+    }
+
+    private static bool IsRunId(JsonElement item) => item.ValueKind == JsonValueKind.Number && item.TryGetInt64(out var id) && id > 0;
 
     private static (string? Ticket, string? Reason, string? Key) ReadRequest(JsonBody body) => (
         PlanRequestReader.ReadTicket(body, "The ticket of the new run (default: the finished run's ticket)"),
@@ -42,36 +82,50 @@ internal sealed class UndoEndpoints(CreateSessionHandler createHandler, ISession
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, bodyKey);
         if (!await body.ValidateOrWriteProblemAsync(context) || await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } id)
             return ApiResult<SessionView>.ProblemWritten;
-        if (await reader.LoadSnapshotAsync(actor.Tenant, id, null, context.RequestAborted) is not { } snapshot)
+        if (await requests.SelectRunAsync(actor, id, ticket, context.RequestAborted) is not { } selection)
         {
             await RequestSessionResolver.WriteNotFoundOrArchivedAsync(context);
             return ApiResult<SessionView>.ProblemWritten;
         }
 
-        var run = snapshot.BuildBriefView();
-        if (FindProblem(run) is { } problem)
-            return Refusal.Create(ApiError.NothingToUndo, problem);
-
-        var generatesTicket = ticket is null && GeneratedTicket.IsGenerated(run.TicketId);
-        var request = new PlanRequest
-        {
-            Actor = actor,
-            TicketId = generatesTicket ? GeneratedTicket.ForRun(Guid.NewGuid()) : ticket ?? run.TicketId,
-            IsTicketGenerated = generatesTicket,
-            RunbookId = PlannedUndo.RunbookId,
-            EnvironmentProfile = run.EnvironmentProfile,
-            Undo = snapshot.FindUndoableChanges(),
-        };
-        var start = new SessionStartRequest(request) { Origin = CreateSessionHandler.CreateOrigin(actor, reason) };
-        return await createHandler.StartOrReplayAsync(
-            context, start, key is null ? null : new(key, body.ComputeDigest(), $"POST {context.Request.Path}"));
+        return await StartAsync(context, selection, reason, key is null ? null : new(key, body.ComputeDigest(), $"POST {context.Request.Path}"));
     }
 
-    private string? FindProblem(SessionView run) => run switch
+    private async Task<ApiResult<SessionView>> StartJobUndoAsync(HttpContext context)
     {
-        { CompletedAt: null } => $"Run {run.SessionId} has not finished. Roll it back instead.",
-        { UndoableUntil: null } => $"Run {run.SessionId} left no changes with 'rollback: auto' in place, so there is nothing to undo.",
-        _ when run.UndoableUntil <= time.GetUtcNow() => $"The saved copies of run {run.SessionId} have expired.",
-        _ => null,
-    };
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null)
+            return ApiResult<SessionView>.ProblemWritten;
+        var (ticket, runs, reason, bodyKey) = ReadJobRequest(body);
+        var key = IdempotencyKeyReader.ReadFromRequest(context, body, bodyKey);
+        if (!await body.ValidateOrWriteProblemAsync(context))
+            return ApiResult<SessionView>.ProblemWritten;
+        if (ticket is null && runs.IsEmpty)
+            return FieldRefusalFactory.Create("ticket_id", $"is required without {RunsField}");
+
+        var selection = await jobs.SelectAsync(actor, ticket, runs, context.RequestAborted);
+        // The same body selects other runs for another team, so a key replays only its own caller's response.
+        var route = $"POST {context.Request.Path} {actor.Subject}";
+        return await StartAsync(context, selection, reason, key is null ? null : new(key, body.ComputeDigest(), route));
+    }
+
+    private async Task<ApiResult<SessionView>> StartAsync(HttpContext context, UndoSelection selection, string? reason, IdempotencyMark? mark)
+    {
+        if (selection.Request is { } request)
+        {
+            var start = new SessionStartRequest(request) { Origin = CreateSessionHandler.CreateOrigin(request.Actor, reason) };
+            var result = await createHandler.StartOrReplayAsync(context, start, mark);
+            return result.Body is { } view ? view with { NotUndone = selection.Remaining } : result;
+        }
+
+        // A retry finds the undo that its first attempt started, and must get that run instead of the refusal.
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        await idempotentRequests.ExecuteOrReplayAsync(context, tenant, mark, checkStoreFirst: true, async _ =>
+        {
+            await ProblemResponseWriter.WriteAsync(context, selection.Refusal!);
+            return true;
+        });
+        return ApiResult<SessionView>.ProblemWritten;
+    }
 }

@@ -39,6 +39,7 @@ const words: Record<string, string> = {
   'http.refused': 'API request',
   'runbook.propose': 'Propose a runbook',
   'agent.start_run': 'Start',
+  'agent.undo_changes': 'Undo',
   'agent.cancel_run': 'Cancel',
   'agent.take_over_lock': 'Take over a lock',
   'agent.run_commands': 'Run',

@@ -1,4 +1,4 @@
-import { useNavigate } from '@tanstack/react-router'
+import { Link, useNavigate } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { post } from '../api/request'
 import type { Session } from '../api/shapes'
@@ -9,6 +9,12 @@ import { confirm } from '../shell/confirm'
 export function UndoButton({ run }: { run: Session }): ReactNode {
   const navigate = useNavigate()
   const now = useNow(60_000)
+  if (run.undone_by)
+    return (
+      <Link to="/executions/$id" params={{ id: String(run.undone_by) }} className="button small">
+        Undone by run {run.undone_by}
+      </Link>
+    )
   if (!run.undoable_until || Date.parse(run.undoable_until) <= now) return null
   const ask = (): void =>
     confirm({

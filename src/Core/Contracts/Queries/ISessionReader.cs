@@ -83,6 +83,10 @@ public interface ISessionReader
     /// <summary>Returns those of the sessions that belong to the tenant.</summary>
     Task<IReadOnlyList<SessionId>> FilterByTenantAsync(TenantId tenant, SessionId[] sessions, CancellationToken cancellationToken);
 
+    /// <summary>Returns the sessions of a time range that reverse changes of these runs, oldest first.</summary>
+    Task<IReadOnlyList<SessionId>> FindUndosAsync(
+        TenantId tenant, IReadOnlySet<SessionId> runs, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken);
+
     /// <summary>Returns the ticket's active session, or null if there is none.</summary>
     Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string ticketId, CancellationToken cancellationToken);
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Sessions;
@@ -15,9 +16,60 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
 
     /// <summary>The default time for which saved copies are kept.</summary>
     public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(7);
+
+    /// <summary>The capability of a worker that undoes several runs in one step, and repeats restarts.</summary>
+    public const string JobCapability = "job-undo";
+
+    /// <summary>The changes of older runs that the step also reverses, newest first. Default: none.</summary>
+    [Id(230), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<UndoneSteps> Older { get; init; }
+
+    /// <summary>The changes that earlier steps reverse on the same hosts, which the preview treats as restored. Default: none.</summary>
+    [Id(231), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<UndoneSteps> Assumed { get; init; }
+
+    /// <summary>The later restarts and reloads to repeat when the files are restored. Default: none.</summary>
+    [Id(232), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<HostChangeItem> Restarts { get; init; }
+
+    /// <summary>Whether the step needs <see cref="JobCapability"/>.</summary>
+    [JsonIgnore] public bool IsExtended => !Older.IsDefaultOrEmpty || !Assumed.IsDefaultOrEmpty || !Restarts.IsDefaultOrEmpty;
+
+    /// <summary>Lists all that the step reverses, newest first.</summary>
+    public ImmutableArray<UndoneSteps> ListRuns() => [new(Run, RunKey, Steps, ConfirmedSteps), .. Older.IsDefault ? [] : Older];
+
+    /// <summary>Lists the reversed steps, each with the key under which a worker asks for its saved objects.</summary>
+    public IEnumerable<(int Key, SessionId Run, int Step)> ListSavedSteps() => ListRuns()
+        .SelectMany(run => run.Steps.Select(step => (run.Run, Step: step)))
+        .Select((saved, index) => (Older.IsDefaultOrEmpty ? saved.Step : index + 1, saved.Run, saved.Step));
 }
 
-/// <summary>The changes of a finished run that can be undone.</summary>
+/// <summary>Some steps of a finished run that an undo reverses.</summary>
+/// <param name="Run">The finished run.</param>
+/// <param name="RunKey">The name of that run's directory of saved copies on each host.</param>
+/// <param name="Steps">Its steps, newest first.</param>
+/// <param name="ConfirmedSteps">Those of the steps that certainly started.</param>
+[GenerateSerializer, Alias("cavra.undone-steps"), Immutable]
+public sealed record UndoneSteps(SessionId Run, string RunKey, ImmutableArray<int> Steps, ImmutableArray<int> ConfirmedSteps)
+{
+    /// <summary>Lists what a step reverses, from saved state or with a written rollback.</summary>
+    public static ImmutableArray<UndoneSteps> ListForStep(PlannedStep step) => step switch
+    {
+        { RollbackOf: { } written } => [written],
+        { Undo: { } undo, IsDryRun: false } => undo.ListRuns(),
+        _ => [],
+    };
+
+    /// <summary>Returns the text for step digests, which must never change.</summary>
+    public string Format() => $"{Run} {RunKey} {string.Join(',', Steps)} {string.Join(',', ConfirmedSteps)}";
+}
+
+/// <summary>A change that an undo leaves in place.</summary>
+/// <param name="SessionId">The run that made the change.</param>
+/// <param name="StepNumber">The step of that run.</param>
+/// <param name="Name">The step's name.</param>
+/// <param name="Detail">Why the change stays.</param>
+[GenerateSerializer, Alias("cavra.remaining-change"), Immutable]
+public sealed record RemainingChange(SessionId SessionId, int StepNumber, string Name, string Detail);
+
+/// <summary>The changes of finished runs that can be undone.</summary>
 /// <param name="Title">The finished run's title.</param>
 /// <param name="Parts">One part for each step of the new run, in order.</param>
 /// <param name="RemainingSteps">The steps with a written rollback or none, whose changes stay.</param>
@@ -26,6 +78,12 @@ public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Part
 {
     /// <summary>The finished run's runbook, whose owner the planner looks up. Null if a server of an earlier release sent the request.</summary>
     [Id(3)] public SourceRunbook? Runbook { get; init; }
+
+    /// <summary>In the undo of a job, the runs with changes that stay.</summary>
+    [Id(230)] public ImmutableArray<SessionId> RemainingRuns { get; init; }
+
+    /// <summary>In the undo of a job, what its runs needed from their workers.</summary>
+    [Id(231)] public WorkerRequirements? Requirements { get; init; }
 }
 
 /// <summary>The changes in one cluster, or those that one user made with the same steps on some hosts.</summary>
@@ -35,4 +93,10 @@ public sealed record UndoPart(PlannedUndo Undo, ImmutableArray<string> Hosts, Im
 {
     /// <summary>Steps that may have drained a service that this part interrupts, and that the undo skips. Each is a number and a name.</summary>
     [Id(3)] public ImmutableArray<string> SkippedPreparations { get; init; }
+
+    /// <summary>The runbooks of the steps' runs, whose owners the planner looks up. Unset if a server of an earlier release sent the part.</summary>
+    [Id(230)] public ImmutableArray<SourceRunbook> Runbooks { get; init; }
+
+    /// <summary>Whether the part runs the written rollback of its only step.</summary>
+    [Id(231)] public bool IsWritten { get; init; }
 }

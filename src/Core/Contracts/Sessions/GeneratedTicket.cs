@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
@@ -32,6 +33,9 @@ public static class GeneratedTicket
 
     /// <summary>Returns the ticket for a single run.</summary>
     public static string ForRun(Guid random) => Prefix + random.ToString("N")[..HexLength];
+
+    /// <summary>Returns the ticket for the undo of a run. It is constant, so only one of two concurrent requests can start.</summary>
+    public static string ForUndo(SessionId run) => $"{Prefix}undo-{run}";
 
     /// <summary>
     /// Returns the ticket of a user's implicit investigations in an environment. It is constant, so the database's limit of one open

@@ -237,6 +237,9 @@ public sealed record PlannedStep
     /// <summary>The changes of a finished run that the step reverses. Null if the step runs its command.</summary>
     [Id(121), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedUndo? Undo { get; init; }
 
+    /// <summary>The step of a finished run whose written rollback is this step's command. Otherwise null.</summary>
+    [Id(230), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public UndoneSteps? RollbackOf { get; init; }
+
     /// <summary>Whether the step only reads, and runs again after the automatic rollback that follows its failure. Default: false.</summary>
     [Id(122), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsRepeatableCheck { get; init; }
 

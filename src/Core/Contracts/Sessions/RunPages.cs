@@ -46,9 +46,6 @@ public interface ISessionSnapshot
     /// <summary>Builds the brief form, whose size does not depend on the number of steps or hosts.</summary>
     SessionView BuildBriefView();
 
-    /// <summary>Returns the automatic changes that the finished session left in place, or null if there are none.</summary>
-    UndoableChanges? FindUndoableChanges();
-
     StepPage ListSteps(RunPageQuery query);
 
     RunHostPage ListHosts(RunPageQuery query);

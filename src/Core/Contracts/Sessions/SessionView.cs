@@ -99,8 +99,14 @@ public sealed record SessionView
     /// <summary>Totals for the whole run. Present only in the brief form of a single run (additive).</summary>
     [Id(70), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunSummary? Summary { get; init; }
 
-    /// <summary>Until when the automatic changes of a finished run can be undone. Omitted if it has none.</summary>
+    /// <summary>Until when the automatic changes of a finished run can be undone. Omitted if none remain.</summary>
     [Id(151), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? UndoableUntil { get; init; }
+
+    /// <summary>The run that undid this run's automatic changes. Absent in lists and in historical views (additive).</summary>
+    [Id(230), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionId? UndoneBy { get; init; }
+
+    /// <summary>The changes that stay. Present only in the first response that starts the undo of a job (additive).</summary>
+    [Id(231), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<RemainingChange> NotUndone { get; init; }
 
     /// <summary>What to check before continuing or rolling back a paused run whose locks were taken over. Otherwise omitted.</summary>
     [Id(160), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? TakeoverWarning { get; init; }

@@ -44,7 +44,7 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
     /// <summary>A query that calls an unknown function stays a read, unless its author treats it as a change.</summary>
     private static bool NeedsWriter(PlannedStep planned, RunbookStep step, bool isPostgres)
     {
-        if (planned.Undo is not null)
+        if (planned is not { Undo: null, RollbackOf: null })
             return true;
         var statements = SqlScript.Parse(planned.Command, isPostgres, out _);
         if (step is { Rollback: null, Irreversible: false, Destructive: false })

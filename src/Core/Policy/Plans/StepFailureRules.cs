@@ -51,7 +51,8 @@ internal static class StepFailureRules
     /// exempt.
     /// </summary>
     public static bool LacksRollback(RunbookStep step, StepPhase phase, bool destructive, ProfileRules profile) =>
-        profile.RollbackMandatory && step is { Rollback: null, Irreversible: false, Undo: null } && (destructive || !IsLowRiskCheck(step, phase));
+        profile.RollbackMandatory && step is { Rollback: null, Irreversible: false, Undo: null, RollbackOf: null }
+        && (destructive || !IsLowRiskCheck(step, phase));
 
     private static bool IsLowRiskCheck(RunbookStep step, StepPhase phase) =>
         IsCheck(step, phase) && !step.Destructive && step.BlastRadius == BlastRadius.Low;

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Network;
 using Cavra.Actors.CommandAnalysis.Spelling;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 
@@ -16,10 +17,16 @@ internal static class EmptyRollbackRule
             return null;
         if (data.GetApprovalSettings(question.Profile) is { CanApproveIrreversibleAlone: true, CanApproveUnknownChangesAlone: true })
             return null;
-        var facts = CommandAnalyzer.Analyze(rollback, question.IsOnHosts, tools: data.Tools);
+        return ChangesNothing(rollback, question.IsOnHosts, data)
+            ? new(RuleId, "A step whose rollback changes nothing needs two approvals if Cavra does not know its program.")
+            : null;
+    }
+
+    public static bool ChangesNothing(StepCommand rollback, bool isOnHosts, PolicyData data)
+    {
+        var facts = CommandAnalyzer.Analyze(rollback, isOnHosts, tools: data.Tools);
         var commands = facts.Commands.Where(command => !EmbeddedCommandScanner.IsShellWithCode(command.Program, command.Arguments));
-        var changesNothing = ReadOnlyStepAnalyzer.LeavesNothingToUndo(facts with { Commands = [.. commands] }, data)
+        return ReadOnlyStepAnalyzer.LeavesNothingToUndo(facts with { Commands = [.. commands] }, data)
             && ActionRequestFinder.FindAction(rollback, data.Tools) is null;
-        return changesNothing ? new(RuleId, "A step whose rollback changes nothing needs two approvals if Cavra does not know its program.") : null;
     }
 }

@@ -37,6 +37,14 @@ public static class StepEffectAnalyzer
         _ => !ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, profile, data),
     };
 
+    /// <summary>Returns whether a step's written rollback, such as <c>true</c>, evidently changes nothing.</summary>
+    public static bool HasEmptyRollback(PlannedStep step)
+    {
+        var connector = StepConnectorRegistry.GetForStep(step);
+        return connector.SupportsScripts && step.Database is null
+            && EmptyRollbackRule.ChangesNothing(connector.ToPolicyCommand(step, step.Rollback!.Command), connector.RequiresHosts, PolicyData.Default);
+    }
+
     private static EffectAction GetAction(PlannedStep step, StepConnector connector) => step switch
     {
         { Irreversible: true } or { Undo: not null, IsDryRun: false } => EffectAction.Change,

@@ -19,7 +19,7 @@ public static class PlannedStepFields
     public static ImmutableArray<string> Capabilities { get; } =
     [
         .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability,
-        .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability),
+        .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
     ];
 
     /// <summary>Returns the worker capabilities that the step's fields require.</summary>
@@ -28,6 +28,7 @@ public static class PlannedStepFields
         .Concat(step.Credentials.Any(c => c.PathEnv is not null) ? [CredentialUse.PathCapability] : [])
         .Concat(step.Preview is { IsAuto: true } ? [ChangeKindRegistry.GetForStep(step).PreviewCapability] : [])
             .Concat(HostChangeKind.IsUsedBy(step) || step.Undo is not null ? [PlannedHostChange.Capability] : [])
+        .Concat(step is { Undo.IsExtended: true } or { RollbackOf: not null } ? [PlannedUndo.JobCapability] : [])
         // An artifact name that contains an input counts as an extended pattern, because the input's value is not known yet.
         .Concat(step.Keep.Any(KeptFile.RequiresPatternCapability) ? [KeptFile.PatternCapability] : []);
 

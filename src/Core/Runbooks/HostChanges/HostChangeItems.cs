@@ -66,8 +66,8 @@ public static class HostChangeItems
         .. step.HostChange is not { } change ? [] : change.Items.Select(HostChangeScript.FormatItem)
             .Append(FormattableString.Invariant($"{change.Account} {change.IsPartial} {change.LifetimeSeconds}")),
         .. step.HostChange is { IsDiffOptional: true } ? ["optional diff"] : Array.Empty<string>(),
-        .. step.Undo is not { } undo
-            ? Array.Empty<string>()
-            : [$"undo {undo.Run} {undo.RunKey} {string.Join(',', undo.Steps)} {string.Join(',', undo.ConfirmedSteps)}"],
+        .. (step.Undo?.ListRuns() ?? []).Select(run => $"undo {run.Format()}"),
+        .. step.Undo is { Assumed.IsDefault: false } ? step.Undo.Assumed.Select(run => $"after {run.Format()}") : [],
+        .. step.Undo is { Restarts.IsDefault: false } ? step.Undo.Restarts.Select(item => $"repeat {item.Name} {item.Target}") : [],
     ];
 }

@@ -79,7 +79,7 @@ public static class HostChangeScript
         var script = string.Create(CultureInfo.InvariantCulture, $$"""
             run_key={{ShellQuoting.QuoteAlways(directory)}} step={{step.Number}} requests='{{requests}}'
             lifetime={{change.LifetimeSeconds}} max_bytes={{HostPaths.MaxSavedBytes}} automatic={{(step.Rollback is { Automatic: true } ? "yes" : "no")}}
-            {{functions}}list_items() {
+            {{functions}}{{FormatOtherRuns(step.Undo, host)}}list_items() {
             {{string.Concat(change.Items.Select(item => $"item {FormatItem(item)}\n"))}}:
             }
             main
@@ -87,6 +87,21 @@ public static class HostChangeScript
             """);
         return new() { Argv = [script], Shell = true };
     }
+
+    /// <summary>Sets the lists that <c>restore.sh</c> describes. They are in the text, so that a login certificate covers them.</summary>
+    private static string FormatOtherRuns(PlannedUndo? undo, PlannedHost host)
+    {
+        if (undo is not { IsExtended: true })
+            return "";
+        return FormatList("older_runs", undo.Older, FormatRun)
+            + FormatList("assumed_runs", undo.Assumed, FormatRun)
+            + FormatList("restarts", undo.Restarts, item => $"{item.Target}\t{item.Name}");
+
+        string FormatRun(UndoneSteps run) => $"{run.RunKey}-{host.Name}\t{string.Join(',', run.Steps)}\t{string.Join(',', run.ConfirmedSteps)}";
+    }
+
+    private static string FormatList<T>(string variable, ImmutableArray<T> items, Func<T, string> format) =>
+        items.IsDefaultOrEmpty ? "" : $"{variable}={ShellQuoting.QuoteAlways(string.Concat(items.Select(item => '\n' + format(item))))}\n";
 
     /// <summary>Returns only what the attempt can need, because a host parses the whole script for each request.</summary>
     private static (string Requests, string Functions) SelectFunctions(PlannedStep step, bool isRollback, HostScriptVersion version)

@@ -95,6 +95,9 @@ public sealed record RunbookStep
     /// <summary>The changes of a finished run that the step reverses. Authors cannot set it.</summary>
     internal PlannedUndo? Undo { get; init; }
 
+    /// <summary>See <see cref="PlannedStep.RollbackOf"/>. The command of such a step already contains its values.</summary>
+    internal UndoneSteps? RollbackOf { get; init; }
+
     /// <summary>See <see cref="PlannedStep.SourceRunbooks"/>. Set before planning, and not stored.</summary>
     internal ImmutableArray<SourceRunbook> SourceRunbooks { get; init; } = [];
 

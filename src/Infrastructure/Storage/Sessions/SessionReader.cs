@@ -43,6 +43,12 @@ internal sealed class SessionReader(
     private const string SelectActiveByTicketSql =
         "SELECT session_id FROM execution_sessions WHERE tenant_id = $1 AND ticket_id = $2 AND live AND parent_id IS NULL";
 
+    private const string SelectUndosSql = $"""
+        SELECT session_id, plan_digest FROM execution_sessions
+        WHERE tenant_id = $1 AND runbook_id = '{PlannedUndo.RunbookId}' AND created_at BETWEEN $2 AND $3 AND {SessionHistoryLoader.HasEventsSql}
+        ORDER BY created_at
+        """;
+
     private readonly SessionListReader _list = new(database, plans);
     private readonly SessionHistogramReader _histogram = new(database);
     private readonly StoredStepOutputReader _outputs = new(database);
@@ -160,6 +166,26 @@ internal sealed class SessionReader(
     public Task<OutputSlice> ReadStepOutputAsync(
         TenantId tenant, SessionId session, int step, string stream, long offset, int limit, CancellationToken cancellationToken, string? host = null)
         => _outputs.ReadOutputSliceAsync(tenant, session, step, stream, offset, limit, cancellationToken, host: host);
+
+    public async Task<IReadOnlyList<SessionId>> FindUndosAsync(
+        TenantId tenant, IReadOnlySet<SessionId> runs, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken)
+    {
+        var rows = await database.QueryAsTenantAsync(
+            tenant,
+            DatabaseExecutor.CreateCommand(SelectUndosSql, tenant.Value, since.UtcDateTime, until.UtcDateTime),
+            DatabaseExecutor.CreateListReader(row => (Id: new SessionId(row.GetInt64(0)), Digest: row.GetString(1))),
+            cancellationToken);
+        var found = new List<SessionId>();
+        foreach (var page in rows.Chunk(FirstPageSize))
+        {
+            var byDigest = await plans.GetPlansAsync(tenant, [.. page.Select(row => row.Digest).Distinct()], cancellationToken);
+            found.AddRange(page.Where(row => byDigest[row.Digest].Steps.Any(ReversesRun)).Select(row => row.Id));
+        }
+
+        return found;
+
+        bool ReversesRun(PlannedStep step) => UndoneSteps.ListForStep(step).Any(undone => runs.Contains(undone.Run));
+    }
 
     public Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string ticketId, CancellationToken cancellationToken)
         => database.QueryAsTenantAsync(tenant, DatabaseExecutor.CreateCommand(SelectActiveByTicketSql, tenant.Value, ticketId), async (reader, token)

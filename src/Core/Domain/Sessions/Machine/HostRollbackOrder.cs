@@ -12,11 +12,14 @@ internal static class HostRollbackOrder
     private static readonly char[] WordSeparators = [' ', '\t', '\n', ';', '&', '|', '/', '"', '\''];
 
     /// <param name="numbers">The steps to roll back, newest first.</param>
-    public static ImmutableArray<int> PutFilesBeforeServices(SessionPlan plan, ImmutableArray<int> numbers)
+    public static ImmutableArray<int> PutFilesBeforeServices(SessionPlan plan, ImmutableArray<int> numbers) =>
+        PutFilesBeforeServices([.. numbers.Select(number => plan.Steps[number - 1])]);
+
+    /// <param name="steps">The steps to roll back, newest first.</param>
+    public static ImmutableArray<int> PutFilesBeforeServices(List<PlannedStep> steps)
     {
-        var steps = numbers.Select(number => plan.Steps[number - 1]).ToList();
         if (!steps.Exists(RestoresServices) || steps.DistinctBy(step => (IsRestoredOnHosts(step), step.HostChange?.Account)).Count() == 1)
-            return numbers;
+            return [.. steps.Select(step => step.Number)];
         return [.. steps.SelectMany(step => ListStepsToMoveAhead(step, steps).Append(step)).Select(step => step.Number).Distinct()];
     }
 

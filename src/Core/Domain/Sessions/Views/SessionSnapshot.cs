@@ -22,6 +22,8 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
 
     private static readonly StepState[] SummaryHostStates = [StepState.Failed, StepState.Running, StepState.Pending];
 
+    public Session Session => session;
+
     /// <summary>Returns whether the brief form omits some of the plan's steps or hosts.</summary>
     public static bool IsLargeRun(SessionPlan plan) =>
         plan.Steps.Length > MaxCompleteSteps || plan.Steps.Sum(s => s.Hosts.IsDefault ? 0 : s.Hosts.Length) > MaxCompleteHostResults;
@@ -32,8 +34,6 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
         var view = isComplete ? SessionViewBuilder.BuildSessionView(session) : BuildExcerpt();
         return view with { Summary = BuildSummary(isComplete) };
     }
-
-    public UndoableChanges? FindUndoableChanges() => UndoableChangeFinder.Find(session);
 
     public StepPage ListSteps(RunPageQuery query)
     {

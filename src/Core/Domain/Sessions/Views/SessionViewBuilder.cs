@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Undo;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -4,7 +4,7 @@
 # Reads the `record`, and fails if the step left its path alone. If the original file still exists, `holder` is where the step left it, and
 # `holder_state` how.
 read_change() {
-  local destination holder_record="$record.after"
+  local destination holder_record="$record.after" entry_run="${entry%/*}"
   [ ! -e "$record.same" ] || return 1
   after_state='' after_stamp='' after_size='' holder='' holder_state='' holder_stamp=''
   if [ -e "$entry/ended" ]; then
@@ -17,7 +17,7 @@ read_change() {
     after_state=$saved_state after_stamp=$saved_stamp after_size=$saved_size
   fi
   read_record "$record"
-  returning=${path%/*}/.cavra-moved-$run_key-${record##*/}
+  returning=${path%/*}/.cavra-moved-${entry_run##*/}-${record##*/}
   [ "$saved_state$saved_stamp" != "$after_state$after_stamp" ]
 }
 

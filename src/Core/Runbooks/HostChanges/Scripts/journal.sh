@@ -5,6 +5,8 @@
 umask 077
 if [ "$me" = 0 ]; then base=/var/lib/cavra-saved; else base=/var/tmp/cavra-saved-$me; fi
 run=$base/$run_key
+# The private copies of the other runs in an undo.
+private_elsewhere=''
 
 check_base() {
   if [ -L "$base" ] || [ ! -d "$base" ] || [ ! -O "$base" ]; then fail "$base must be a directory that belongs to the step's user"; fi
@@ -34,6 +36,7 @@ read_step() {
 }
 
 is_private_copy() {
+  if contains "$private_elsewhere" "$1"; then return 0; fi
   [ -e "$run/private" ] && contains "$(cat -- "$run/private")" "$1"
 }
 

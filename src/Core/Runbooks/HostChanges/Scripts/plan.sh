@@ -2,6 +2,14 @@
 # Decides what a restore does with services. It changes nothing. `services` has a line "NAME first|later ACTION" for each, in the order in which
 # to start them. `first` means that the service stops before its files are restored.
 
+# list_restart NAME VERB: adds the line that a step would have recorded to `repeated`. A service that is down stays down.
+list_restart() {
+  read_service_state "$1"
+  [ "$service_state" != inactive ] || return 0
+  if has_systemd; then set -- "$(show_unit "$1" Id)" "$2"; fi
+  repeated="$repeated$1 $2 active$newline"
+}
+
 # Services that the run left stopped start in reverse order. The others follow in the order in which the run last started them.
 list_service_actions() {
   local entry
@@ -11,7 +19,7 @@ list_service_actions() {
     set -- "$entry/services" "$@"
     [ ! -e "$entry/running" ] || set -- "$entry/running" "$@"
   done
-  [ $# = 0 ] || awk -v OFS="$tab" '
+  [ "$#$repeated" = 0 ] || printf '%s' "$repeated" | awk -v OFS="$tab" '
     NF == 1 { if (!($1 in first)) first[$1] = "active"; next }
     !($1 in first) { first[$1] = $3 }
     { position[$1] = $2 == "stop" ? -NR : NR }
@@ -27,7 +35,7 @@ list_service_actions() {
         else action = reloaded[name] ? "reload" : "start"
         print position[name], name, (stopped[name] ? "yes" : "no"), action
       }
-    }' "$@" | sort -n
+    }' "$@" - | sort -n
 }
 
 # list_difference FILE OTHER: prints the lines that only the first has.
@@ -143,8 +151,9 @@ plan_service() {
 }
 
 plan_services() {
-  local actions entry restores=''
+  local actions entry restores='' repeated=''
   services='' named='' affected='' healthy=''
+  for_each list_restart "$restarts"
   actions=$(list_service_actions)
   [ -n "$actions" ] || return 0
   for entry in $entries; do
@@ -165,7 +174,13 @@ say_service() {
   if [ "${3-}" = leave ]; then say_left_service warning "$1"; else say service "$1" "$service_state" "${3:-start}"; fi
 }
 
+say_restart() {
+  read_service_state "$1"
+  say repeat "$1" "$2" "$service_state"
+}
+
 say_services() {
+  for_each say_restart "$restarts"
   [ -n "$services" ] || return 0
   find_affected_units
   for_each say_service "$services$affected"

@@ -1,6 +1,10 @@
 # shellcheck shell=dash disable=SC2034,SC2154
 # Restores the saved entries of a run. Every stage can be repeated after an interruption.
 
+# An undo can set these lists. Each line of the first two is "DIRECTORY STEPS REQUIRED_STEPS", for the runs to restore after this one and for
+# those that earlier calls restore. Each line of the third is "SERVICE VERB", for a later restart or reload to repeat.
+older_runs='' assumed_runs='' restarts=''
+
 # select_entries STEP|all STEPS: sets `entries`, newest first. A step that used a service takes all STEPS with it, so that the service is
 # activated once, with all files restored.
 select_entries() {
@@ -22,7 +26,6 @@ select_entries() {
   done
   if [ -n "$takes_all" ]; then entries=$all; else entries=$own; fi
   if [ -n "$entries" ] && [ "$entries" = "$all" ]; then say last; fi
-  plan_services
 }
 
 require_steps() {
@@ -30,6 +33,37 @@ require_steps() {
   for number in ${1#-}; do
     contains "$found" "$number" || fail "the saved copies of step $number are missing from $run. They have expired or were removed"
   done
+}
+
+# add_run DIRECTORY STEPS [REQUIRED_STEPS]: adds another run's entries to `selected`.
+add_run() {
+  local run="$base/$1" entries newer
+  select_entries all "$2"
+  require_steps "${3-}"
+  selected=$selected$entries
+  [ ! -e "$run/private" ] || private_elsewhere=$private_elsewhere$newline$(cat -- "$run/private")
+}
+
+# select_runs STEP STEPS REQUIRED_STEPS
+select_runs() {
+  local selected=''
+  select_entries "$1" "$2"
+  require_steps "$3"
+  for_each add_run "$assumed_runs"
+  [ -z "$assumed_runs" ] || newer=$selected
+  selected=$entries
+  for_each add_run "$older_runs"
+  entries=$selected
+  plan_services
+}
+
+# Activating a service writes to the run's directory, which a user who only repeats a restart does not have.
+create_run_directory() {
+  [ -d "$base" ] || mkdir -- "$base" 2>/dev/null
+  check_base
+  mkdir -- "$run" 2>/dev/null || fail "cannot create $run"
+  now=$(date +%s) lifetime=86400
+  set_expiry "$run"
 }
 
 stop_at_conflicts() {
@@ -80,8 +114,7 @@ end_failed_restore() {
 # survey STEP STEPS REQUIRED_STEPS SCOPE: reports what `restore` would do, assuming that the newer entries are restored before then.
 survey() {
   scope=$4
-  select_entries "$1" "$2"
-  require_steps "$3"
+  select_runs "$@"
   assumed=$newer
   find_conflicts
   say_changes
@@ -91,9 +124,9 @@ survey() {
 # this user's entries are all that the run can roll back, or else `part`.
 restore() {
   scope=$4 assumed='' staged='' stops=''
-  select_entries "$1" "$2"
-  require_steps "$3"
+  select_runs "$@"
   stop_at_conflicts "$5"
+  [ -z "$services" ] || [ -d "$run" ] || create_run_directory
   prepare_restore
   trap 'exit 143' HUP PIPE TERM
   trap end_failed_restore EXIT
@@ -113,7 +146,8 @@ restore() {
   for entry in $entries; do
     mark 'done'
     set +f
-    rm -f -- "$entry"/*.copy "$entry"/*.link "$run/running"
+    rm -f -- "$entry"/*.copy "$entry"/*.link
     set -f
   done
+  [ -z "$entries$services" ] || rm -f -- "$run/running"
 }

@@ -2,20 +2,23 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Domain.Sessions.Views;
+namespace Cavra.Actors.Domain.Sessions.Undo;
 
 /// <summary>Finds the steps that an undo skips before it interrupts a service. Any change or manual step could have been the drain.</summary>
 internal static class SkippedPreparationFinder
 {
-    private const int MaxSteps = 5;
+    public const int MaxSteps = 5;
 
     /// <summary>Returns the last such steps.</summary>
-    public static ImmutableArray<string> Find(Session session, UndoPart part)
+    /// <param name="rolledBack">The steps whose written rollbacks are part of the undo.</param>
+    public static ImmutableArray<string> Find(Session session, UndoPart part, ImmutableArray<int> rolledBack)
     {
         var kind = ChangeKindRegistry.GetForStep(part.Steps[0]);
         if (part.Steps.Where(kind.IsInterruptedByUndo).MaxBy(step => step.Number) is not { } service)
             return [];
-        var skipped = session.Plan.Steps.Take(service.Number - 1)
+        // The rollback of a later step, such as the return to the load balancer, drains the service again.
+        var paired = rolledBack.Any(number => number > service.Number) ? rolledBack : [];
+        var skipped = session.Plan.Steps.Take(service.Number - 1).ExceptBy(paired, step => step.Number)
             .Where(step => step.Wave is null || step.Wave.Hosts.Any(part.Hosts.Contains))
             .Where(step => IsNotRepeated(step, session.Steps[step.Number - 1]) || IsTemporary(step, service, part, kind));
         return [.. skipped.TakeLast(MaxSteps).Select(step => $"step {step.Number} ({step.Name})")];

@@ -1,0 +1,33 @@
+using System.ComponentModel;
+using System.Text.Json.Nodes;
+using ModelContextProtocol.Protocol;
+using ModelContextProtocol.Server;
+
+namespace Cavra.Actors.ApiHost.Mcp;
+
+/// <summary>The MCP tool that undoes a job.</summary>
+[McpServerToolType]
+internal sealed class UndoTools(InProcessApiClient api)
+{
+    internal const string Route = "/api/v1/executions/undo";
+
+    [McpServerTool(Name = "undo_changes", Title = "Undo changes", Destructive = true, Idempotent = true, OpenWorld = true)]
+    [Description("Starts one run that reverses finished runs, after a person approves it. not_undone lists the changes that stay.")]
+    public async Task<CallToolResult> UndoChangesAsync(
+        [Description("Why, for the approvers.")] string reason,
+        [Description("Undoes everyone's changes in this ticket, unless you list runs.")] string? ticket_id = null,
+        [Description("The IDs of the runs to undo.")] long[]? runs = null)
+    {
+        var request = new JsonObject { ["reason"] = reason };
+        if (!string.IsNullOrEmpty(ticket_id))
+            request["ticket_id"] = ticket_id;
+        if (runs is not null)
+            request["session_ids"] = new JsonArray([.. runs.Select(run => JsonValue.Create(run))]);
+        var response = await api.PostAsync(Route, request);
+        if (!response.IsSuccess)
+            return ToolResultFactory.FromErrorResponse(response);
+        var summary = McpSessionSummarizer.SummarizeSession(response.Json);
+        summary["not_undone"] = ToolResultFactory.CloneProperty(response.Json, "not_undone") ?? new JsonArray();
+        return ToolResultFactory.FromJson(summary);
+    }
+}

@@ -1,0 +1,72 @@
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Undo;
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Application.ReversibleChanges;
+
+/// <summary>Loads the runs that an undo depends on. A finished run never changes, so only the undo runs tell what has been undone.</summary>
+public sealed class UndoHistoryReader(ISessionReader reader, RunAuthorizer access, ServiceAccountAuthorizer accounts)
+{
+    public const int MaxRuns = 1000;
+
+    /// <summary>An undo is created a moment after its deadline was checked, possibly by a server with another clock.</summary>
+    private static readonly TimeSpan ClockMargin = TimeSpan.FromHours(1);
+
+    /// <summary>Returns the view without its offer to undo, if the run has been undone.</summary>
+    public async ValueTask<SessionView> MarkIfUndoneAsync(SessionView view, CancellationToken cancellationToken)
+    {
+        if (view.UndoableUntil is not { } expiry)
+            return view;
+        var undos = await LoadUndosAsync(view.TenantId, [view.SessionId], view.CreatedAt, expiry, cancellationToken);
+        if (undos.Count == 0 || await LoadAsync(view.TenantId, [view.SessionId], cancellationToken) is not [var run])
+            return view;
+        return new UndoableChangeFinder(undos).FindCompletingUndo(run) is { } undo ? view with { UndoableUntil = null, UndoneBy = undo } : view;
+    }
+
+    internal async Task<UndoableChangeFinder> CreateFinderAsync(List<Session> runs, CancellationToken cancellationToken)
+    {
+        if (runs.Count == 0)
+            return new([]);
+        var since = runs.Min(run => run.CreatedAt);
+        var until = runs.Max(UndoableChangeFinder.GetDeadline);
+        return new(await LoadUndosAsync(runs[0].Tenant, [.. runs.Select(run => run.Id)], since, until, cancellationToken));
+    }
+
+    /// <summary>Lists the ticket's newest runs that the actor can see, and one more than <see cref="MaxRuns"/> if there are too many.</summary>
+    internal async Task<ImmutableArray<SessionView>> ListTicketAsync(Actor actor, string ticket, CancellationToken cancellationToken)
+    {
+        var filter = await access.RestrictAsync(actor, new() { TicketId = ticket, Limit = MaxRuns + 1, IncludeSteps = false }, cancellationToken);
+        return (await reader.ListSessionsAsync(actor.Tenant, filter, cancellationToken)).Items;
+    }
+
+    /// <summary>Loads those of the runs that exist and that the actor can see.</summary>
+    internal async Task<List<Session>> LoadVisibleAsync(Actor actor, ImmutableArray<SessionId> ids, CancellationToken cancellationToken)
+    {
+        var runs = await LoadAsync(actor.Tenant, await access.FilterAsync(actor, ids, id => id, cancellationToken), cancellationToken);
+        return runs.FindAll(run => accounts.CanViewEnvironment(actor, run.Plan.Environment));
+    }
+
+    internal async Task<List<Session>> LoadAsync(TenantId tenant, IEnumerable<SessionId> ids, CancellationToken cancellationToken)
+    {
+        var runs = new List<Session>();
+        foreach (var id in ids)
+        {
+            if (await reader.LoadSnapshotAsync(tenant, id, null, cancellationToken) is { } snapshot)
+                runs.Add(((SessionSnapshot)snapshot).Session);
+        }
+
+        return runs;
+    }
+
+    private async Task<List<Session>> LoadUndosAsync(
+        TenantId tenant, HashSet<SessionId> runs, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken)
+    {
+        var ids = await reader.FindUndosAsync(tenant, runs, since - ClockMargin, until + ClockMargin, cancellationToken);
+        return await LoadAsync(tenant, ids, cancellationToken);
+    }
+}

@@ -1,0 +1,40 @@
+using System.CommandLine;
+using Cavra.Actors.Client.Models;
+
+namespace Cavra.Actors.Cli.Runs;
+
+/// <summary>Implements <c>cavra run undo</c>.</summary>
+internal static class RunUndoCommand
+{
+    private const string Description = "Reverse the changes of a finished run or a ticket\n"
+        + "A new run previews what it would restore for the steps with `rollback: auto`, and waits for approval.";
+
+    internal static Command Create(CliContext context)
+    {
+        var id = RunCommands.CreateIdArgument();
+        id.Arity = ArgumentArity.ZeroOrOne;
+        var all = new Option<string?>("--all") { Description = "Undo all of a ticket's changes, also with written rollbacks", HelpName = "TICKET" };
+        var only = new Option<long[]>("--only") { Description = "With --all, undo only this run of the ticket (repeatable)", HelpName = "RUN" };
+        var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket of the new run (default: the finished run's)", HelpName = "ID" };
+        var reason = new Option<string?>("--reason", "-r") { Description = "Reason for undoing the run (shown to approvers)", HelpName = "TEXT" };
+        var command = new Command("undo", Description) { id, all, only, ticket, reason };
+        command.Validators.Add(result =>
+        {
+            var isJob = result.GetResult(all) is not null;
+            var hasId = result.GetResult(id) is { Tokens.Count: > 0 };
+            if (isJob == hasId)
+                result.AddError("Specify either a run ID or --all TICKET.");
+            else if (isJob && result.GetResult(ticket) is not null)
+                result.AddError("--all cannot be combined with --ticket.");
+            else if (!isJob && result.GetResult(only) is not null)
+                result.AddError("--only requires --all TICKET.");
+        });
+        return RunStartCommand.AddStartHandler(context, command, (call, key) =>
+        {
+            if (call.GetValue(all) is { } job)
+                return JobUndoStarter.SendAsync(call, job, call.GetValue(only) ?? [], call.GetValue(reason), key);
+            var request = new UndoRequest { TicketId = call.GetValue(ticket), Reason = call.GetValue(reason) };
+            return call.Client.Executions[call.GetValue(id)].Undo.PostAsync(request, new() { IdempotencyKey = key }, call.CancellationToken);
+        });
+    }
+}

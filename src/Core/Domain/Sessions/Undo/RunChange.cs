@@ -1,0 +1,29 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Undo;
+
+/// <summary>A step whose change is still in place.</summary>
+/// <param name="Hosts">The hosts that have the change, last first. A step without hosts has one null item.</param>
+internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<string?> Hosts)
+{
+    public StepProgress Progress => Run.Steps[Step.Number - 1];
+
+    public DateTimeOffset StartedAt => Progress.StartedAt ?? Run.StartedAt ?? Run.CreatedAt;
+
+    public bool IsWritten => Step.Rollback is { Automatic: false };
+
+    public ChangeKind Kind => ChangeKindRegistry.GetForStep(Step);
+
+    public bool RestoresFiles => HostChangeRules.IsRestoredOnHosts(Step) && Kind.ListRestoredObjects(Step).Any();
+
+    public bool SharesHostWith(RunChange other) => Hosts.OfType<string>().Intersect(other.Hosts, StringComparer.Ordinal).Any();
+
+    public RemainingChange ToRemaining(string detail) => new(Run.Id, Step.Number, Step.Name, detail);
+
+    // Comparing whole runs would be slow.
+    public bool Equals(RunChange? other) => other is not null && Run.Id == other.Run.Id && Step.Number == other.Step.Number;
+
+    public override int GetHashCode() => HashCode.Combine(Run.Id, Step.Number);
+}

@@ -1,0 +1,98 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Testing;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+public sealed partial class HostRollbackSystemTests
+{
+    private readonly string _ticket = $"JOB-{Guid.NewGuid():N}";
+
+    [Fact]
+    public async Task UndoAll_QueuesAndWrittenRollback_RestoresFilesAndThenServicesWithOneApproval()
+    {
+        const string Unit = "/etc/systemd/system/consumer.service";
+        const string State = $"{ListState}; cat {Unit}; ls /etc/held; tr '\\0' ' ' </proc/$(systemctl show --value -p MainPID consumer)/cmdline";
+        var start = await _site.RunOnWebAsync($"exec 2>&1; {State}");
+        var first = await ChangeAsync("signed", ["sudo sed -i s/768/1024/ /etc/nginx/nginx.conf", "sudo nginx -t && sudo systemctl reload nginx"]);
+        await ChangeAsync("signed", ["sudo touch /etc/held"], rollback: "sudo rm /etc/held");
+        await ChangeAsync("signed", ["sudo sed -i s/1024/2048/ /etc/nginx/nginx.conf"]);
+        await ChangeAsync("signed", ["sudo touch /etc/rolled-back && false"], state: "failed");
+        var lasting = await ChangeAsync("signed", ["sudo truncate -s 0 /var/log/lasting"], rollback: "true");
+        await ChangeAsync("signed", [$"sudo sed -i s/infinity/9999/ {Unit}", "sudo systemctl daemon-reload", "sudo systemctl restart consumer"]);
+
+        var printed = await _site.RunCliAsync("run", "undo", "--all", _ticket);
+
+        var undo = JsonNode.Parse(await _site.RunCliAsync("run", "show", _ticket, "-o", "json"))!["session_id"]!.GetValue<long>();
+        await _site.ApproveAsync(undo, "completed");
+        (await _site.RunOnWebAsync($"exec 2>&1; {State}")).ShouldBe(start);
+        printed.Split('\n').Single(line => line.StartsWith("not undone", StringComparison.Ordinal)).ShouldMention($"run {lasting} ... truncate");
+        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldNotContain("Warning");
+        var shown = await _site.RunCliAsync("run", "show", $"{first}");
+        shown.ShouldContain($"undone by run {undo}");
+        shown.ShouldNotContain("run undo");
+        foreach (var path in new[] { $"{first}/undo", "undo" })
+        {
+            using var again = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{path}", new() { ["ticket_id"] = _ticket });
+            (await again.Content.ReadAsStringAsync()).ShouldContain("nothing_to_undo");
+        }
+    }
+
+    [Fact]
+    public async Task UndoAll_SelectedRunsOnSeveralHosts_RestartsEachOnceAndLeavesOtherWork()
+    {
+        const string Hosts = "job-1 job-2";
+        await ChangeAsync("job-1", ["sed -i s/443/1443/ /etc/web/web.conf"]);
+        long[] runs =
+        [
+            await ChangeAsync(Hosts, ["sed -i s/443/444/ /etc/web/web.conf"]),
+            await ChangeAsync("job-2", ["sed -i s/444/445/ /etc/web/web.conf"]),
+            await ChangeAsync(Hosts, ["sudo service web restart"], rollback: "sudo service web restart"),
+        ];
+
+        var undo = await _site.RunCliAsync(["run", "undo", "--all", _ticket, "-o", "json", .. runs.Select(run => $"--only={run}")]);
+
+        await _site.ApproveAsync(JsonNode.Parse(undo)!["session_id"]!.GetValue<long>(), "completed");
+        const string ListPorts = "sed -n 's/.*starting on port //p' /var/log/web.log";
+        (await _site.Hosts.RunCommandAsync("job-1", ListPorts)).Output.ShouldBe("443\n1444\n1443\n");
+        (await _site.Hosts.RunCommandAsync("job-2", ListPorts)).Output.ShouldBe("443\n445\n443\n");
+    }
+
+    [Theory]
+    [InlineData("root", "sudo ")]
+    [InlineData("deploy", "")]
+    public async Task Undo_LinkThatALaterRestartMadeLive_RepeatsTheRestart(string owner, string sudo)
+    {
+        var service = $"release-{owner}";
+        await _site.RunOnWebAsync($"""
+            mkdir -p /srv/{owner}/old /srv/{owner}/new; ln -s old /srv/{owner}/current; chown -hR {owner}: /srv/{owner}
+            printf '[Service]\nWorkingDirectory=/srv/{owner}/current\nExecStart=/bin/sleep infinity\n' >/etc/systemd/system/{service}.service
+            systemctl daemon-reload; systemctl start {service}
+            """);
+        var link = await ChangeAsync("signed", [$"{sudo}ln -sfn new /srv/{owner}/current"]);
+        await ChangeAsync("signed", [$"sudo systemctl restart {service}"]);
+
+        var undo = await _site.UndoAsync(link);
+
+        await _site.WaitForAsync(undo, "waiting_for_approval");
+        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldMention($"repeats ... restart of {service}");
+        await _site.ApproveAsync(undo, "completed");
+        (await _site.RunOnWebAsync($"readlink /proc/$(systemctl show --value -p MainPID {service})/cwd")).ShouldEndWith("/old");
+    }
+
+    /// <summary>Runs the commands as one approved run of the test's ticket.</summary>
+    private async Task<long> ChangeAsync(string hosts, string[] commands, string? rollback = null, string state = "completed")
+    {
+        var body = Describe(commands[0]);
+        body["then"] = new JsonArray([.. commands.Skip(1).Select(Describe)]);
+        body["ticket_id"] = _ticket;
+        body["diff"] = true;
+        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
+        var text = await response.Content.ReadAsStringAsync();
+        var run = JsonNode.Parse(text)!["session_id"].ShouldNotBeNull(text).GetValue<long>();
+        await _site.ApproveAsync(run, state);
+        return run;
+
+        JsonObject Describe(string command) =>
+            new() { ["command"] = command, ["hosts"] = new JsonArray([.. hosts.Split().Select(host => JsonValue.Create(host))]), ["rollback"] = rollback };
+    }
+}
