@@ -14,7 +14,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
 {
     public bool CanHandle(StepExecution step) =>
         step is { Planned.HostChange: not null, Hosts.IsEmpty: false, ChangeScope.RunKey: var key }
-        && HostChangeScript.IsValidRunKey(step.Planned.Undo?.RunKey ?? key);
+        && ListRunKeys(step.Planned.Undo).DefaultIfEmpty(key).All(HostChangeScript.IsValidRunKey);
 
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
@@ -98,6 +98,9 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
 
     public Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
         new HostRollbackRunner(commands, invocation, time).RunAsync(cancellationToken);
+
+    private static IEnumerable<string> ListRunKeys(PlannedUndo? undo) =>
+        undo?.ListRuns().Concat(undo.Assumed.IsDefault ? [] : undo.Assumed).Select(run => run.RunKey) ?? [];
 
     private static string FormatSelection(PlannedUndo undo) =>
         $"all {HostScriptClient.FormatSteps(undo.Steps)} {HostScriptClient.FormatSteps(undo.ConfirmedSteps)} undo";

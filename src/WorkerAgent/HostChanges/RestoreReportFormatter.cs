@@ -18,7 +18,9 @@ internal static class RestoreReportFormatter
         string.Concat(ListConflicts(report).Select(line => line + ".\n")) + $"Restoring anyway makes this change:\n{FormatChanges(report, mask)}";
 
     internal static string FormatUndo(HostReport report, Func<string, string> mask) =>
-        string.Concat(ListConflicts(report).Select(line => $"Warning: {line}. Approving restores it anyway.\n")) + FormatChanges(report, mask);
+        string.Concat(ListConflicts(report).Select(line => $"Warning: {line}. Approving restores it anyway.\n"))
+        + FormatChanges(report, mask)
+        + string.Concat(report.GetLines("repeat").Select(line => FormatRepeat(line[0], line[1], isRunning: line[2] != "inactive")));
 
     internal static string FormatResult(HostReport report)
     {
@@ -32,6 +34,10 @@ internal static class RestoreReportFormatter
             files = renames.Select(line => $"renamed {line[0]} back to {line[1]}").Concat(files);
         return string.Concat(files.Concat(report.GetLines("note").Select(line => line[0])).Select(line => line + "\n"));
     }
+
+    private static string FormatRepeat(string service, string verb, bool isRunning) => isRunning
+        ? $"This repeats the ticket's later {verb} of {service}, so that it uses the restored files.\n"
+        : $"The ticket's later {verb} of {service} is not repeated, because it is not running.\n";
 
     private static string FormatChanges(HostReport report, Func<string, string> mask)
     {

@@ -1,6 +1,7 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 
@@ -20,8 +21,9 @@ internal sealed class SavedObjectClient(
 
     internal SessionId Session => session;
 
-    /// <summary>Returns the client for a step of the run that this step undoes.</summary>
-    internal SavedObjectClient ForStep(int undoneStep) => new(send, session, undoneStep, attempt, time);
+    /// <summary>Returns a client for each step that this step undoes, newest first.</summary>
+    internal IEnumerable<SavedObjectClient> ForUndo(PlannedUndo undo) =>
+        undo.ListSavedSteps().Select(saved => new SavedObjectClient(send, session, saved.Key, attempt, time));
 
     /// <summary>Saves a new change and returns its position.</summary>
     internal async Task<long> AddAsync(ISavedChange change, CancellationToken cancellationToken)

@@ -35,7 +35,7 @@ internal sealed class RowRestorer(DatabaseStepContext context, RowChangeSession 
     internal async Task<StepExecutionResult> PreviewRunUndoAsync(CancellationToken cancellationToken)
     {
         var records = new List<SavedRecord>();
-        foreach (var store in _step.Planned!.Undo!.Steps.Select(_step.SavedObjects!.ForStep))
+        foreach (var store in _step.SavedObjects!.ForUndo(_step.Planned!.Undo!))
         {
             for (var position = long.MaxValue; await store.LoadPreviousAsync(position, cancellationToken) is { } found; position = found.Position)
                 records.Add(new(store, found.Position, found.Content));

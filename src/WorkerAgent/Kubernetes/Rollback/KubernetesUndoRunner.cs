@@ -70,7 +70,7 @@ internal sealed class KubernetesUndoRunner(CommandInvocation invocation, Kuberne
     private async Task<IEnumerable<List<SavedRecord>>> LoadObjectsAsync(CancellationToken cancellationToken)
     {
         var objects = new OrderedDictionary<string, List<SavedRecord>>(StringComparer.Ordinal);
-        foreach (var store in _step.Planned!.Undo!.Steps.Select(_step.SavedObjects!.ForStep))
+        foreach (var store in _step.SavedObjects!.ForUndo(_step.Planned!.Undo!))
         {
             for (var position = long.MaxValue; await store.LoadPreviousAsync(position, cancellationToken) is { } found; position = found.Position)
             {
