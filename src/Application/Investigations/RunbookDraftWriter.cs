@@ -92,10 +92,12 @@ public sealed class RunbookDraftWriter(
         if (session.RunbookId != AdHocCommand.RunbookId || !inputs.TryGetValue("then", out var then))
             yield break;
         using var document = JsonDocument.Parse(then);
+        // The first step can stand for several changes to rows.
+        var joinedCount = Math.Max(0, document.RootElement.GetArrayLength() + 1 - steps.Length);
         foreach (var (index, element) in document.RootElement.EnumerateArray().Index())
         {
             var values = element.EnumerateObject().ToImmutableSortedDictionary(g => g.Name, g => g.Value.GetRawText());
-            yield return ReadCommand(session, steps[index + 1], values);
+            yield return ReadCommand(session, steps[Math.Max(0, index + 1 - joinedCount)], values);
         }
     }
 

@@ -28,7 +28,7 @@ internal static class DatabaseCommands
             new("LABELS", database => TargetFormatter.FormatLabels(database.Labels))),
         Resource.CreateShowCommand(context, "Show a database's connection settings and who can query it", PrintDatabase),
         CreateCheckCommand(context),
-        CreateGrantsCommand(context),
+        DatabaseGrantsCommand.Create(context),
         CreateRemoveCommand(context),
     };
 
@@ -54,17 +54,6 @@ internal static class DatabaseCommands
             var request = new DatabaseCheck { TicketId = call.GetValue(ticket) };
             var session = await call.Client.Databases[call.GetValue(name)].Check.PostAsync(request, call.CancellationToken);
             return await DoCommand.WatchCommandAsync(call, session, null);
-        });
-    }
-
-    private static Command CreateGrantsCommand(CliContext context)
-    {
-        var name = Resource.CreateNameArgument();
-        var command = new Command("grants", "Print the SQL that creates a database's read and write users") { name };
-        return command.WithApiHandler(context, "viewer", async call =>
-        {
-            var grants = await call.Client.Databases[call.GetValue(name)].Grants.GetAsync(call.CancellationToken);
-            return call.Printer.PrintResponse(grants, () => call.Printer.WriteLines(grants.Sql));
         });
     }
 

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Databases;
@@ -23,7 +24,9 @@ internal static class RunResultCommand
         return command.WithApiHandler(context, "operator", async call =>
         {
             var run = await call.Client.Executions[call.GetValue(id)].GetAsync(call.CancellationToken);
-            var steps = run.Steps.Where(s => HasRunSql(s) && (call.GetValue(step) ?? s.StepNumber) == s.StepNumber).ToList();
+            // Scripts expect a command to be step 1.
+            var number = call.GetValue(step) == 1 && run.Steps.Any(IsPassedCheck) ? 2 : call.GetValue(step);
+            var steps = run.Steps.Where(s => HasRunSql(s) && (number ?? s.StepNumber) == s.StepNumber).ToList();
             var hasResult = false;
             var exitCode = ExitCodes.Ok;
             foreach (var selected in steps)
@@ -45,5 +48,7 @@ internal static class RunResultCommand
     internal static string? FormatHint(SessionView run) =>
         run.Steps.Any(HasRunSql) ? $"rows and database messages: {CliExecutable.Name} run result {run.SessionId}" : null;
 
-    private static bool HasRunSql(StepView step) => step is { Connector: "database", Outcome.Length: > 0 };
+    private static bool HasRunSql(StepView step) => step is { Connector: "database", Outcome.Length: > 0 } && !IsPassedCheck(step);
+
+    private static bool IsPassedCheck(StepView step) => step is { Command.Text: SqlScript.PrecheckCommand, Outcome: "succeeded" };
 }

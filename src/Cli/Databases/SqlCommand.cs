@@ -3,8 +3,6 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Client;
-using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Cli.Databases;
@@ -21,6 +19,7 @@ internal sealed class SqlCommand
     private readonly Option<string?> _rollback = new("--rollback") { Description = "SQL that undoes the change (default: auto, if the database allows previews)", HelpName = "SQL" };
     private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the change has no rollback", HelpName = "TEXT" };
     private readonly Option<int?> _maxRows = new("--max-rows") { Description = "Commit nothing if more rows than this change", HelpName = "N" };
+    private readonly Option<bool> _expanded = new("--expanded", "-x") { Description = "Print one value per line" };
     private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption("that of the database");
 
     private readonly Option<string?> _ticket = new("--ticket", "-t")
@@ -35,7 +34,7 @@ internal sealed class SqlCommand
         var command = new Command("sql", "Query or change a database\nRows go to standard output. Ctrl-C stops the statement on the server.")
         {
             sql._database, sql._sql, sql._text, sql._file, sql._ticket, sql._environment, sql._reason, sql._timeout, sql._rollback, sql._noRollback,
-            sql._maxRows, SqlResultPrinter.CreateCsvOption(),
+            sql._maxRows, sql._expanded, SqlResultPrinter.CreateCsvOption(),
         };
         command.Validators.Add(result =>
         {
@@ -47,29 +46,26 @@ internal sealed class SqlCommand
 
     private async Task<int> ExecuteAsync(ApiCommandContext call)
     {
-        var request = new CommandRequest
+        var sql = await ReadSqlAsync(call);
+        if (sql.Trim() == @"\?")
         {
-            Database = call.GetValue(_database),
-            Command = await ReadSqlAsync(call),
-            TicketId = call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName) ?? await FindTicketAsync(call),
-            Environment = call.GetValue(_environment),
+            call.Printer.WriteLines(SqlBackslashTranslator.Help);
+            return ExitCodes.Ok;
+        }
+
+        if (SqlBackslashTranslator.ReadExpanded(sql, current: false) is not null)
+            throw new CliFailureException(@"\x needs a query on the next line. You can also pass --expanded.", ExitCodes.Usage);
+        var ticket = call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName);
+        var submitter = new SqlSubmitter(call.GetValue(_database), ticket, call.GetValue(_environment))
+        {
             Reason = call.GetValue(_reason),
             Timeout = call.GetValue(_timeout),
             Rollback = call.GetValue(_rollback),
             NoRollback = call.GetValue(_noRollback),
             MaxRows = call.GetValue(_maxRows),
         };
-        // Most queries end within the wait, which saves opening an event stream.
-        var start = new ApiCall(HttpMethod.Post, call.Client.Commands.Path)
-        {
-            Body = request.ToContent(),
-            IdempotencyKey = Guid.NewGuid().ToString("N"),
-            Prefer = "wait=1",
-        };
-        // After Ctrl-C, the response is still needed to cancel the run.
-        using var abandon = new CancellationTokenSource();
-        await using var registration = call.CancellationToken.Register(() => abandon.CancelAfter(SqlRunWatcher.CancelTimeout));
-        return await SqlRunWatcher.WatchAsync(call, await call.Api.SendAsync<SessionView>(start, abandon.Token));
+        var isExpanded = call.GetValue(_expanded) || SqlBackslashTranslator.IsExpanded(sql);
+        return await SqlRunWatcher.WatchAsync(call, await submitter.StartAsync(call, [sql]), isExpanded);
     }
 
     private async Task<string> ReadSqlAsync(ApiCommandContext call)
@@ -88,15 +84,5 @@ internal sealed class SqlCommand
         return !string.IsNullOrWhiteSpace(text) ? text : throw new CliFailureException(
             $"specify the SQL as an argument, with --file or on standard input. To list the tables: {CliExecutable.Name} sql {call.GetValue(_database)} '\\dt'",
             ExitCodes.Usage);
-    }
-
-    /// <summary>Returns the ticket of the only investigation that the user has joined in the database's environment, if any.</summary>
-    private async Task<string?> FindTicketAsync(ApiCommandContext call)
-    {
-        if ((await call.Client.Investigations.GetAsync(new() { State = "open", Limit = 1 }, call.CancellationToken)).Items.Count == 0)
-            return null;
-        var database = await call.Client.Databases.ListAsync(call.CancellationToken)
-            .FirstOrDefaultAsync(candidate => candidate.Name == call.GetValue(_database), call.CancellationToken);
-        return database is null ? null : (await InvestigationResolver.FindOnlyJoinedAsync(call, database.Environment))?.TicketId;
     }
 }

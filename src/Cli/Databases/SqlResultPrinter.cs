@@ -8,7 +8,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Databases;
 
 /// <summary>Prints a step's SQL result, one page at a time. Messages go to standard error.</summary>
-internal sealed class SqlResultPrinter(ApiCommandContext call)
+internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded = false)
 {
     private SqlTableWriter? _writer;
 
@@ -85,7 +85,7 @@ internal sealed class SqlResultPrinter(ApiCommandContext call)
             _writer?.Complete();
             if (_writer is not null)
                 call.Printer.PrintLine("");
-            _writer = SqlTableWriter.Start(call, table, rows);
+            _writer = SqlTableWriter.Start(call, table, rows, isExpanded);
         }
 
         _writer.WriteRows(rows);

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Databases;
 
 namespace Cavra.Actors.Cli.Databases;
 
@@ -12,7 +13,7 @@ internal static class SqlRunWatcher
     internal static readonly TimeSpan CancelTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the exit code.</summary>
-    internal static async Task<int> WatchAsync(ApiCommandContext call, SessionView session)
+    internal static async Task<int> WatchAsync(ApiCommandContext call, SessionView session, bool isExpanded = false)
     {
         var run = new WatchedSession(session, session.State is "completed" or "failed" ? session.LastEventSeq : 0);
         var resource = call.Client.Executions[run.Id];
@@ -20,7 +21,7 @@ internal static class SqlRunWatcher
         {
             try
             {
-                await using var view = new WaitingView(call, run);
+                await using var view = new WaitingView(call, session);
                 await new SessionEventWatcher(call, run, view, stopWhenPaused: true).WatchAsync();
                 session = await resource.GetAsync(call.CancellationToken);
             }
@@ -33,15 +34,25 @@ internal static class SqlRunWatcher
             }
         }
 
-        var step = session.Steps.LastOrDefault(candidate => candidate.Outcome.Length > 0);
-        var printer = new SqlResultPrinter(call);
-        if (step is not null)
+        var ended = session.Steps.Where(step => step.Outcome.Length > 0).ToList();
+        var isExportIncomplete = false;
+        // A preview or check matters only if the run stopped there.
+        foreach (var step in ended.Where(step => step.StepId.Length == 0 || step.StepNumber == ended[^1].StepNumber))
+        {
+            if (step.StepId.Length == 0 && session.Steps.Count(other => other.StepId.Length == 0) > 1)
+                call.Printer.PrintStatus($"--- step {step.StepNumber}: {step.Name}");
+            var printer = new SqlResultPrinter(call, isExpanded);
             await PrintStepAsync(call, printer, run.Id, step);
-        if (run.State != "completed" && (run.State != "failed" || step is null))
+            isExportIncomplete |= printer.IsExportIncomplete;
+        }
+
+        // After several commands, the summary tells whether the earlier ones were rolled back.
+        var isExplained = run.State == "failed" && ended is [.., { Outcome: not "succeeded" }] && ended.Count(step => step.StepId.Length == 0) <= 1;
+        if (run.State != "completed" && !isExplained)
             run.PrintSummary(call.Printer.PrintStatus);
         else if (NextActionFormatter.FormatUndoHint(session) is { } undo)
             call.Printer.PrintStatus(undo);
-        if (run.State == "completed" && printer.IsExportIncomplete)
+        if (run.State == "completed" && isExportIncomplete)
             return ExitCodes.Failed;
         return ExitCodes.FromSessionState(run.State);
     }
@@ -64,7 +75,7 @@ internal static class SqlRunWatcher
     }
 
     /// <summary>Shows the row counts of a preview, and what the run waits for.</summary>
-    private sealed class WaitingView(ApiCommandContext call, WatchedSession run) : SessionWatchView
+    private sealed class WaitingView(ApiCommandContext call, SessionView session) : SessionWatchView
     {
         internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
 
@@ -72,14 +83,17 @@ internal static class SqlRunWatcher
         {
             if (envelope.Event == "approval.requested")
             {
-                var subject = envelope.Payload.StepNumbers.Contains(run.StepCount) ? "" : " of the preview";
-                PrintStatus($"waiting for approval{subject} ({envelope.Payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
+                var subject = envelope.Payload.StepNumbers.All(number => IsPreview(number)) ? " of the preview" : "";
+                PrintStatus($"waiting for approval{subject} ({envelope.Payload.Quorum}): {CliExecutable.Name} approve {session.SessionId}");
             }
 
-            if (envelope.Event != "execution.step.output" || envelope.StepNumber == run.StepCount)
+            if (envelope.Event != "execution.step.output" || !IsPreview(envelope.StepNumber))
                 return;
             foreach (var line in envelope.Payload.Data.Split('\n', StringSplitOptions.RemoveEmptyEntries))
                 PrintStatus("preview: " + line);
         }
+
+        private bool IsPreview(long? number) =>
+            session.Steps.Any(step => step.StepNumber == number && step.StepId is not ("" or SqlScript.PrecheckStepId));
     }
 }

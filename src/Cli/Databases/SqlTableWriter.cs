@@ -12,11 +12,15 @@ internal abstract partial class SqlTableWriter
 {
     /// <summary>Writes the headings.</summary>
     /// <param name="sample">The rows that determine the widths of the columns.</param>
-    internal static SqlTableWriter Start(ApiCommandContext call, SqlResultTable table, string?[][] sample)
+    internal static SqlTableWriter Start(ApiCommandContext call, SqlResultTable table, string?[][] sample, bool isExpanded)
     {
-        SqlTableWriter writer = call.Printer.IsJson ? new JsonWriter(call, table.Columns)
-            : call.Printer.IsCsv ? new CsvWriter(call.Context, table.Columns)
-            : new AlignedWriter(call, table, sample);
+        SqlTableWriter writer = call.Printer switch
+        {
+            { IsJson: true } => new JsonWriter(call, table.Columns),
+            { IsCsv: true } => new CsvWriter(call.Context, table.Columns),
+            _ when isExpanded && table.Title.Length == 0 && sample.Length > 0 => new ExpandedWriter(call.Context, table.Columns),
+            _ => new AlignedWriter(call, table, sample),
+        };
         writer.WriteHeadings();
         return writer;
     }
@@ -71,6 +75,23 @@ internal abstract partial class SqlTableWriter
 
         private string FormatRow(IEnumerable<string?> row) =>
             string.Join("  ", row.Select((value, i) => FormatCell(value).PadRight(i == _widths.Length - 1 ? 0 : _widths[i]))) + "\n";
+    }
+
+    private sealed class ExpandedWriter(CliContext context, IReadOnlyList<SqlResultColumn> columns) : SqlTableWriter
+    {
+        private readonly string[] _names = [.. columns.Select(column => TerminalTextEscaper.EscapeLine(column.Name))];
+        private long _count;
+
+        internal override void WriteRows(string?[][] rows)
+        {
+            var width = _names.Max(name => name.Length);
+            foreach (var row in rows)
+            {
+                var lines = row.Zip(_names).SelectMany(cell => (cell.First ?? "NULL").Split('\n')
+                    .Select((line, i) => $"{(i == 0 ? cell.Second : "").PadRight(width)} | {TerminalTextEscaper.EscapeLine(line)}\n"));
+                context.Out.Write($"-[ RECORD {++_count} ]\n{string.Concat(lines)}");
+            }
+        }
     }
 
     private sealed class CsvWriter(CliContext context, IReadOnlyList<SqlResultColumn> columns) : SqlTableWriter

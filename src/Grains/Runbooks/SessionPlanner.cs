@@ -90,12 +90,17 @@ internal sealed class SessionPlanner(
     {
         if (!CanSaveOnHosts && request.Command!.GetAllCommands().Any(c => c is { Rollback: AutomaticRollback.Keyword, Cluster: null }))
             return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format.Level)] };
-        var runbook = AdHocRunbookBuilder.BuildRunbook(request.Command!, out var invalid, format.Level);
+        var runbook = AdHocRunbookBuilder.BuildRunbook(await JoinRowChangesAsync(request.Command!, registryStamp), out var invalid, format.Level);
         if (runbook is null) return new() { Problems = [invalid!] };
         var reply = await PlanAsync(runbook);
         if (!request.Command!.ShouldShowDiff || format.Level < FormatLevel.Ninth || reply is not { Plan: { } plain, Problems.IsEmpty: true })
             return reply;
         if (plain.Gates.All(gate => gate.Automatic)) return reply;
+        if (SqlCheckPlanner.AddCheck(runbook, plain) is { } sql)
+        {
+            var withCheck = await PlanAsync(sql);
+            return withCheck is { Plan: not null, Problems.IsEmpty: true } && SqlCheckPlanner.IsFree(plain, withCheck.Plan) ? withCheck : reply;
+        }
 
         var policyData = policy.GetForTenant(tenant);
         if (await threads.RunAsync(tenant, () => CommandDiffPlanner.AddPreviews(runbook, plain, policyData)) is not { } previewed) return reply;
@@ -138,6 +143,15 @@ internal sealed class SessionPlanner(
         if (current?.Digest == CanonicalRunbookSerializer.ComputeDigest(runbook)) return current.AllowsStandardProfile;
         await EnsureRegistriesCurrentAsync(registryStamp);
         return policy.GetForTenant(tenant).Settings.IsCriticalProfileExplicit;
+    }
+
+    private async ValueTask<AdHocCommand> JoinRowChangesAsync(AdHocCommand command, string registryStamp)
+    {
+        if (command is not { ShouldShowDiff: true, Database: not null, Then.IsDefaultOrEmpty: false } || format.Level < FormatLevel.Ninth)
+            return command;
+        await EnsureRegistriesCurrentAsync(registryStamp);
+        var inventory = databases.GetItems(tenant);
+        return await threads.RunAsync(tenant, () => RowChangeJoiner.Join(command, inventory));
     }
 
     private async Task<PlanReply> SelectProfileAndPlanAsync(PlanRequest request, CatalogEntry entry)
@@ -292,6 +306,8 @@ internal sealed class SessionPlanner(
             IsScheduled = key.IsScheduled,
             CanDeferReadChecks = key.CanDeferReadChecks,
             InfersRollbacks = CanSaveOnHosts && (request.Command is not null || entry.IsMarkdown),
+            AllowsExtendedSql = format.Level >= FormatLevel.Ninth,
+            OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },
             SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,
             InputsJson = request.InputsJson,
             SharedTerminal = request.Command?.Block?.Terminal,

@@ -3,6 +3,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Databases.Checks;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -34,6 +35,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
     private DatabaseWork SelectWork(StepExecution step) => step switch
     {
         { IsRollback: false, Planned.CapturesRows: true } => ChangeRowsAsync,
+        _ when SqlScript.IsPrecheck(step.Command) => (context, cancellationToken) => new SqlPrechecker(context).CheckAsync(cancellationToken),
         _ when SqlScript.IsCheck(step.Command) => DatabaseChecker.CheckAsync,
         { Planned.Database.CanWrite: false } => SqlQueryRunner.RunAsync,
         _ => (context, cancellationToken) => SqlScriptRunner.RunAsync(context, time, cancellationToken),
@@ -59,7 +61,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         var step = invocation.Step;
         var database = step.Planned!.Database!;
         await using var route = await StartAsync(invocation, database, cancellationToken);
-        await using var connections = new DatabaseConnectionFactory(step, database.CanWrite ? database.Writer! : database.Reader, route);
+        await using var connections = new DatabaseConnectionFactory(step, SqlExplainScript.SelectLogin(step.Command, database), route);
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var started = time.GetTimestamp();

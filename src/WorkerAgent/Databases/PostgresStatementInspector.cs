@@ -28,7 +28,8 @@ internal static class PostgresStatementInspector
         foreach (var statement in context.Statements)
         {
             statements.Add(await ApplyTypesAsync(session, statement, cancellationToken));
-            await TryParseAsync(session, statements[^1], cancellationToken);
+            if (await TryParseAsync(session, statements[^1], cancellationToken) && SqlRowScript.SetsSearchPath(statement.Text))
+                await session.QueryAsync(statement, cancellationToken);
         }
 
         var warning = await CheckRowSecurityAsync(session, cancellationToken);

@@ -10,6 +10,11 @@ namespace Cavra.Actors.WorkerAgent.Databases;
 /// <summary>Reports a database's error. Any message can quote a value, as a failed cast does, so everyone else sees only its class.</summary>
 internal static class SqlErrorReporter
 {
+    internal const string WriteUserAdvice = "To run the SQL as the write user, give it a rollback or say why it has none";
+
+    internal static bool IsMissingPrivilege(Exception error) =>
+        error is DbException { SqlState: "42501" } or MySqlException { Number: 1044 or 1095 or 1142 or 1143 or 1227 or 1370 };
+
     /// <summary>Adds the server's message to the result, and returns a failure without values.</summary>
     internal static StepExecutionResult Report(Exception error, SqlResultWriter results)
     {
@@ -36,7 +41,7 @@ internal static class SqlErrorReporter
     {
         _ when IsTimeout(error) => "a statement timeout",
         { SqlState: "55P03" } or MySqlException { Number: 1205 } => "a lock timeout",
-        { SqlState: "42501" } or MySqlException { Number: 1044 or 1142 or 1143 or 1227 } => "a missing privilege",
+        _ when IsMissingPrivilege(error) => "a missing privilege",
         { SqlState: "25006" } => "a write in a read-only transaction. To run the SQL as a change, give it a rollback or say why it has none",
         { SqlState: "42701" or "42710" or "42P06" or "42P07" } or MySqlException { Number: 1050 or 1060 or 1061 } => "a name that already exists",
         { SqlState: ['4', '2', ..] } => "a syntax error or an unknown name",

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.WorkerAgent.Connectors.Sql;
 using Cavra.Actors.WorkerAgent.Execution;
 
@@ -10,10 +11,14 @@ internal static class SqlQueryRunner
     private const string PostgresResetSql = "SET TRANSACTION READ ONLY; SELECT pg_catalog.pg_stat_clear_snapshot(); SAVEPOINT cavra_read";
     private const string MySqlResetSql = "ROLLBACK; START TRANSACTION READ ONLY";
 
+    // MySQL and MariaDB do not explain a change in a read-only transaction.
+    private const string MySqlExplainResetSql = "ROLLBACK; START TRANSACTION READ WRITE";
+
     internal static async Task<StepExecutionResult> RunAsync(DatabaseStepContext context, CancellationToken cancellationToken)
     {
         var statements = context.Statements;
         var isPostgres = context.Database.IsPostgres;
+        var resetSql = SelectResetSql(context);
         var output = new StringBuilder();
         await using (var session = await context.OpenSessionAsync(cancellationToken))
         {
@@ -23,7 +28,7 @@ internal static class SqlQueryRunner
                 await runner.BeginAsync(cancellationToken);
                 foreach (var statement in statements)
                 {
-                    await session.ExecuteAsync(isPostgres ? PostgresResetSql : MySqlResetSql, cancellationToken);
+                    await session.ExecuteAsync(resetSql, cancellationToken);
                     output.Append(await runner.RunAsync(statement, cancellationToken)).Append('\n');
                     if (isPostgres && runner.IsAbandoned && session.IsOpen)
                         await RecoverAsync(session, runner, cancellationToken);
@@ -40,6 +45,13 @@ internal static class SqlQueryRunner
         }
 
         return await context.CompleteAsync(output.ToString());
+    }
+
+    private static string SelectResetSql(DatabaseStepContext context)
+    {
+        if (context.Database.IsPostgres)
+            return PostgresResetSql;
+        return SqlExplainScript.ExplainsChanges(context.Invocation.Step.Command, isPostgres: false) ? MySqlExplainResetSql : MySqlResetSql;
     }
 
     /// <summary>Canceling a query fails the transaction, and releases the locks that show which tables it read.</summary>

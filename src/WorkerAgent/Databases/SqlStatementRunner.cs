@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Data;
 using System.Data.Common;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
@@ -54,6 +55,13 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
         var failure = SqlErrorReporter.Report(error, _results);
         foreach (var line in session.GetErrorDetails(error, Current))
             _results.AddMessage(line);
+        if (SqlErrorReporter.IsMissingPrivilege(error))
+        {
+            var isActionOfReader = !_database.CanWrite && SqlStatementAnalyzer.HasAction(Current.Text);
+            var advice = isActionOfReader ? SqlErrorReporter.WriteUserAdvice : $"For more rights, see: cavra db grants {_database.Name}";
+            _results.AddMessage($"HINT:  The SQL ran as {context.Connections.User}. {advice}");
+        }
+
         return failure;
     }
 

@@ -2,6 +2,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
@@ -72,6 +73,9 @@ public sealed class DatabasePlanTests
     [InlineData("store", "SELECT 1 FROM t WHERE id = {{inputs.n}}", "sql-typed-inputs")]
     [InlineData("store", "SELECT '{{inputs.n}}'", null)]
     [InlineData("store", "USE archive; SELECT 1", "sql-read-sessions")]
+    [InlineData("shop", "EXPLAIN DELETE FROM t", "sql-checks")]
+    [InlineData("shop", "BEGIN READ ONLY; SELECT 1; ROLLBACK", "sql-checks")]
+    [InlineData("shop", "BEGIN; " + Update + "; COMMIT", null)]
     public void Step_MisreadByOlderWorkers_RequiresACapability(string database, string sql, string? expected) =>
         Compile(CreateStep(sql, $"database: {database}")).Plan!.Requirements.Capabilities
             .SingleOrDefault(name => name.StartsWith("sql-", StringComparison.Ordinal)).ShouldBe(expected);
@@ -85,6 +89,59 @@ public sealed class DatabasePlanTests
     [InlineData("SELECT 1; -- a note\nDELETE FROM orders", "SELECT 1; -- a note ↵ DELETE FROM orders")]
     public void Title_SqlOnSeveralLines_ShowsWhereACommentEnds(string sql, string title) =>
         AdHocRunbookBuilder.BuildRunbook(new(sql) { Database = "shop" }, out _)!.Title.ShouldBe(title);
+
+    [Fact]
+    public void Title_SeveralCommands_HasOneSemicolonBetweenThem() =>
+        AdHocRunbookBuilder.BuildRunbook(CreateCommand("begin; table a; commit;", "table b"), out _)!.Title.ShouldBe("begin; table a; commit; table b");
+
+    [Theory]
+    [InlineData("shop", "SET enable_seqscan = off; EXPLAIN (ANALYZE off, VERBOSE) DELETE FROM t", true)]
+    [InlineData("shop", "EXPLAIN ANALYSE DELETE FROM t", false)]
+    [InlineData("shop", "EXPLAIN (ANALYZE off, ANALYZE) DELETE FROM t", false)]
+    [InlineData("shop", "EXPLAIN (\"analyze\") DELETE FROM t", false)]
+    [InlineData("shop", "EXPLAIN DELETE FROM t WHERE requeue(1)", false)]
+    [InlineData("shop", "EXPLAIN DELETE FROM t; SELECT * FROM t", false)]
+    [InlineData("store", "EXPLAIN FORMAT=JSON UPDATE a JOIN b ON a.id = b.id SET a.n = 'x'", true)]
+    [InlineData("store", "EXPLAIN ANALYZE DELETE a FROM a, b", false)]
+    [InlineData("store", "SET @a = (SELECT n FROM t); EXPLAIN DELETE FROM t", false)]
+    public void Explain_OfAChange_IsAReadOnlyIfNothingRuns(string database, string sql, bool isRead) =>
+        Compile(CreateStep(sql, $"database: {database}")).Plan!.Steps[0].IsProvenReadOnly.ShouldBe(isRead);
+
+    [Theory]
+    [InlineData("sql: SELECT pg_terminate_backend(7)")]
+    [InlineData("command: [psql, -c, SELECT pg_terminate_backend(7)]")]
+    public void AdministrativeFunction_InStoredRunbook_IsShownAsAChangeAndKeepsItsUser(string yaml)
+    {
+        var step = Compile(yaml).Plan!.Steps[0];
+
+        StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Action.ShouldBe(EffectAction.Change);
+        step.Credentials.ShouldNotContain(credential => credential.Id == "cred-write");
+    }
+
+    [Theory]
+    [InlineData("SET LOCAL lock_timeout = 1; " + Update, Update, true)]
+    [InlineData("SET LOCAL search_path = old; " + Update, Update, false)]
+    [InlineData("SET search_path = old; " + Update, "SET search_path = old; " + Update, true)]
+    [InlineData(Update, "SET LOCAL session_replication_role = replica; " + Update, false)]
+    [InlineData(Update, "SELECT pg_terminate_backend(7)", false)]
+    public void Join_TwoCommands_KeepsTheirMeaning(string first, string second, bool isJoined) =>
+        RowChangeJoiner.Join(CreateCommand(first, second), Databases.ToDictionary(d => d.Name, d => d with { AllowPreviews = true }))
+            .Then.IsEmpty.ShouldBe(isJoined);
+
+    [Fact]
+    public void Check_InProdUnderStrict_IsNotAdded()
+    {
+        var runbook = AdHocRunbookBuilder.BuildRunbook(new("VACUUM t") { Database = "live", NoRollback = "none" }, out _)!;
+        var request = CreateRequest("sql: SELECT 1") with { Runbook = runbook, Profile = EnvironmentProfile.ProdStandard, ApproveOnce = true };
+        var plain = PlanCompiler.Compile(request).Plan!;
+
+        var withCheck = PlanCompiler.Compile(request with { Runbook = SqlCheckPlanner.AddCheck(runbook, plain)! }).Plan!;
+
+        SqlCheckPlanner.IsFree(plain, withCheck).ShouldBeFalse();
+    }
+
+    private static AdHocCommand CreateCommand(string first, string second) =>
+        new(first) { Database = "shop", Then = [new(second) { Database = "shop" }] };
 
     private static string CreateStep(string sql, string fields) => $"sql: {JsonSerializer.Serialize(sql)}, {fields}";
 

@@ -68,8 +68,21 @@ internal sealed class NotebookClient(ApiCommandContext call, Investigation inves
         return Resource.Commands.Preview.PostAsync(request, call.CancellationToken);
     }
 
-    internal Task<SessionView> StartAsync(CommandBlock block, BlockOverrides overrides) =>
-        Resource.Commands.PostAsync(CreateRequest(block, overrides), call.CancellationToken);
+    internal async Task<SessionView> StartAsync(CommandBlock block, BlockOverrides overrides)
+    {
+        var request = CreateRequest(block, overrides);
+        // For SQL, this also checks syntax and privileges before anyone is asked.
+        request.Diff = request.Database is null ? null : true;
+        try
+        {
+            return await Resource.Commands.PostAsync(request, call.CancellationToken);
+        }
+        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("diff"))
+        {
+            // A server of an earlier release does not know the field.
+            return await Resource.Commands.PostAsync(CreateRequest(block, overrides), call.CancellationToken);
+        }
+    }
 
     /// <summary>Asks for the policy entries that would allow a block, with the variables that earlier blocks set.</summary>
     internal Task<PolicySuggestionResponse> SuggestPolicyAsync(CavraClient client, CommandBlock block, BlockOverrides overrides)

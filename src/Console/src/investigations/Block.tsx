@@ -129,7 +129,7 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
             type="button"
             className={`button small ${isActive ? 'primary' : ''}`}
             disabled={needsDatabase || needsValues || isRunning || run.isPending || !form.command.trim()}
-            onClick={() => run.mutate(body, { onSuccess: () => setEditing(false) })}
+            onClick={() => run.mutate(isSql ? { ...body, diff: true } : body, { onSuccess: () => setEditing(false) })}
           >
             {runLabel(outlook)}
           </button>

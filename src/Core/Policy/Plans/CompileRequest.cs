@@ -55,6 +55,12 @@ public sealed record CompileRequest
     /// <summary>Whether steps without a rollback can get an automatic one. See <see cref="AutomaticRollbackInferrer"/>.</summary>
     public bool InfersRollbacks { get; init; }
 
+    /// <summary>Whether every server accepts <c>EXPLAIN</c> of a change as a read, and settings and queries in a preview of rows.</summary>
+    public bool AllowsExtendedSql { get; init; } = true;
+
+    /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
+    public bool OmitsLateRowPreviews { get; init; }
+
     /// <summary>How long automatic rollbacks keep their saved copies. Zero while a server of an earlier release may delete them.</summary>
     public TimeSpan SavedCopyLifetime { get; init; } = PlannedUndo.DefaultLifetime;
 
@@ -107,6 +113,7 @@ public sealed record CompileRequest
         digest.WriteString(Runbook.RunbookId).WriteNumber(Version).WriteString(RunbookDigest).WriteBoolean(Origin is { Signed: true });
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
+        digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         return digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }

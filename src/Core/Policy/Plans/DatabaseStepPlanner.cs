@@ -42,13 +42,18 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
     }
 
     /// <summary>A query that calls an unknown function stays a read, unless its author treats it as a change.</summary>
-    private static bool NeedsWriter(PlannedStep planned, RunbookStep step, bool isPostgres)
+    private bool NeedsWriter(PlannedStep planned, RunbookStep step, bool isPostgres)
     {
         if (planned is not { Undo: null, RollbackOf: null })
             return true;
         var statements = SqlScript.Parse(planned.Command, isPostgres, out _);
         if (step is { Rollback: null, Irreversible: false, Destructive: false })
-            return !statements.All(statement => SqlScript.LooksLikeQuery(statement, isPostgres));
+        {
+            return SqlExplainScript.ExplainsChanges(planned.Command, isPostgres)
+                ? !request.AllowsExtendedSql
+                : !statements.All(statement => SqlScript.LooksLikeQuery(statement, isPostgres));
+        }
+
         var rollback = planned.Rollback is { Automatic: false } written ? SqlScript.Parse(written.Command, isPostgres, out _) : [];
         return !statements.Concat(rollback).All(statement => ReadOnlySqlParser.IsReadOnly(statement.Text, SqlScript.GetDialect(isPostgres)));
     }
@@ -77,7 +82,7 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
     private static ImmutableArray<CredentialUse> ListCredentials(PlannedStep planned, PlannedDatabase database)
     {
         DatabaseLogin?[] logins = SqlScript.IsCheck(planned.Command) ? [database.Reader, database.Writer]
-            : [database.CanWrite ? database.Writer : database.Reader];
+            : [SqlExplainScript.SelectLogin(planned.Command, database)];
         var ids = logins.OfType<DatabaseLogin>().Select(login => login.Credential)
             .Union((database.Jump?.ConnectionChain ?? []).Where(host => !host.Certificate).Select(host => host.KeyCredential));
         return [.. ids.Select(id => new CredentialUse(id, null, (int)StepCredential.MaxTtl.TotalSeconds))];

@@ -16,6 +16,7 @@ internal static class IrreversibleCommandRule
     private static readonly FrozenSet<string> SqlVerbs = WordSet.FromText("""
         ALTER ANALYSE ANALYZE BEGIN CALL CHECK CHECKPOINT CLUSTER COMMENT COPY CREATE DELETE DO DROP EXPLAIN FLUSH GRANT INSERT KILL LOCK MERGE NOTIFY
         OPTIMIZE PURGE REASSIGN REFRESH REINDEX RENAME REPAIR REPLACE RESET REVOKE SELECT SET START STOP TRUNCATE UPDATE VACUUM WITH
+        CHANGE CHECKSUM PREPARE SAVEPOINT SHOW USE
         """);
 
     /// <summary>Returns the runbook with those steps marked, or null if there are none.</summary>
@@ -33,7 +34,7 @@ internal static class IrreversibleCommandRule
     }
 
     /// <summary>Nobody should be asked to approve <c>SELEC 1</c>.</summary>
-    private static bool IsMistypedSql(PlannedStep step)
+    public static bool IsMistypedSql(PlannedStep step)
     {
         if (step.Database is null)
             return false;

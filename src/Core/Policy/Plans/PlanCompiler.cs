@@ -34,6 +34,7 @@ public static class PlanCompiler
         if (!inputs.IsValid)
             return new CompiledPlan(null, [.. problems, PlanValidator.CreateInvalidInputsRefusal(inputs)]);
 
+        request = request with { Runbook = new SqlStepDefaults(request, inputs.Values).Apply() };
         request = request with { Runbook = RowChangeDefaults.Apply(request, inputs.Values) };
         var wavePlanner = new WavePlanner(request.Hosts, profile.Environment, inputs.Values);
         request = request with { Runbook = StepPreview.InsertPreviewSteps(wavePlanner.ExpandRollingUpdates(request.Runbook)) };

@@ -1,5 +1,4 @@
 using Cavra.Actors.Access;
-using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
@@ -71,7 +70,7 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         if (step is not { Template: null, Rollback: null, Preview: null, IsDryRun: false } || !ListTargets(step).Any())
             return false;
         if (step.Database is { } database)
-            return IsProvenQuery(step, database);
+            return IsProvenQuery(step, database) || (!database.CanWrite && SqlExplainScript.ExplainsChanges(step.Command, database.IsPostgres));
         var isProven = ReadOnlyStepAnalyzer.IsPrivilegedRead(step, request.Profile, request.Policy)
             || ReadOnlyStepAnalyzer.HasNoSideEffects(step with { Become = null }, request.Profile, request.Policy);
         // The decision does not name a credential file that is read through sudo.
@@ -82,8 +81,7 @@ public sealed class ReadGrantPlanner(CompileRequest request)
     private static bool IsProvenQuery(PlannedStep step, PlannedDatabase database)
     {
         var statements = SqlScript.Parse(step.Command, database.IsPostgres, out _);
-        var dialect = SqlScript.GetDialect(database.IsPostgres);
-        return !database.CanWrite && !statements.IsEmpty && statements.All(statement => ReadOnlySqlParser.IsReadOnly(statement.Text, dialect));
+        return !database.CanWrite && !statements.IsEmpty && statements.All(statement => SqlScript.IsProvenRead(statement.Text, database.IsPostgres));
     }
 
     private IEnumerable<GrantTarget> ListTargets(PlannedStep step)
@@ -91,7 +89,8 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         if (step.Database is { } database)
         {
             var connection = database with { MaxRows = null, Suppliers = default };
-            return [new(AccessTarget.DatabaseKind, database.Name, database.Reader.User, ComputeDigest(connection))];
+            var user = SqlExplainScript.SelectLogin(step.Command, database).User;
+            return [new(AccessTarget.DatabaseKind, database.Name, user, ComputeDigest(connection))];
         }
 
         if (step.Hosts.IsDefaultOrEmpty)

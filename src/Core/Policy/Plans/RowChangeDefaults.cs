@@ -1,3 +1,5 @@
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -15,12 +17,14 @@ internal static class RowChangeDefaults
     {
         if (!request.InfersRollbacks || request.IsReadOnly || !request.Runbook.Steps.Any(IsEligible))
             return request.Runbook;
-        return request.Runbook with { Steps = [.. request.Runbook.Steps.Select(step => IsEligible(step) ? AddDefaults(step) : step)] };
+        var steps = request.Runbook.Steps;
+        var lastPreviewed = request.OmitsLateRowPreviews ? steps.TakeWhile(step => !MayChangeDatabase(step)).Count() : steps.Length;
+        return request.Runbook with { Steps = [.. steps.Select((step, i) => IsEligible(step) ? AddDefaults(step, i <= lastPreviewed) : step)] };
 
         bool IsEligible(RunbookStep step) =>
             step is { Database: { } name, Rollback: null or { IsAutomatic: true }, Irreversible: false, Wave: null }
             && request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is { AllowPreviews: true }
-            && DatabaseChangeKind.IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
+            && CanPreview(request, step);
     }
 
     /// <summary>Returns a hint to append to a missing-rollback error, with a leading space, or an empty string.</summary>
@@ -29,9 +33,29 @@ internal static class RowChangeDefaults
         null => "",
         { IsPostgres: true, AllowPreviews: false, Name: var name } when DatabaseChangeKind.IsRowChange(step.Command) =>
             $" For automatic rollbacks, an admin can run `cavra db edit {name} --allow-previews`.",
-        _ => DatabaseChangeKind.IsRowChange(step.Command) ? "" : " If you meant a query, check the SQL for typos and invisible characters.",
+        _ => IrreversibleCommandRule.IsMistypedSql(step) ? " If you meant a query, check the SQL for typos and invisible characters." : "",
     };
 
-    private static RunbookStep AddDefaults(RunbookStep step) =>
-        step with { Preview = new(step.Command, []) { IsAuto = true }, Rollback = AutomaticRollback.Command, RequiresRollback = true };
+    private static bool CanPreview(CompileRequest request, RunbookStep step)
+    {
+        var command = SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]);
+        if (!DatabaseChangeKind.IsRowChange(command))
+            return false;
+        if (!SqlRowScript.HasSettingsOrQueries(command))
+            return true;
+        // A stored runbook that can run as written keeps its steps.
+        var runsAsWritten = request.Runbook.RunbookId != AdHocCommand.RunbookId && step.Rollback is null
+            && !EnvironmentProfileCatalog.GetRules(request.Profile).RollbackMandatory;
+        return request.AllowsExtendedSql && !runsAsWritten;
+    }
+
+    private static bool MayChangeDatabase(RunbookStep step) => step.Database is not null
+        && !SqlScript.Parse(step.Command, isPostgres: true, out _).All(statement => SqlScript.IsProvenRead(statement.Text, isPostgres: true));
+
+    private static RunbookStep AddDefaults(RunbookStep step, bool hasPreview) => step with
+    {
+        Preview = hasPreview ? new(step.Command, []) { IsAuto = true } : null,
+        Rollback = AutomaticRollback.Command,
+        RequiresRollback = true,
+    };
 }

@@ -1,4 +1,4 @@
-using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -19,7 +19,7 @@ internal static class RowPreviewRule
         question is { IsDryRun: true, Database: not null } && rule is { Effect: not RuleEffect.Deny, Sql.IsEmpty: false };
 
     public static RuleHit? FindUnknownFunction(PolicyQuestion question) =>
-        question is { IsDryRun: true, Database: not null, Command.Argv: [_, _, var sql] } && !ReadOnlySqlParser.ChangesOnlyRows(sql)
+        question is { IsDryRun: true, Database: not null, Command.Argv: [_, _, var sql] } && !SqlRowScript.ChangesOnlyRows(sql)
             ? new(FunctionRuleId, "The SQL uses a function or syntax that Cavra does not know. The preview runs it several times, and a rollback may not undo its effects.")
             : null;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
@@ -20,6 +21,8 @@ public static class StepEffectAnalyzer
         preview = step.Preview is null ? PreviewCoverage.None : preview;
         if (StepConnectorRegistry.FindForStep(step) is not { } connector)
             return new(EffectAction.Unknown, Reversal.Unknown, preview, []);
+        if (IsRolledBackPreview(step))
+            return new(EffectAction.Change, Reversal.Exact, preview, ListUsers(step, connector));
         var action = GetAction(step, connector);
         var reversal = action == EffectAction.Read ? Reversal.NotNeeded : GetReversal(step);
         return new(action, reversal, preview, ListUsers(step, connector));
@@ -44,6 +47,9 @@ public static class StepEffectAnalyzer
         return connector.SupportsScripts && step.Database is null
             && EmptyRollbackRule.ChangesNothing(connector.ToPolicyCommand(step, step.Rollback!.Command), connector.RequiresHosts, PolicyData.Default);
     }
+
+    private static bool IsRolledBackPreview(PlannedStep step) =>
+        step is { IsDryRun: true, Database: not null } && step.Decision.Rules.All(rule => rule.Id != RowPreviewRule.FunctionRuleId);
 
     private static EffectAction GetAction(PlannedStep step, StepConnector connector) => step switch
     {
@@ -75,7 +81,8 @@ public static class StepEffectAnalyzer
         {
             var analysis = CommandAnalyzer.Analyze(command, isOnHosts: true);
             var users = analysis.Commands.Select(FindSudoUser).OfType<string>().Distinct(StringComparer.Ordinal);
-            return new(ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), [.. users]);
+            var hasAction = analysis.Commands.Any(SqlActionFinder.HasAction);
+            return new(!hasAction && ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), [.. users]);
         });
 
     // Policy does not follow options such as `sudo -i`. Naming the login user then would understate the command's rights.

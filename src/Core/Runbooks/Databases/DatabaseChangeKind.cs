@@ -30,12 +30,16 @@ internal sealed class DatabaseChangeKind : ChangeKind
                 + $"must enable them with `cavra db edit {database.Name} --allow-previews`.";
         return step.Undo is not null || IsRowChange(step.Command)
             ? null
-            : "Automatic previews and rollbacks work only if every statement is an INSERT, UPDATE, DELETE or MERGE, with a value for each parameter.";
+            : "Automatic previews and rollbacks work only for INSERT, UPDATE, DELETE or MERGE, with a value for each parameter. "
+                + "The step can also have queries that call only known functions, and settings such as lock_timeout.";
     }
 
-    /// <summary>Returns whether every statement seems to change rows. The worker has the server confirm it.</summary>
-    public static bool IsRowChange(StepCommand command) =>
-        SqlScript.Parse(command, isPostgres: true, out _) is { IsEmpty: false } statements && statements.All(IsRowChange);
+    /// <summary>Returns whether the statements, apart from settings and queries, seem to change rows. The server confirms it later.</summary>
+    public static bool IsRowChange(StepCommand command)
+    {
+        var statements = SqlScript.Parse(command, isPostgres: true, out _);
+        return statements.Any(ChangesRows) && statements.All(statement => ChangesRows(statement) || SqlRowScript.IsSettingOrQuery(statement.Text));
+    }
 
     public override bool AppliesTo(RunbookStep step) => DatabaseStepFields.HasSql(step);
 
@@ -83,7 +87,7 @@ internal sealed class DatabaseChangeKind : ChangeKind
         return database.Jump is { } jump ? $"{address} via {jump.Address}:{jump.Port}" : address;
     }
 
-    private static bool IsRowChange(SqlStatement statement)
+    private static bool ChangesRows(SqlStatement statement)
     {
         var tokens = SqlTokenizer.Tokenize(statement.Text, SqlDialect.Postgres).Items;
         var startsWrite = IsWrite(tokens[0])

@@ -3,20 +3,29 @@ using Cavra.Actors.Databases;
 namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Writes the SQL that creates a database's read and write users.</summary>
-public static class DatabaseGrantWriter
+public static partial class DatabaseGrantWriter
 {
     public static string WriteScript(InventoryDatabase database)
     {
-        var name = Uri.UnescapeDataString(new Uri(database.Url).AbsolutePath[1..]);
-        return database.IsPostgres
-            ? WritePostgresScript(Quote(name, '"'), Quote(database.ReadUser, '"'), Quote(database.WriteUser, '"'))
-            : WriteMySqlScript(Quote(name.Replace("_", @"\_"), '`'), Quote(database.ReadUser, '`'), Quote(database.WriteUser, '`'));
+        var script = database.IsPostgres
+            ? WritePostgresScript(Quote(ReadName(database.Url), '"'), Quote(database.ReadUser, '"'), Quote(database.WriteUser, '"'))
+            : WriteMySqlScript(QuoteMySqlDatabase(database.Url), Quote(database.ReadUser, '`'), Quote(database.WriteUser, '`'));
+        return $"""
+            -- These users can read and change rows. For other work, such as ending a session or maintaining a table, choose from:
+            --   cavra db grants {database.Name} --for {string.Join(',', OperationNames)}
+            {script}
+            """;
     }
+
+    private static string ReadName(string url) => Uri.UnescapeDataString(new Uri(url).AbsolutePath[1..]);
+
+    private static string QuoteMySqlDatabase(string url) => Quote(ReadName(url).Replace("_", @"\_"), '`');
 
     private static string Quote(string name, char quote) => quote + name.Replace(quote.ToString(), new string(quote, 2)) + quote;
 
     private static string WritePostgresScript(string database, string reader, string writer) => $"""
         -- Run this with psql in the database, as the role that creates its tables. Repeat the grants for other schemas.
+        -- If that role lacks CREATEROLE, run it as a superuser, and add FOR ROLE with that role to each ALTER DEFAULT PRIVILEGES.
         CREATE ROLE {reader} LOGIN;
         CREATE ROLE {writer} LOGIN;
         GRANT CONNECT ON DATABASE {database} TO {reader}, {writer};

@@ -12,7 +12,7 @@ internal sealed class DatabaseTarget(PlannedStep step, PlannedDatabase database)
 
     public override ImmutableArray<PlannedHost> SshDestinations => [database.ToHost()];
 
-    internal override IEnumerable<string> Logins => database is { CanWrite: true, Writer: { } writer } ? [writer.User] : [database.Reader.User];
+    internal override IEnumerable<string> Logins => [SqlExplainScript.SelectLogin(step.Command, database).User];
 
     private string Subject => $"the database {database.Name}";
 

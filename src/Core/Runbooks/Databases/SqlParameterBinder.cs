@@ -36,7 +36,8 @@ internal static class SqlParameterBinder
         return new() { Argv = [text.Append(sql[copied..]).ToString().Trim(), .. values] };
     }
 
-    private static StepCommand? TranslateClientCommand(string sql) => sql.Trim().TrimEnd(';').Split(' ') switch
+    /// <summary>Translates the backslash commands that have a portable query.</summary>
+    public static StepCommand? TranslateClientCommand(string sql) => sql.Trim().TrimEnd(';').Split(' ') switch
     {
         [@"\d" or @"\dt" or @"\d+" or @"\dt+"] => new() { Argv = [ListTablesSql] },
         [@"\d" or @"\d+", var table] when table.All(c => char.IsLetterOrDigit(c) || c is '_' or '.') =>

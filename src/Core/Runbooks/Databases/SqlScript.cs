@@ -11,16 +11,35 @@ public static class SqlScript
 {
     public const int MaxStatements = 100;
 
-    public static bool IsCheck(StepCommand command) => command.Argv is [PlannedDatabase.CheckCommand];
+    /// <summary>The text of the generated step that checks the SQL of the steps after it.</summary>
+    public const string PrecheckCommand = @"\check";
+
+    public const string PrecheckStepId = "sql_check";
+
+    /// <summary>The capability of a worker that runs that check, explains changes, and previews changes with settings and queries.</summary>
+    internal const string Capability = "sql-checks";
+
+    /// <summary>Returns whether the command is one of Cavra's own checks, which log in as both users and read no rows.</summary>
+    public static bool IsCheck(StepCommand command) => command.Argv is [PlannedDatabase.CheckCommand or PrecheckCommand];
+
+    public static bool IsPrecheck(StepCommand command) => command.Argv is [PrecheckCommand];
+
+    /// <summary>Splits SQL without parameters into statements, and does not validate them.</summary>
+    public static ImmutableArray<string> SplitText(string sql, bool isPostgres) =>
+        [.. Split(new() { Argv = [sql] }, SqlTokenizer.Tokenize(sql, GetDialect(isPostgres)), isPostgres).Select(statement => statement.Text)];
+
+    /// <summary>Joins statements, any of which can end in a comment.</summary>
+    public static string JoinTexts(IEnumerable<string> statements) => string.Join('\n', statements.Select(text =>
+        text.Contains("--", StringComparison.Ordinal) || text.Contains('#', StringComparison.Ordinal) ? text + "\n;" : text + ";"));
+
+    public static bool IsProvenRead(string statement, bool isPostgres) =>
+        ReadOnlySqlParser.IsReadOnly(SqlReadSettings.ToQuery(statement, isPostgres), GetDialect(isPostgres));
 
     /// <summary>Returns the statements with the server's own placeholders. If the text is invalid, returns none and sets the message.</summary>
     public static ImmutableArray<SqlStatement> Parse(StepCommand command, bool isPostgres, out string? problem)
     {
         var tokens = SqlTokenizer.Tokenize(command.Argv[0], GetDialect(isPostgres));
-        var statements = Split(command, tokens, isPostgres);
-        if (statements is [var first, _, .., var last] && GetKeywords(first, isPostgres) is ["begin"] or ["begin" or "start", "transaction"]
-            && GetKeywords(last, isPostgres) is ["commit" or "end"])
-            statements = statements[1..^1];
+        var statements = SqlTransactionBlock.Unwrap(Split(command, tokens, isPostgres), isPostgres);
         problem = FindProblem(command, tokens, statements, isPostgres);
         return problem is null ? [.. statements.Select(statement => SqlParameterTypes.ReadMarkers(statement, isPostgres))] : [];
     }
@@ -29,7 +48,7 @@ public static class SqlScript
     public static bool IsSetting(SqlStatement statement, bool isPostgres) => GetKeywords(statement, isPostgres) is ["set", ..];
 
     /// <summary>Returns whether the statement seems to be a read. Only the read-only transaction makes it one.</summary>
-    internal static bool LooksLikeQuery(SqlStatement statement, bool isPostgres)
+    public static bool LooksLikeQuery(SqlStatement statement, bool isPostgres)
     {
         var query = SqlReadSettings.ToQuery(statement.Text, isPostgres);
         return ReadOnlySqlParser.IsReadOnly(query, GetDialect(isPostgres)) || SqlStatementClassifier.LooksLikeQuery(query, GetDialect(isPostgres));
@@ -37,7 +56,7 @@ public static class SqlScript
 
     /// <summary>Returns whether the server reports how many rows the statement changes, and can still roll them back.</summary>
     public static bool HasRowCount(SqlStatement statement, bool isPostgres) =>
-        ReadOnlySqlParser.IsReadOnly(SqlReadSettings.ToQuery(statement.Text, isPostgres), GetDialect(isPostgres))
+        IsProvenRead(statement.Text, isPostgres) || (isPostgres && (IsSetting(statement, isPostgres) || SqlRowScript.IsCheckingQuery(statement.Text)))
         || (GetKeywords(statement, isPostgres) is ["insert" or "update" or "delete" or "merge" or "replace", ..] words
             && (isPostgres || !words.Contains("returning")));
 
@@ -49,7 +68,7 @@ public static class SqlScript
     private static string? FindProblem(StepCommand command, SqlTokenizeResult tokens, List<SqlStatement> statements, bool isPostgres)
     {
         if (tokens.Items.Any(token => token.Kind == SqlTokenKind.ClientCommand))
-            return @"Backslash commands belong to psql and mysql. Write SQL, or one of \dt and \d TABLE on its own.";
+            return SqlClientCommands.UnknownMessage;
         if (statements.Count is 0 or > MaxStatements)
             return $"The SQL must have 1 to {MaxStatements} statements.";
         if (tokens.IsAmbiguous && command.Argv[0].TrimEnd().TrimEnd(';').Contains(';', StringComparison.Ordinal))
@@ -59,6 +78,8 @@ public static class SqlScript
                 + "It cannot be part of a string, name or comment. To build a string, use || or concat().";
         if (statements.Exists(s => GetKeywords(s, isPostgres) is ["copy", .. var words] && (words.Contains("stdin") || words.Contains("stdout"))))
             return "COPY cannot use STDIN or STDOUT here. Use INSERT, or SELECT with CSV output.";
+        if (GetKeywords(statements[^1], isPostgres) is ["rollback"])
+            return "A step is one transaction, and only reads can end in ROLLBACK. To see how a change would run, use EXPLAIN.";
         return statements.Exists(statement => ControlsTransaction(GetKeywords(statement, isPostgres)))
             ? "A step is one transaction. Remove BEGIN, COMMIT and ROLLBACK, or use several steps."
             : null;

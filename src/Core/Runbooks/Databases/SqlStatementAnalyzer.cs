@@ -17,7 +17,7 @@ public static class SqlStatementAnalyzer
             var words = ListWords(statement.Text, isPostgres);
             yield return words switch
             {
-                _ when ReadOnlySqlParser.IsReadOnly(SqlReadSettings.ToQuery(statement.Text, isPostgres), dialect) => SqlStatementKind.NoEffect,
+                _ when SqlScript.IsProvenRead(statement.Text, isPostgres) => SqlStatementKind.NoEffect,
                 ["begin", "not", ..] => SqlStatementKind.Compound,
                 ["begin", ..] or ["start", "transaction", ..] => SqlStatementKind.Begin,
                 ["savepoint" or "release", ..] or ["rollback", "to", ..] => SqlStatementKind.NoEffect,
@@ -37,6 +37,15 @@ public static class SqlStatementAnalyzer
     /// <summary>Returns whether the statements only maintain PostgreSQL tables, so that a failure discards no other work.</summary>
     public static bool AreMaintenance(IEnumerable<string> statements) =>
         statements.All(sql => ListWords(sql, isPostgres: true) is ["vacuum" or "analyze" or "analyse" or "cluster" or "set", ..]);
+
+    /// <summary>Returns whether PostgreSQL refuses to run the statement inside a transaction.</summary>
+    public static bool IsStandalone(string sql) => ListWords(sql, isPostgres: true)
+        is ["vacuum", ..] or ["alter", "system", ..] or ["create" or "drop", "database" or "tablespace", ..]
+        or ["create" or "drop" or "reindex", _, "concurrently", ..] or ["create", "unique", "index", "concurrently", ..]
+        or ["reindex", "database" or "schema" or "system", ..];
+
+    /// <summary>Returns whether PostgreSQL text calls an administrative function, such as <c>pg_terminate_backend</c>.</summary>
+    public static bool HasAction(string sql) => SqlActionFinder.HasAction(sql);
 
     /// <summary>Returns a statement's tokens in lowercase. Strings and quoted names are empty.</summary>
     public static string[] ListWords(string sql, bool isPostgres) =>

@@ -150,7 +150,8 @@ public static class AdHocRunbookBuilder
     /// <summary>Formats the command as a single-line display name, truncated if necessary.</summary>
     public static string FormatStepName(string text)
     {
-        var line = string.Join("; ", text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var line = string.Join(' ', lines.Select((part, index) => index == lines.Length - 1 || part is [.., not '\\', ';'] ? part : part + ";"))
             .Replace("{{", "{ {", StringComparison.Ordinal).Replace("{{", "{ {", StringComparison.Ordinal).Replace('\t', ' ');
         return line.Length <= MaxNameLength ? line : line[..(MaxNameLength - 4)] + " ...";
     }

@@ -17,7 +17,7 @@ internal sealed class PostgresMaintenanceChecker(PostgresSession session, string
         """;
 
     // Lower object IDs belong to system catalogs, some of which only a superuser can maintain.
-    private const string UnownedTablesSql = """
+    internal const string UnownedTablesSql = """
         SELECT 1 FROM pg_class c, pg_database d
         WHERE d.datname = current_database() AND c.oid >= 16384 AND c.relkind IN ('r', 'm', 'p') AND c.relpersistence <> 't'
             AND NOT pg_has_role(c.relowner, 'USAGE') AND NOT pg_has_role(d.datdba, 'USAGE')

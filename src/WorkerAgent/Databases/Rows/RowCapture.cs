@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
@@ -37,22 +38,16 @@ internal sealed class RowCapture(RowTransaction transaction)
 
     internal IReadOnlyDictionary<string, TableTracker> Trackers => _trackers;
 
+    internal IReadOnlyList<SqlResultTable> QueryResults { get; private set; } = [];
+
     /// <summary>Runs the statements, and returns their changes.</summary>
     internal async Task<List<TableChange>> RunAsync(IEnumerable<SqlStatement> statements)
     {
-        var prepared = new List<RowStatement>();
-        foreach (var statement in statements)
-            prepared.Add(await RowStatement.PrepareAsync(transaction, statement));
+        var script = new RowScriptRunner(transaction, [.. statements]);
+        var prepared = await script.PrepareAsync();
         await SetCheckpointAsync();
-
-        var keys = new List<(RowTable Table, string?[] Row)>();
-        foreach (var statement in prepared)
-        {
-            keys.AddRange((await statement.ExecuteAsync(transaction.Writer)).Select(row => (statement.Targets[0], row)));
-            if (keys.Count > MaxVersions)
-                throw RowChangeException.ForTooManyRows();
-        }
-
+        var keys = await script.ExecuteAsync(MaxVersions);
+        QueryResults = script.QueryResults;
         await CollectAsync(keys);
         var clock = await transaction.ReadClockAsync();
         var changes = (await ListChangesAsync()).ConvertAll(change => change with { Clock = clock });

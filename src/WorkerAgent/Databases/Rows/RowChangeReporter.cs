@@ -74,6 +74,18 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
         return true;
     }
 
+    internal async Task WriteQueryResultsAsync(IEnumerable<SqlResultTable> tables)
+    {
+        foreach (var table in _step.IsPreview ? [] : tables)
+        {
+            context.Results.StartTable(table.Title, table.Columns);
+            foreach (var row in table.Rows.Take(context.Database.MaxResultRows))
+                await context.Results.TryAddRowAsync(row);
+            if (table.Rows.Length > context.Database.MaxResultRows)
+                context.Results.MarkTruncated();
+        }
+    }
+
     internal async Task ReportEvidenceAsync(IEnumerable<TableChange> changes, UndoExemptions exemptions)
     {
         foreach (var change in changes)

@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -30,6 +31,9 @@ internal sealed class RowChangeSession(
     internal TimeSpan StatementTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     internal bool MayHaveCommitted { get; private set; }
+
+    /// <summary>What the queries among the statements returned in the latest transaction.</summary>
+    internal IReadOnlyList<SqlResultTable> QueryResults { get; private set; } = [];
 
     /// <summary>Runs the statements twice and rolls them back. What differs between the executions is generated.</summary>
     internal async Task<RowPreview> PreviewAsync(IReadOnlyList<SqlStatement> statements, bool rehearsesUndo)
@@ -138,7 +142,10 @@ internal sealed class RowChangeSession(
             {
                 await using var transaction = new RowTransaction(_connections[0], _connections[1]);
                 await transaction.BeginAsync(StatementTimeout);
-                return await work(new(transaction));
+                var capture = new RowCapture(transaction);
+                var result = await work(capture);
+                QueryResults = capture.QueryResults;
+                return result;
             }
             catch (PostgresException error)
                 when (attempt < MaxAttempts && error.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected)

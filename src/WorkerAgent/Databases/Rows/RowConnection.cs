@@ -1,4 +1,5 @@
 using System.Data;
+using Cavra.Actors.Databases;
 using Cavra.Actors.WorkerAgent.Connectors.Sql;
 using Npgsql;
 using NpgsqlTypes;
@@ -32,26 +33,21 @@ internal sealed class RowConnection(NpgsqlConnection connection, CancellationTok
     {
         await using var command = CreateCommand(statement, values);
         await using var reader = await command.ExecuteReaderAsync(CommandBehavior.SequentialAccess, cancellationToken);
-        var rows = new List<string?[]>();
-        var size = 0L;
+        return await ReadRowsAsync(reader, int.MaxValue, RowCapture.MaxBytes) ?? throw RowChangeException.ForTooManyBytes();
+    }
+
+    /// <summary>Runs exactly one query to its end, and returns its first rows if they fit on a page.</summary>
+    internal async Task<SqlResultTable> QueryExcerptAsync(string title, string statement, IEnumerable<string> values)
+    {
+        const int MaxRows = 100;
+        await using var command = CreateCommand(statement, values);
+        await using var reader = await command.ExecuteReaderAsync(CommandBehavior.SequentialAccess, cancellationToken);
+        var columns = Enumerable.Range(0, reader.FieldCount).Select(column => new SqlResultColumn(reader.GetName(column), "text")).ToList();
+        var rows = await ReadRowsAsync(reader, MaxRows, SqlResultWriter.MaxPageLength);
+        var isCut = rows is null;
         while (await reader.ReadAsync(cancellationToken))
-        {
-            var row = new string?[reader.FieldCount];
-            for (var column = 0; column < row.Length; column++)
-            {
-                if (await reader.IsDBNullAsync(column, cancellationToken))
-                    continue;
-                await using var cell = await reader.GetStreamAsync(column, cancellationToken);
-                size += cell.Length;
-                var bytes = size <= RowCapture.MaxBytes ? new byte[cell.Length] : throw RowChangeException.ForTooManyBytes();
-                await cell.ReadExactlyAsync(bytes, cancellationToken);
-                row[column] = Encoding.UTF8.GetString(bytes);
-            }
-
-            rows.Add(row);
-        }
-
-        return rows;
+            isCut = true;
+        return new(isCut ? $"{title} (cut off)" : title, [.. columns], [.. rows ?? []], Continues: false, Truncated: false);
     }
 
     internal async Task<List<string>> QueryColumnAsync(string statement, params IEnumerable<string> values) =>
@@ -93,6 +89,33 @@ internal sealed class RowConnection(NpgsqlConnection connection, CancellationTok
 
     private static string QuoteElement(string? value) =>
         value is null ? "NULL" : $"\"{value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
+    /// <summary>Returns null if the values are too large.</summary>
+    private async Task<List<string?[]>?> ReadRowsAsync(NpgsqlDataReader reader, int maxRows, int maxBytes)
+    {
+        var rows = new List<string?[]>();
+        var size = 0L;
+        while (rows.Count < maxRows && await reader.ReadAsync(cancellationToken))
+        {
+            var row = new string?[reader.FieldCount];
+            for (var column = 0; column < row.Length; column++)
+            {
+                if (await reader.IsDBNullAsync(column, cancellationToken))
+                    continue;
+                await using var cell = await reader.GetStreamAsync(column, cancellationToken);
+                size += cell.Length;
+                if (size > maxBytes)
+                    return null;
+                var bytes = new byte[cell.Length];
+                await cell.ReadExactlyAsync(bytes, cancellationToken);
+                row[column] = Encoding.UTF8.GetString(bytes);
+            }
+
+            rows.Add(row);
+        }
+
+        return rows;
+    }
 
     private NpgsqlCommand CreateCommand(string statement, IEnumerable<string> values)
     {

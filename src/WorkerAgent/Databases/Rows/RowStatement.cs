@@ -12,6 +12,8 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 /// <param name="Targets">The tables that it names.</param>
 internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targets, bool ReturnsKeys = false)
 {
+    internal const string NoChangeMessage = "only INSERT, UPDATE, DELETE and MERGE can be previewed and undone";
+
     private const string LimitMarker = "cavra: too many rows: ";
 
     internal static async Task<RowStatement> PrepareAsync(RowTransaction transaction, SqlStatement statement)
@@ -22,7 +24,7 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         if (queries.Count > 1)
             writes = OmitRuleActions(writes, statement.Text);
         if (writes.Count == 0)
-            throw new RowChangeException("only INSERT, UPDATE, DELETE and MERGE can be previewed and undone");
+            throw new RowChangeException(NoChangeMessage);
         var targets = new List<RowTable>();
         foreach (var write in writes)
             targets.Add(await transaction.Tables.ReadAsync($"{ReadName(write, "Schema")}.{ReadName(write, "Relation Name")}"));

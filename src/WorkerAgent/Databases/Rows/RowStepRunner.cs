@@ -35,6 +35,8 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
         catch (Exception error) when (error is not (StepStartException or OutOfMemoryException))
         {
             var failure = RowFailures.FromException(error, context.Results);
+            if (SqlErrorReporter.IsMissingPrivilege(error))
+                context.Results.AddMessage($"HINT:  For a preview or undo, {context.Connections.User} must also read the tables that triggers change.");
             if (error is RowChangeException && context.Invocation.Step.Planned!.Undo is null)
                 context.Results.AddMessage("HINT:  To run the SQL without a preview and undo, write its rollback or say why it has none.");
             return session.MayHaveCommitted ? failure : RowFailures.MarkUnchanged(failure);
@@ -48,6 +50,7 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
         CheckRowLimit(preview.Changes);
         var warnings = preview.Exemptions.FormatWarnings().ToList();
         var result = await _reporter.CompletePreviewAsync(preview.Changes, [], warnings, text => ComputeDigest(text, preview.Times));
+        await _reporter.WriteQueryResultsAsync(session.QueryResults);
         return result with { Preview = preview };
     }
 
@@ -99,8 +102,8 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
                 await (outcome == CommitOutcome.Committed
                     ? _step.SavedObjects!.ReplaceAsync(position, saved with { PendingTransaction = null }, CancellationToken.None)
                     : _step.SavedObjects!.RemoveAsync(position, CancellationToken.None));
-            if (outcome == CommitOutcome.Committed)
-                await _reporter.TryWriteRowsAsync(saved.Changes, []);
+            if (outcome == CommitOutcome.Committed && await _reporter.TryWriteRowsAsync(saved.Changes, []))
+                await _reporter.WriteQueryResultsAsync(session.QueryResults);
         }
         catch (OrchestratorClientException error)
         {

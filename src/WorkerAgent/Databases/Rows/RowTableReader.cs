@@ -37,6 +37,8 @@ internal sealed class RowTableReader(RowConnection connection)
 
     private readonly Dictionary<string, RowTable> _tables = [];
 
+    internal void Clear() => _tables.Clear();
+
     internal async Task<RowTable> ReadAsync(string name)
     {
         if (_tables.TryGetValue(name, out var known))

@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -12,6 +13,7 @@ internal static class ReadBatchRules
     /// <summary>Returns whether the step has failed, and it and all later steps only read.</summary>
     public static bool CanDeferFailure(Session session, PlannedStep step) =>
         session.Plan.RunbookId == AdHocCommand.RunbookId
+        && !SqlScript.IsPrecheck(step.Command)
         && step.Number < session.Steps.Length
         && session.Steps[step.Number - 1] is { State: StepState.Failed, Outcome: not StepOutcome.Unknown }
         && session.Steps[step.Number - 1].Reason is StepReason.ExitCode or StepReason.Timeout or StepReason.Unreachable

@@ -26,7 +26,8 @@ public sealed class DatabaseConnector : StepConnector
     internal override bool AllowsListsInArgument(string argument, Func<string, bool> isList) => true;
 
     /// <inheritdoc/>
-    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities => [new(SqlParameterTypes.Capability), new(SqlReadSettings.Capability)];
+    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
+        [new(SqlParameterTypes.Capability), new(SqlReadSettings.Capability), new(SqlScript.Capability)];
 
     /// <inheritdoc/>
     public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
@@ -40,6 +41,8 @@ public sealed class DatabaseConnector : StepConnector
             capabilities.Add(SqlParameterTypes.Capability);
         if (!database.CanWrite && SqlReadSettings.SharesSession(SqlScript.Parse(step.Command, database.IsPostgres, out _), database.IsPostgres))
             capabilities.Add(SqlReadSettings.Capability);
+        if (UsesExtendedSql(step, database))
+            capabilities.Add(SqlScript.Capability);
         return [.. capabilities];
     }
 
@@ -90,14 +93,25 @@ public sealed class DatabaseConnector : StepConnector
             yield return ("rollback", rollbackProblem);
     }
 
+    private static bool UsesExtendedSql(PlannedStep step, PlannedDatabase database) =>
+        SqlScript.IsPrecheck(step.Command)
+        || (step.CapturesRows && SqlRowScript.HasSettingsOrQueries(step.Command))
+        || (!database.CanWrite && SqlExplainScript.ExplainsChanges(step.Command, database.IsPostgres))
+        || SqlTransactionBlock.IsExtended(step.Command.Argv[0], database.IsPostgres)
+        || (step.Rollback is { Automatic: false, Command.Argv: [var rollback, ..] } && SqlTransactionBlock.IsExtended(rollback, database.IsPostgres));
+
     // The dialect is known only when a run is planned, which checks the SQL again.
     private static string? ValidateSql(StepCommand command)
     {
         if (command is not { Argv: [var sql], Shell: false })
             return "A database step and its rollback take `sql` instead of `command`.";
-        var bound = SqlParameterBinder.Bind(sql, _ => [""]);
-        SqlScript.Parse(bound, isPostgres: true, out var problem);
-        return SqlScript.IsCheck(bound) || !SqlScript.Parse(bound, isPostgres: false, out _).IsEmpty ? null : problem;
+        return sql.Trim() == PlannedDatabase.CheckCommand || FindProblem(isPostgres: false) is null ? null : FindProblem(isPostgres: true);
+
+        string? FindProblem(bool isPostgres)
+        {
+            SqlScript.Parse(SqlParameterBinder.Bind(SqlClientCommands.Translate(sql, isPostgres) ?? sql, _ => [""]), isPostgres, out var problem);
+            return problem;
+        }
     }
 
     private static StepCommand ToClientCommand(StepCommand command, bool isPostgres, bool canWrite)
@@ -108,6 +122,8 @@ public sealed class DatabaseConnector : StepConnector
         var texts = statements.Select(statement => canWrite ? statement.Text : SqlReadSettings.ToQuery(statement.Text, isPostgres));
         // The line break ends a trailing comment.
         var sql = statements.IsEmpty ? command.Argv[0] : string.Join("\n;", texts);
+        if (!canWrite && SqlExplainScript.ExplainsChanges(command, isPostgres))
+            sql = SqlExplainScript.ToQuery(sql);
         return new() { Argv = isPostgres ? ["psql", "-c", sql] : ["mysql", "-e", sql] };
     }
 }

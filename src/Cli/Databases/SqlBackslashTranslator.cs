@@ -1,0 +1,46 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Databases;
+
+namespace Cavra.Actors.Cli.Databases;
+
+/// <summary>Handles the backslash commands of psql and mysql.</summary>
+internal static partial class SqlBackslashTranslator
+{
+    internal const string Help = """
+        \d NAME                 columns, indexes and constraints of a table
+        \dt \di \dv \ds \df     tables, indexes, views, sequences and functions; add a pattern such as order*, or + for sizes
+        \l \dn \du \dp \dx      databases, schemas, users, privileges and extensions
+        \sf NAME, \sv NAME      definition of a function or view
+        \dconfig [PATTERN]      settings
+        \conninfo               check the connection
+        \x [on|off]             print one value per line
+        """;
+
+    /// <summary>Replaces backslash commands with SQL, for output to a person.</summary>
+    internal static string Translate(string text, bool isPostgres)
+    {
+        if (SqlScript.IsCheck(new() { Argv = [text.Trim()] }))
+            return text;
+        return SqlClientCommands.Translate(SelectDetails(text, isExport: false), isPostgres)
+            ?? throw new CliFailureException(SqlClientCommands.UnknownMessage, ExitCodes.Usage);
+    }
+
+    /// <summary>People expect a table's indexes with its columns, but programs that read CSV or JSON expect one table.</summary>
+    internal static string SelectDetails(string text, bool isExport) => DescribeRegex().Replace(text, isExport ? @"\d" : @"\d+");
+
+    /// <summary>Returns whether output is expanded after the line, or null if it is not <c>\x</c>.</summary>
+    internal static bool? ReadExpanded(string line, bool current) => line.Trim().TrimEnd(';').Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
+    {
+        [@"\x"] => !current,
+        [@"\x", "on"] => true,
+        [@"\x", "off" or "auto"] => false,
+        _ => null,
+    };
+
+    /// <summary>Returns whether a script asks for one value per line, with <c>\x</c>, <c>\gx</c> or <c>\G</c>.</summary>
+    internal static bool IsExpanded(string text) => text.TrimEnd().TrimEnd(';') is [.., '\\', 'G'] or [.., '\\', 'g', 'x']
+        || text.Split('\n').Any(line => ReadExpanded(line, current: false) == true);
+
+    [GeneratedRegex(@"\A\s*\\d\+?(?= +[^\s*?]+\s*\z)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex DescribeRegex();
+}

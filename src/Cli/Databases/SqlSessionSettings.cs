@@ -1,0 +1,64 @@
+using Cavra.Actors.Runbooks.Databases;
+
+namespace Cavra.Actors.Cli.Databases;
+
+/// <summary>Repeats a prompt's <c>SET</c> and <c>USE</c> statements before its later SQL, because each run has a new connection.</summary>
+internal sealed class SqlSessionSettings(bool isPostgres)
+{
+    private const int MaxSettings = 20;
+
+    private readonly OrderedDictionary<string, string> _statements = new(StringComparer.Ordinal);
+
+    /// <summary>Returns false, and remembers nothing, unless the text has only settings. <c>RESET</c> forgets them.</summary>
+    internal bool TryAdd(string text)
+    {
+        var statements = SqlScript.SplitText(text, isPostgres);
+        if (statements.IsEmpty || statements.Any(statement => FindName(statement) is null))
+            return false;
+        foreach (var statement in statements)
+        {
+            var name = FindName(statement)!;
+            var isReset = new SqlTerms(statement, isPostgres).Words[0] == "reset";
+            _statements.Remove(name);
+            if (isReset && name == "all")
+                _statements.Clear();
+            if (isReset)
+                continue;
+            if (_statements.Count == MaxSettings)
+                throw new CliFailureException($"a prompt keeps at most {MaxSettings} settings. To forget them, enter RESET ALL;", ExitCodes.Usage);
+            _statements.Add(name, statement);
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns the text after the settings. Invalid text is unchanged, so that the server explains its problem.</summary>
+    internal string Apply(string text)
+    {
+        if (_statements.Count == 0)
+            return text;
+        var statements = SqlScript.Parse(new() { Argv = [SqlBackslashTranslator.Translate(text, isPostgres)] }, isPostgres, out _);
+        return statements.IsEmpty ? text : SqlScript.JoinTexts(_statements.Values.Concat(statements.Select(statement => statement.Text)));
+    }
+
+    private string? FindName(string statement)
+    {
+        var words = new SqlTerms(statement, isPostgres).Words;
+        if (words is ["reset", var reset] && (isPostgres || reset == "all"))
+            return reset;
+        // This excludes SET GLOBAL, and expressions that could have another value each time.
+        if (SqlStatementAnalyzer.Classify(statement, isPostgres).Any(kind => kind != SqlStatementKind.NoEffect) || words.Contains("("))
+            return null;
+        return words switch
+        {
+            ["use", _] when !isPostgres => "use",
+            ["set", "statement" or "transaction" or "constraints", ..] => null,
+            // MySQL's assignments can depend on each other, so none replaces another.
+            ["set", _, _, ..] when !isPostgres => _statements.Count.ToString(CultureInfo.InvariantCulture),
+            ["set", "local", ..] => null,
+            ["set", "session", var name, _, ..] => name,
+            ["set", var name, _, ..] => name,
+            _ => null,
+        };
+    }
+}

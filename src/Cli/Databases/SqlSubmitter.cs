@@ -1,0 +1,93 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
+
+namespace Cavra.Actors.Cli.Databases;
+
+/// <summary>Starts SQL in a database. Several texts become one run with one approval.</summary>
+internal sealed class SqlSubmitter(string database, string? ticket, string? environment)
+{
+    private bool? _isPostgres;
+
+    internal string? Reason { get; init; }
+
+    internal string? Timeout { get; init; }
+
+    /// <summary>The SQL that undoes the first text.</summary>
+    internal string? Rollback { get; init; }
+
+    internal string? NoRollback { get; init; }
+
+    internal int? MaxRows { get; init; }
+
+    internal async Task<bool> IsPostgresAsync(ApiCommandContext call) =>
+        _isPostgres ??= (await call.Client.Databases[database].GetAsync(call.CancellationToken)).Engine == "postgresql";
+
+    internal async Task<CommandRequest> CreateRequestAsync(ApiCommandContext call, IReadOnlyList<string> texts)
+    {
+        var steps = texts.SelectMany(SqlInputReader.SplitIntoSteps).ToList();
+        var canSplit = steps.Count > texts.Count && Rollback is null && MaxRows is null && await IsPostgresAsync(call);
+        var isExport = call.Printer.IsJson || call.Printer.IsCsv;
+        var commands = (canSplit ? steps : texts).Select(text => SqlBackslashTranslator.SelectDetails(text, isExport)).ToList();
+        return new()
+        {
+            Database = database,
+            Command = commands[0],
+            Then = commands.Count > 1 ? [.. commands.Skip(1).Select(CreateFollowUp)] : null,
+            TicketId = ticket ?? await FindTicketAsync(call),
+            Environment = environment,
+            Reason = Reason,
+            Timeout = Timeout,
+            Rollback = Rollback,
+            NoRollback = NoRollback,
+            MaxRows = MaxRows,
+            Diff = true,
+        };
+    }
+
+    internal async Task<SessionView> StartAsync(ApiCommandContext call, IReadOnlyList<string> texts)
+    {
+        var request = await CreateRequestAsync(call, texts);
+        // During an upgrade, an older server can reject the retry of a request that a newer one has accepted.
+        var key = Guid.NewGuid().ToString("N");
+        try
+        {
+            return await PostAsync(call, request, key);
+        }
+        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("diff"))
+        {
+            // A server of an earlier release does not know the field.
+            request.Diff = null;
+            return await PostAsync(call, request, key);
+        }
+    }
+
+    private static async Task<SessionView> PostAsync(ApiCommandContext call, CommandRequest request, string key)
+    {
+        // Most queries end within the wait, which saves opening an event stream.
+        var start = new ApiCall(HttpMethod.Post, call.Client.Commands.Path)
+        {
+            Body = request.ToContent(),
+            IdempotencyKey = key,
+            Prefer = "wait=1",
+        };
+        // After Ctrl-C, the response is still needed to cancel the run.
+        using var abandon = new CancellationTokenSource();
+        await using var registration = call.CancellationToken.Register(() => abandon.CancelAfter(SqlRunWatcher.CancelTimeout));
+        return await call.Api.SendAsync<SessionView>(start, abandon.Token);
+    }
+
+    private CommandRequestThenItem CreateFollowUp(string sql) =>
+        new() { Database = database, Command = sql, Timeout = Timeout, NoRollback = NoRollback, MaxRows = MaxRows };
+
+    /// <summary>Returns the ticket of the only investigation that the user has joined in the database's environment, if any.</summary>
+    private async Task<string?> FindTicketAsync(ApiCommandContext call)
+    {
+        if ((await call.Client.Investigations.GetAsync(new() { State = "open", Limit = 1 }, call.CancellationToken)).Items.Count == 0)
+            return null;
+        var found = await call.Client.Databases.ListAsync(call.CancellationToken)
+            .FirstOrDefaultAsync(candidate => candidate.Name == database, call.CancellationToken);
+        return found is null ? null : (await InvestigationResolver.FindOnlyJoinedAsync(call, found.Environment))?.TicketId;
+    }
+}

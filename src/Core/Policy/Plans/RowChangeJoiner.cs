@@ -1,0 +1,45 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Joins the row changes at the start of a request into one transaction, so that one preview and one approval cover them.</summary>
+public static class RowChangeJoiner
+{
+    public static AdHocCommand Join(AdHocCommand command, IReadOnlyDictionary<string, InventoryDatabase> databases)
+    {
+        if (command.Database is not { } name || databases.GetValueOrDefault(name) is not { AllowPreviews: true })
+            return command;
+        while (!command.Then.IsDefaultOrEmpty && JoinTexts(command, command.Then[0]) is { } text)
+            command = command with { Text = text, Then = command.Then.RemoveAt(0) };
+        return command;
+    }
+
+    private static string? JoinTexts(AdHocCommand first, AdHocCommand second)
+    {
+        if (!HasDefaults(first) || !HasDefaults(second) || first.Database != second.Database || first.Timeout != second.Timeout)
+            return null;
+        var earlier = ListStatements(first);
+        var later = ListStatements(second);
+        if (earlier.Count == 0 || later.Count == 0)
+            return null;
+        // A setting such as search_path must not reach a command that was written without it.
+        var repeated = later.TakeWhile(statement => SqlRowScript.FindSetting(statement) is not null);
+        if (earlier.Except(repeated, StringComparer.Ordinal).Any(CanChangeMeaning))
+            return null;
+        var text = SqlScript.JoinTexts(earlier.Concat(later));
+        return text.Length <= AdHocCommand.MaxTextLength && DatabaseChangeKind.IsRowChange(new() { Argv = [text] }) ? text : null;
+    }
+
+    private static bool HasDefaults(AdHocCommand command) =>
+        command is { Rollback: null or AutomaticRollback.Keyword, NoRollback: null, MaxRows: null }
+            and { Hosts.IsDefaultOrEmpty: true, Become: null, Cluster: null, Namespace: null };
+
+    private static bool CanChangeMeaning(string statement) =>
+        SqlRowScript.FindSetting(statement) is { } name && !name.EndsWith("_timeout", StringComparison.Ordinal);
+
+    private static List<string> ListStatements(AdHocCommand command) =>
+        [.. SqlScript.Parse(new() { Argv = [command.Text] }, isPostgres: true, out _).Select(statement => statement.Text)];
+}

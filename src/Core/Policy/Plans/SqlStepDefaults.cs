@@ -1,0 +1,46 @@
+using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Completes the SQL steps once their engine is known: translates backslash commands, and marks administrative actions.</summary>
+internal sealed class SqlStepDefaults(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+{
+    private bool IsAdHoc => request.Runbook.RunbookId == AdHocCommand.RunbookId;
+
+    public Runbook Apply() => request.Runbook with
+    {
+        Prechecks = [.. request.Runbook.Prechecks.Select(CompleteStep)],
+        Steps = [.. request.Runbook.Steps.Select(CompleteStep)],
+        Postchecks = [.. request.Runbook.Postchecks.Select(CompleteStep)],
+    };
+
+    private RunbookStep CompleteStep(RunbookStep step)
+    {
+        if (step is not { Database: { } name, Undo: null, Command.Argv: [var sql] })
+            return step;
+        if (request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
+            return step;
+        // A stored runbook can expect the row counts of the portable translation.
+        if (IsAdHoc || SqlParameterBinder.TranslateClientCommand(sql) is null)
+            step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };
+        return IsUndeclaredAction(step, database) ? step with { Irreversible = true } : step;
+    }
+
+    /// <summary>Finds a command such as <c>SELECT pg_terminate_backend(7)</c>, which would otherwise run as the read user.</summary>
+    private bool IsUndeclaredAction(RunbookStep step, InventoryDatabase database)
+    {
+        if (!IsAdHoc || step.Rollback is not null || database is not { IsPostgres: true, WriteCredential: not null })
+            return false;
+        var isRollbackMandatory = EnvironmentProfileCatalog.GetRules(request.Profile).RollbackMandatory;
+        if (isRollbackMandatory && !request.Policy.GetApprovalSettings(request.Profile).CanApproveIrreversibleAlone)
+            return false;
+        return SqlActionFinder.HasAction(step.Command.Argv[0])
+            && SqlScript.Parse(step.Command, isPostgres: true, out _).All(statement => SqlScript.LooksLikeQuery(statement, isPostgres: true));
+    }
+}

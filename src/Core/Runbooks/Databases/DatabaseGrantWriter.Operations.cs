@@ -1,0 +1,127 @@
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>Writes the SQL that lets existing users do administrative work. The read user gets no right that can change anything.</summary>
+public static partial class DatabaseGrantWriter
+{
+    // A member of a role can become that role, so an owner that leads to a superuser is never granted.
+    private const string OwnersSql = """
+        (SELECT oid::regclass AS name, relowner::regrole AS owner,
+                EXISTS (SELECT FROM pg_roles r WHERE rolsuper AND pg_has_role(relowner, r.oid, 'MEMBER')) AS is_superuser
+            FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'm')
+                AND NOT pg_has_role(:'writer', relowner, 'USAGE')) tables
+        """;
+
+    private const string OwnershipScript = $"""
+        -- The write user joins the roles that own the tables, so it can also alter and drop whatever they own.
+        SELECT DISTINCT format('GRANT %s TO %I', owner, :'writer') FROM {OwnersSql}
+        WHERE NOT is_superuser \gexec
+        SELECT format('ALTER TABLE %s OWNER TO %I;', name, :'writer') AS "Skipped, because a superuser owns them. To include them, run:"
+        FROM {OwnersSql}
+        WHERE is_superuser;
+        """;
+
+    public static IEnumerable<string> OperationNames => Enum.GetValues<DatabaseOperation>().Select(FormatName);
+
+    public static string FormatCommand(string database, DatabaseOperation operation) => $"cavra db grants {database} --for {FormatName(operation)}";
+
+    public static string WriteOperations(string url, string reader, string writer, IEnumerable<DatabaseOperation> operations)
+    {
+        if (!url.StartsWith("postgres", StringComparison.Ordinal))
+        {
+            var grants = operations.Select(operation =>
+                WriteMySqlOperation(operation, QuoteMySqlDatabase(url), Quote(reader, '`') + "@'%'", Quote(writer, '`') + "@'%'"));
+            return $"-- Run this as an administrator. MariaDB runs the /*M! lines, and MySQL the /*! lines.\n{string.Join('\n', grants)}\n";
+        }
+
+        return $"""
+            -- Run this with psql in the database, as a superuser. Repeat it for schemas other than public.
+            SELECT {Quote(reader, '\'')} AS reader, {Quote(writer, '\'')} AS writer,
+                current_setting('server_version_num')::int >= 150000 AS has_15, current_setting('server_version_num')::int >= 170000 AS has_17 \gset
+            {string.Join('\n', operations.Select(WritePostgresOperation))}
+
+            """;
+    }
+
+    private static string FormatName(DatabaseOperation operation) => operation.ToString().ToLowerInvariant();
+
+    private static string WritePostgresOperation(DatabaseOperation operation) => operation switch
+    {
+        DatabaseOperation.Monitoring => """
+            -- monitoring: statistics, settings, and other sessions' queries with the values in them.
+            GRANT pg_monitor TO :"reader";
+            """,
+        DatabaseOperation.Sessions => """
+            -- sessions: find, cancel and end any session except a superuser's.
+            GRANT pg_signal_backend, pg_read_all_stats TO :"writer";
+            """,
+        DatabaseOperation.Maintenance => $"""
+            -- maintenance: VACUUM, ANALYZE, REINDEX, CLUSTER, REFRESH, CHECKPOINT, setval, and resetting statistics.
+            GRANT UPDATE ON ALL SEQUENCES IN SCHEMA public TO :"writer";
+            SELECT format('GRANT EXECUTE ON FUNCTION %s TO %I', oid::regprocedure, :'writer') FROM pg_proc
+            WHERE proname IN ('pg_stat_reset', 'pg_stat_reset_shared', 'pg_stat_reset_single_table_counters', 'pg_stat_statements_reset') \gexec
+            \if :has_15
+            GRANT pg_checkpoint TO :"writer";
+            \endif
+            \if :has_17
+            GRANT pg_maintain TO :"writer";
+            \else
+            -- Before PostgreSQL 17, only an owner can maintain a table.
+            {OwnershipScript}
+            \endif
+            """,
+        DatabaseOperation.Schema => $"""
+            -- schema: create, alter, truncate and drop tables and indexes.
+            GRANT CREATE ON SCHEMA public TO :"writer";
+            ALTER DEFAULT PRIVILEGES FOR ROLE :"writer" IN SCHEMA public GRANT SELECT ON TABLES TO :"reader";
+            {OwnershipScript}
+            """,
+        DatabaseOperation.Settings => """
+            -- settings: reload the configuration, and ALTER SYSTEM for these parameters. Others, such as archive_command, can run programs.
+            GRANT EXECUTE ON FUNCTION pg_reload_conf(), pg_rotate_logfile() TO :"writer";
+            \if :has_15
+            GRANT ALTER SYSTEM ON PARAMETER statement_timeout, lock_timeout, idle_in_transaction_session_timeout, log_min_duration_statement,
+                log_lock_waits, work_mem, maintenance_work_mem, max_connections, max_wal_size, autovacuum_vacuum_cost_limit TO :"writer";
+            \endif
+            """,
+        _ => """
+            -- replication: manage slots and pause replay. Where pg_hba.conf allows it, this user can then copy all of the server's data.
+            ALTER ROLE :"writer" REPLICATION;
+            GRANT EXECUTE ON FUNCTION pg_wal_replay_pause(), pg_wal_replay_resume(), pg_switch_wal() TO :"writer";
+            """,
+    };
+
+    private static string WriteMySqlOperation(DatabaseOperation operation, string database, string reader, string writer) => operation switch
+    {
+        DatabaseOperation.Monitoring => $"""
+            -- monitoring: replication status, statistics, and other sessions' queries with the values in them.
+            GRANT PROCESS, REPLICATION CLIENT ON *.* TO {reader};
+            /*M!100509 GRANT SLAVE MONITOR ON *.* TO {reader} */;
+            GRANT SELECT ON performance_schema.* TO {reader};
+            GRANT SELECT ON sys.* TO {reader};
+            """,
+        DatabaseOperation.Sessions => $"""
+            -- sessions: KILL. On MySQL, this right also allows writes while read_only is on.
+            /*M!100502 GRANT PROCESS, CONNECTION ADMIN ON *.* TO {writer} */;
+            /*!80000 GRANT PROCESS, CONNECTION_ADMIN ON *.* TO {writer} */;
+            """,
+        DatabaseOperation.Maintenance => $"""
+            -- maintenance: ANALYZE, OPTIMIZE, REPAIR, FLUSH and RESET.
+            GRANT SELECT, INSERT ON {database}.* TO {writer};
+            GRANT RELOAD ON *.* TO {writer};
+            """,
+        DatabaseOperation.Schema => $"""
+            -- schema: create, alter, truncate and drop tables, views and indexes.
+            GRANT CREATE, ALTER, DROP, INDEX, REFERENCES, CREATE VIEW, CREATE TEMPORARY TABLES ON {database}.* TO {writer};
+            """,
+        DatabaseOperation.Settings => $"""
+            -- settings: SET GLOBAL for any variable. MariaDB has no narrower right than SUPER.
+            /*M! GRANT SUPER ON *.* TO {writer} */;
+            /*!80000 GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO {writer} */;
+            """,
+        _ => $"""
+            -- replication: start, stop and configure a replica, and purge binary logs.
+            /*M!100502 GRANT REPLICATION SLAVE ADMIN, BINLOG ADMIN ON *.* TO {writer} */;
+            /*!80000 GRANT REPLICATION_SLAVE_ADMIN, BINLOG_ADMIN ON *.* TO {writer} */;
+            """,
+    };
+}

@@ -1,0 +1,55 @@
+using Cavra.Actors.CommandAnalysis.Sql;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>Translates psql's backslash commands to queries of the catalog, for both engines. Each query is a proven read.</summary>
+public static class SqlClientCommands
+{
+    public const string Summary = @"\d, \dt, \di, \dv, \ds, \df, \dn, \du, \dp, \dx, \dconfig, \l, \sf and \sv";
+
+    public const string UnknownMessage = $"Cavra does not know this backslash command. Write SQL, or one of {Summary} on a line of its own.";
+
+    /// <summary>Replaces each command with its SQL, and removes those that only format output. Returns null if one is unknown.</summary>
+    public static string? Translate(string text, bool isPostgres)
+    {
+        var tokens = SqlTokenizer.Tokenize(text, SqlScript.GetDialect(isPostgres));
+        var sql = new StringBuilder();
+        var copied = Index.Start;
+        foreach (var (index, token) in tokens.Items.Index().Where(pair => pair.Item.Kind == SqlTokenKind.ClientCommand))
+        {
+            var line = token.Text.TrimEnd().TrimEnd(';');
+            // Ending an unfinished statement could cut off its WHERE clause.
+            var isBetweenStatements = index == 0 || tokens.Items[index - 1].Matches(";") || tokens.Items[index - 1].Kind == token.Kind;
+            if ((!isBetweenStatements && line is not ("g" or "gx")) || TranslateLine(line, isPostgres) is not { } query)
+                return null;
+            sql.Append(text[copied..tokens.Ranges[index].Start]).Append(query);
+            copied = tokens.Ranges[index].End;
+        }
+
+        return sql.Append(text[copied..]).ToString();
+    }
+
+    private static string? TranslateLine(string line, bool isPostgres)
+    {
+        var words = line.Split([' ', '\t'], 2, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (words is ["g" or "gx"])
+            return ";";
+        if (words is ["x" or "timing"] or ["x" or "timing", "on" or "off" or "auto"])
+            return "";
+        if (words is ["pset", "pager off"] or ["set", "ON_ERROR_STOP on" or "ON_ERROR_STOP 1"])
+            return "";
+        if (words.Length == 0 || SqlNamePattern.Parse(words.ElementAtOrDefault(1) ?? "", isPostgres) is not { } pattern)
+            return null;
+        var name = words[0].TrimEnd('+') switch
+        {
+            "d" when pattern.HasWildcards => "dt",
+            "list" => "l",
+            "dg" => "du",
+            "z" => "dp",
+            var other => other,
+        };
+        var isDetailed = words[0].EndsWith('+');
+        var query = isPostgres ? PostgresCatalogQueries.Find(name, pattern, isDetailed) : MySqlCatalogQueries.Find(name, pattern, isDetailed);
+        return query is null ? null : query + ";";
+    }
+}

@@ -1,0 +1,33 @@
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>Removes the <c>BEGIN</c> and <c>COMMIT</c> around a step's statements, because the worker manages the transaction.</summary>
+internal static class SqlTransactionBlock
+{
+    public static List<SqlStatement> Unwrap(List<SqlStatement> statements, bool isPostgres)
+    {
+        if (statements is not [var first, _, .., var last])
+            return statements;
+        var inner = statements[1..^1];
+        var isBlock = (ListKeywords(first, isPostgres), ListKeywords(last, isPostgres)) switch
+        {
+            (["begin" or "start"], ["commit" or "end"]) => true,
+            (["begin" or "start"] or ["begin" or "start", "read", "only"], ["commit" or "end" or "rollback" or "abort"]) =>
+                inner.TrueForAll(each => SqlScript.IsProvenRead(each.Text, isPostgres) || SqlExplainScript.OnlyExplains(each.Text, isPostgres)),
+            _ => false,
+        };
+        return isBlock ? inner : statements;
+    }
+
+    /// <summary>Returns whether the SQL is a block in a form that needs <see cref="SqlScript.Capability"/>.</summary>
+    public static bool IsExtended(string sql, bool isPostgres)
+    {
+        var statements = SqlScript.SplitText(sql, isPostgres).Select(text => SqlStatementAnalyzer.ListWords(text, isPostgres)).ToList();
+        return statements.Exists(SqlScript.ControlsTransaction)
+            && statements is not [["begin"] or ["begin" or "start", "transaction"], .., ["commit" or "end"]];
+    }
+
+    private static string[] ListKeywords(SqlStatement statement, bool isPostgres) =>
+        [.. SqlStatementAnalyzer.ListWords(statement.Text, isPostgres).Where((word, index) => index != 1 || word is not ("work" or "transaction"))];
+}

@@ -1,0 +1,92 @@
+using System.Data.Common;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Checks;
+
+/// <summary>Checks the SQL of a run's later steps without running it. It fails only for SQL that would fail too.</summary>
+internal sealed class SqlPrechecker(DatabaseStepContext context)
+{
+    private bool _isPartial;
+
+    internal async Task<StepExecutionResult> CheckAsync(CancellationToken cancellationToken)
+    {
+        var scope = CheckScope.Everything;
+        try
+        {
+            foreach (var step in context.Invocation.Step.LaterSteps.Where(step => !step.IsDryRun && step.Database?.Name == context.Database.Name))
+            {
+                var login = SqlExplainScript.SelectLogin(step.Command, step.Database!);
+                (var failure, scope) = await CheckCommandAsync(step.Command, login, scope, $"step {step.Number}", cancellationToken);
+                if (failure is null && step.Rollback is { Automatic: false } rollback)
+                    (failure, _) = await CheckCommandAsync(rollback.Command, login, scope, $"the rollback of step {step.Number}", cancellationToken);
+                if (failure is not null)
+                    return failure;
+            }
+        }
+        // A locked table must not block the change that ends the lock. Other messages can quote a value, and nobody has approved a read.
+        catch (DbException)
+        {
+            _isPartial = true;
+        }
+
+        return await context.CompleteAsync(_isPartial ? "no problems found, but some SQL could not be fully checked\n" : "no problems found\n");
+    }
+
+    private async Task<(StepExecutionResult? Failure, CheckScope Scope)> CheckCommandAsync(
+        StepCommand command, DatabaseLogin login, CheckScope scope, string subject, CancellationToken cancellationToken)
+    {
+        var isPostgres = context.Database.IsPostgres;
+        var statements = SqlScript.Parse(command, isPostgres, out _);
+        await using var connections = new DatabaseConnectionFactory(context.Invocation.Step, login, context.Route);
+        await using var session = await connections.OpenSessionAsync(_ => { }, cancellationToken);
+        IStatementChecker checker = isPostgres ? new PostgresStatementChecker(session, statements) : new MySqlStatementChecker(session);
+        await checker.BeginAsync(cancellationToken);
+        foreach (var statement in statements)
+        {
+            _isPartial |= scope != CheckScope.Everything;
+            if (scope != CheckScope.Nothing && await checker.FindProblemAsync(statement, scope, cancellationToken) is { } problem)
+            {
+                var reason = Report(problem, login);
+                foreach (var line in problem.Error is { } error ? session.GetErrorDetails(error, statement) : [])
+                    context.Results.AddMessage(line);
+                var detail = $"nobody was asked, because {subject} would fail as {connections.User}: {reason}";
+                return (new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1, Detail = detail }, scope);
+            }
+
+            scope = new[] { scope, FindScopeAfter(statement, isPostgres) }.Min();
+        }
+
+        return (null, scope);
+    }
+
+    private string Report(SqlProblem problem, DatabaseLogin login)
+    {
+        var reason = problem.Error is { } error ? SqlErrorReporter.Report(error, context.Results).Detail : problem.Description;
+        if (problem.Operation is not { } operation)
+            return $"{reason}";
+        return login == context.Database.Writer || operation == DatabaseOperation.Monitoring
+            ? $"{reason}. For the SQL that allows it: {DatabaseGrantWriter.FormatCommand(context.Database.Name, operation)}"
+            : $"{reason}. {SqlErrorReporter.WriteUserAdvice}";
+    }
+
+    /// <summary>Returns what the current catalog can still tell about the statements that follow this one.</summary>
+    private static CheckScope FindScopeAfter(SqlStatement statement, bool isPostgres)
+    {
+        var words = SqlStatementAnalyzer.ListWords(statement.Text, isPostgres);
+        return words switch
+        {
+            ["set", ..] when words.Any(word => word.Split('@', '.')[^1] is "sql_mode" or "standard_conforming_strings") => CheckScope.Nothing,
+            ["set", ..] when words.Any(word => word is "role" or "authorization" or "statement") => CheckScope.Syntax,
+            ["set" or "use" or "insert" or "update" or "delete" or "merge" or "replace" or "truncate" or "lock", ..] => CheckScope.Everything,
+            ["vacuum" or "analyze" or "reindex" or "cluster" or "refresh" or "checkpoint" or "optimize" or "kill", ..] => CheckScope.Everything,
+            ["select", ..] when SqlStatementAnalyzer.HasAction(statement.Text) && !words.Contains("into") => CheckScope.Everything,
+            ["create", "index" or "unique", ..] or ["alter", "system", ..] => CheckScope.Privileges,
+            ["alter", "table", ..] when !words.Any(word => word is "rename" or "owner" or "schema") => CheckScope.Privileges,
+            _ => SqlScript.IsProvenRead(statement.Text, isPostgres) ? CheckScope.Everything : CheckScope.Syntax,
+        };
+    }
+}

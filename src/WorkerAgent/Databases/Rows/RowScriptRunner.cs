@@ -1,0 +1,67 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>Runs a step's changes to rows, and the settings and queries between them, in their written order.</summary>
+internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<SqlStatement> statements)
+{
+    private readonly RowSettings _settings = new(transaction.Writer);
+    private readonly SortedDictionary<int, RowStatement> _changes = [];
+
+    internal List<SqlResultTable> QueryResults { get; } = [];
+
+    /// <summary>Returns the statements that change rows.</summary>
+    internal async Task<List<RowStatement>> PrepareAsync()
+    {
+        foreach (var (index, statement) in statements.Index())
+        {
+            if (SqlRowScript.SetsSearchPath(statement.Text))
+                await _settings.ApplyAsync(statement);
+            else if (!SqlRowScript.IsSettingOrQuery(statement.Text))
+                _changes[index] = await RowStatement.PrepareAsync(transaction, statement);
+        }
+
+        if (_changes.Count == 0)
+            throw new RowChangeException(RowStatement.NoChangeMessage);
+        if (_settings.HasChanges)
+            await ReloadTargetsAsync();
+        return [.. _changes.Values];
+    }
+
+    /// <summary>Returns the keys that the changes reported.</summary>
+    internal async Task<List<(RowTable Table, string?[] Row)>> ExecuteAsync(int maxKeys)
+    {
+        var keys = new List<(RowTable Table, string?[] Row)>();
+        foreach (var (index, statement) in statements.Index())
+        {
+            if (_changes.TryGetValue(index, out var change))
+                keys.AddRange((await change.ExecuteAsync(transaction.Writer)).Select(row => (change.Targets[0], row)));
+            else if (SqlRowScript.FindSetting(statement.Text) is not null)
+                await _settings.ApplyAsync(statement);
+            else
+                QueryResults.Add(await transaction.Writer.QueryExcerptAsync($"Query {QueryResults.Count + 1}", statement.Text, statement.Values));
+            if (keys.Count > maxKeys)
+                throw RowChangeException.ForTooManyRows();
+        }
+
+        // Deferred triggers still get the settings, as they would at COMMIT.
+        if (_settings.HasChanges)
+            await transaction.Writer.ExecuteAsync("SET CONSTRAINTS ALL IMMEDIATE");
+        await _settings.RestoreAsync();
+        return keys;
+    }
+
+    /// <summary>The names of the columns' types depend on the search path.</summary>
+    private async Task ReloadTargetsAsync()
+    {
+        await _settings.RestoreAsync();
+        transaction.Tables.Clear();
+        foreach (var targets in _changes.Values.Select(change => change.Targets))
+        {
+            for (var i = 0; i < targets.Count; i++)
+                targets[i] = await transaction.Tables.ReadAsync(targets[i].Name);
+        }
+    }
+}
