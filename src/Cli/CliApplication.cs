@@ -7,6 +7,7 @@ using Cavra.Actors.Cli.Assurance;
 using Cavra.Actors.Cli.Backups;
 using Cavra.Actors.Cli.BreakGlass;
 using Cavra.Actors.Cli.Completion;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Dev.Cluster;
@@ -54,6 +55,7 @@ internal static class CliApplication
         ("whoami", ContextCommands.CreateWhoAmICommand),
         ("context", ContextCommands.Create),
         ("run", RunCommands.Create),
+        ("cp", CopyCommand.Create),
         ("investigate", InvestigateCommand.Create),
         ("investigation", InvestigationCommands.Create),
         ("do", DoCommand.Create),

@@ -186,6 +186,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.InputFiles);
         services.AddStore(s => s.KeptFiles);
         services.AddStore(s => s.SavedObjects);
+        services.AddStore(s => s.CopyChunks);
         services.AddStore(s => s.Accounts);
         services.AddStore(s => s.Schedules);
         services.AddStore(s => s.Hooks);

@@ -4,6 +4,7 @@ using Cavra.Actors.Access;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Assurance;
+using Cavra.Actors.ApiHost.Endpoints.Copying;
 using Cavra.Actors.ApiHost.Endpoints.Credentials;
 using Cavra.Actors.ApiHost.Endpoints.Databases;
 using Cavra.Actors.ApiHost.Endpoints.Demo;
@@ -154,6 +155,8 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(InputFileAnswer))]
 [JsonSerializable(typeof(FolderArchiveAnswer))]
 [JsonSerializable(typeof(Page<KeptFileAnswer>))]
+[JsonSerializable(typeof(CopyReceipt))]
+[JsonSerializable(typeof(DownloadedFile))]
 [JsonSerializable(typeof(Page<NotificationView>))]
 [JsonSerializable(typeof(Page<CredentialLease>))]
 [JsonSerializable(typeof(Page<BreakGlassItem>))]

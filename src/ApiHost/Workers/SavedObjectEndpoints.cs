@@ -12,6 +12,7 @@ namespace Cavra.Actors.ApiHost.Workers;
 internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
 {
     private const string Path = "/{worker_id}/sessions/{id}/saved-objects";
+    private const string ChunkPath = "/{worker_id}/sessions/{id}/copy-chunks";
 
     public void Map(IEndpointRouteBuilder group)
     {
@@ -32,6 +33,17 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
             });
         group.MapDelete(Path, context => HandleRequestAsync(context, SavedObjectAction.Remove),
             CreateDoc("Delete the saved copy of a Kubernetes object that has been restored or was never changed"));
+        group.MapGet(ChunkPath, context => HandleRequestAsync(context, SavedObjectAction.LoadChunk),
+            CreateDoc("Get a chunk of the file that a step uploads", ApiError.NoSuchFile, ApiError.DigestMismatch) with
+            {
+                ResponseMediaType = "application/octet-stream",
+                ResponseExample = null,
+            });
+        group.MapPut(ChunkPath, context => HandleRequestAsync(context, SavedObjectAction.SaveChunk),
+            CreateDoc("Store a chunk of the file that a step downloads", ApiError.FileTooLarge, ApiError.FilesFull) with
+            {
+                BodyMediaTypes = ["application/octet-stream"],
+            });
     }
 
     private static RouteDoc CreateDoc(string summary, params ApiError[] errors) => new(summary)
@@ -55,7 +67,7 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
         var position = query.GetInteger("position", null, 1, long.MaxValue) ?? ReportMissing(query, "position");
         if (!await query.ValidateOrWriteProblemAsync() || await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } session)
             return;
-        var content = action is SavedObjectAction.Save or SavedObjectAction.SaveResult
+        var content = action is SavedObjectAction.Save or SavedObjectAction.SaveResult or SavedObjectAction.SaveChunk
             ? await FileUploadReader.ReadOrWriteProblemAsync(context, SavedObject.MaxBytes, ApiError.FileTooLarge)
             : [];
         if (content is null) return;
@@ -68,6 +80,12 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
         }
 
         context.Response.Headers.CacheControl = "no-store";
+        if (action == SavedObjectAction.LoadChunk)
+        {
+            await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "application/octet-stream", found!.Content);
+            return;
+        }
+
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
         {
             json.WriteStartObject();

@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.ReversibleChanges;
@@ -10,7 +11,7 @@ public static class CredentialLeaseExtensions
 {
     public static IServiceCollection AddCredentialLeases(this IServiceCollection services) =>
         services.AddSingleton<LeaseMetrics>().AddSingleton<LoginSharingPolicy>().AddSingleton<CredentialLeaseService>()
-            .AddSingleton<SavedObjectService>().AddSingleton<SqlResultService>();
+            .AddSingleton<SavedObjectService>().AddSingleton<SqlResultService>().AddSingleton<FileCopyService>();
 
     /// <summary>Registers the cleanup of abandoned leases and the services that report lease gaps and Vault health.</summary>
     public static IServiceCollection AddLeaseCleanup(this IServiceCollection services) => services

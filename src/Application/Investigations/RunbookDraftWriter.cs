@@ -42,7 +42,8 @@ public sealed class RunbookDraftWriter(
         {
             if (await sessions.GetViewAtEventAsync(tenant, session.SessionId, session.LastEventSeq, cancellationToken) is { } fullView)
                 timeline.AddRange(ListCommands(await sessions.AttachOutputTailsAsync(fullView, cancellationToken))
-                    .SelectMany(ToEntries).Select(entry => (session.CreatedAt, entry)));
+                    .SelectMany(entry => entry is DraftCommand command ? ToEntries(command) : [entry])
+                    .Select(entry => (session.CreatedAt, entry)));
         }
 
         var commentPage = await comments.ListCommentsAsync(tenant, investigation.InvestigationId, RunComment.MaxPerSession, null, cancellationToken);
@@ -83,7 +84,7 @@ public sealed class RunbookDraftWriter(
         _ => [],
     };
 
-    private static IEnumerable<DraftCommand> ListCommands(SessionView session)
+    private static IEnumerable<object> ListCommands(SessionView session)
     {
         var inputs = session.Inputs?.Json ?? ImmutableSortedDictionary<string, string>.Empty;
         // Among the steps of commands, only generated previews have an ID.
@@ -101,14 +102,17 @@ public sealed class RunbookDraftWriter(
         }
     }
 
-    private static DraftCommand ReadCommand(SessionView session, StepView step, ImmutableSortedDictionary<string, string> inputs)
+    private static object ReadCommand(SessionView session, StepView step, ImmutableSortedDictionary<string, string> inputs)
     {
+        // The file's content has expired by the time that the runbook is used.
+        if (step.Copy is not null)
+            return new DraftComment("Cavra", $"This draft omits a file transfer: {step.Name}.");
         string? GetInput(string name) => inputs.GetValueOrDefault(name) is { } json ? ReadString(json) : null;
         var isCommand = session.RunbookId == AdHocCommand.RunbookId;
         var commandText = GetInput("command") ?? step.Command.ToString();
         if (GetInput("cwd") is { } directory)
             commandText = $"cd {ShellQuoting.Quote(directory)}\n{commandText}";
-        return new(isCommand ? commandText : null, isCommand ? ReadHosts(inputs) : [])
+        return new DraftCommand(isCommand ? commandText : null, isCommand ? ReadHosts(inputs) : [])
         {
             Runbook = isCommand ? null : session.RunbookId,
             Become = GetInput("become"),

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
@@ -15,17 +16,20 @@ namespace Cavra.Actors.Application.ReversibleChanges;
 /// load them only while it rolls back or undoes the run. The objects may hold secrets, so they are encrypted with a key that is derived for the run.
 /// </summary>
 public sealed class SavedObjectService(
-    IGrainFactory grains, ISavedObjectStore store, SqlResultService results, SealedValueService values, IAuditLog audit, TimeProvider time)
+    IGrainFactory grains, ISavedObjectStore store, SqlResultService results, SealedValueService values, IAuditLog audit, TimeProvider time,
+    FileCopyService copies)
 {
     private readonly SavedObjectCipher _cipher = new(values, "saved-objects");
 
-    /// <summary>Performs a worker's request. Only <see cref="SavedObjectAction.LoadPrevious"/> returns an object.</summary>
+    /// <summary>Performs a worker's request. Only a request to load returns an object.</summary>
     public async Task<(SavedObject? Found, Refusal? Refusal)> HandleRequestAsync(
         WorkerId worker, SavedObjectRequest request, CancellationToken cancellationToken)
     {
         var view = await grains.GetGrain<IExecutionSession>(request.Session.Value).GetViewAsync();
         if (view is null || view.WorkerId != worker)
             return (null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker."));
+        if (request.Action is SavedObjectAction.LoadChunk or SavedObjectAction.SaveChunk)
+            return await copies.HandleWorkerRequestAsync(view, request, cancellationToken);
         if (request.Action == SavedObjectAction.SaveResult)
             return (null, await results.SavePageAsync(worker, view, request));
         var current = view.State == SessionState.Executing ? view.Steps.FirstOrDefault(s => s.StepNumber == view.CurrentStep) : null;

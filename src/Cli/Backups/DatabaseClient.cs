@@ -74,7 +74,7 @@ internal sealed record DatabaseClient(ProgramRunner Runner, ImmutableDictionary<
             throw CliFailureException.WithCode("installation_not_found", $"the database {Name} has no Cavra tables. Check the Database setting.");
         // Only a superuser could restore other extensions or publications, and a restored server must not contact the original's silos.
         var dump = PostgresProgramLocator.AsUser(SystemUser, await FindProgramAsync("pg_dump"), "--no-password", "--format=custom", "--extension=plpgsql",
-            "--exclude-table-data=orleans.orleansmembershiptable");
+            "--exclude-table-data=orleans.orleansmembershiptable", "--exclude-table-data=*.copy_chunks");
         // The shell opens the file, to which the system user may have no access.
         await Runner.RunOrFailAsync(["sh", "-c", "exec \"$@\" >\"$0\"", file, .. dump], "", Variables!);
         return roles.Split('\n');

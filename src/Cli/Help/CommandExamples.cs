@@ -49,6 +49,8 @@ internal static class CommandExamples
         "approve 42",
         "approve 42 --step 2 --comment \"Checked the preview\"",
         "reject 42 --comment \"Not during the sale\"",
+        "cp shop.tar.gz web-1:/srv/releases/",
+        "cp --become root web-1:/var/log/nginx/error.log .",
         "investigate INC-1 --env prod --reason \"The shop is slow\"",
         "investigate INC-1 --with disk-full.md --guided",
         "investigate INC-1 --close \"Rotated the logs\"",

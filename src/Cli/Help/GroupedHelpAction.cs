@@ -10,7 +10,7 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
 {
     internal static readonly (string Heading, string[] Commands)[] Groups =
     [
-        ("Core commands", ["do", "edit", "sql", "run", "runbook", "approvals", "approve", "reject", "grant", "investigate"]),
+        ("Core commands", ["do", "edit", "cp", "sql", "run", "runbook", "approvals", "approve", "reject", "grant", "investigate"]),
         ("Login commands", ["login", "logout", "whoami", "context"]),
         ("Automation commands", ["schedule", "notification", "hook", "source", "mcp"]),
         ("Administration commands", ["host", "kube", "db", "credential", "worker", "account", "policy", "access", "on-call", "break-glass", "setup", "doctor"]),

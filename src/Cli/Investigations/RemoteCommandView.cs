@@ -88,11 +88,11 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         if (_hasBinaryOutput)
         {
             PrintStatus("output_not_intact: the command wrote binary data, and only UTF-8 text is delivered unchanged. To get a file, run: "
-                + $"{CliExecutable.Name} do --hosts HOST -- base64 PATH | base64 -d > FILE");
+                + $"{CliExecutable.Name} cp HOST:PATH FILE");
         }
 
         if (_isTruncated)
-            PrintStatus($"output_not_intact: the output is too large. To get a large file, save it as an artifact with 'keep' in a runbook step, then run: {CliExecutable.Name} run files ID");
+            PrintStatus($"output_not_intact: the output is too large. To get a large file, run: {CliExecutable.Name} cp HOST:PATH FILE");
         if (_isMasked && _hasMaskInStdout)
         {
             PrintStatus("output_not_intact: secrets in the output were masked as ***, so do not use it as a copy of the data. "

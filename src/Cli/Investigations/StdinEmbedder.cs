@@ -52,7 +52,7 @@ internal static partial class StdinEmbedder
 
     /// <summary>Creates the error for standard input that cannot be sent with the command.</summary>
     internal static CliFailureException CreateNotDeliveredError(
-        string reason, string fix = "Pass it to a runbook as a file input (--input NAME=@FILE)") => new(
+        string reason, string fix = "Copy it to the host with `cavra cp FILE HOST:PATH`") => new(
         $"stdin_not_delivered: standard input cannot be sent because {reason}. Nothing was run. {fix}, or add --no-stdin to run without it.",
         ExitCodes.Usage);
 

@@ -32,6 +32,7 @@ using Cavra.Actors.Storage.BreakGlass;
 using Cavra.Actors.Storage.Changes;
 using Cavra.Actors.Storage.Comments;
 using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Copying;
 using Cavra.Actors.Storage.Credentials;
 using Cavra.Actors.Storage.Evidence;
 using Cavra.Actors.Storage.Hooks;
@@ -115,6 +116,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         Hooks = new HookStore(Database);
         InputFiles = new InputFileStore(Database, time);
         KeptFiles = new ArtifactStore(Database, time);
+        CopyChunks = new CopyChunkStore(Database, time);
         SavedObjects = new SavedObjectStore(Database, SavedObjectStore.ObjectsTable);
         SqlResults = new SavedObjectStore(Database, SavedObjectStore.ResultsTable);
         Retention = new RetentionStore(Database);
@@ -240,6 +242,8 @@ public sealed class PostgresStorage : IAsyncDisposable
 
     /// <summary>Stores the artifacts that steps produce.</summary>
     public IArtifactStore KeptFiles { get; }
+
+    public ICopyChunkStore CopyChunks { get; }
 
     public ISavedObjectStore SavedObjects { get; }
 

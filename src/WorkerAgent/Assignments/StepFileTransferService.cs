@@ -70,6 +70,9 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
             ? new(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time)
             : null;
 
+    internal SavedObjectClient CreateChunkClient(CommandFrame command, TimeProvider time) =>
+        new(server.AccessSavedObjectAsync, command.SessionId, command.StepNumber, command.Attempt, time);
+
     /// <summary>Creates the function that stores the pages of a database step's result. Returns null for any other step.</summary>
     internal Func<SqlResultPage, Task>? CreateResultSaver(CommandFrame command, PlannedStep step, TimeProvider time) =>
         step.Database is null ? null : page =>

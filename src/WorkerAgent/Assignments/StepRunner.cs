@@ -142,6 +142,7 @@ internal sealed partial class StepRunner(
             prepared = prepared with
             {
                 Files = inputFiles,
+                CopyChunks = files.CreateChunkClient(command, time),
                 FilesFolder = folders.GetFilesFolderPath(command.AssignmentId),
                 SavedObjects = files.CreateSavedObjectClient(command, step!, time),
                 SaveResultPage = files.CreateResultSaver(command, step!, time),

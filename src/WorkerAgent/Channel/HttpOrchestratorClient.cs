@@ -264,6 +264,8 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
     /// <inheritdoc/>
     public async Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken)
     {
+        if (request.Action is SavedObjectAction.LoadChunk or SavedObjectAction.SaveChunk)
+            return await TransferChunkAsync(request, cancellationToken);
         var collection = request.Action == SavedObjectAction.SaveResult ? "sql-results" : "saved-objects";
         var path = string.Create(CultureInfo.InvariantCulture,
             $"/api/v1/agent/{Uri.EscapeDataString(_name)}/sessions/{request.Session}/{collection}?step={request.StepNumber}&position={request.Position}");

@@ -43,7 +43,7 @@ internal sealed class RemoteOutputStream(Stream source, CommandOutputMarkers mar
     /// <summary>The text that followed the exit code line.</summary>
     internal string Trailer => Encoding.UTF8.GetString([.. _trailer]);
 
-    private bool IsPastEndMark { get; set; }
+    internal bool IsPastEndMark { get; private set; }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {

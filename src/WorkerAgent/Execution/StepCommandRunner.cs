@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Copying;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
@@ -18,12 +19,14 @@ internal sealed class StepCommandRunner
     private readonly CommandStarter _starter;
     private readonly CommandSupervisor _supervisor;
     private readonly ArtifactCollector _artifacts;
+    private readonly TimeProvider _time;
 
     /// <param name="targets">Resolves the network destinations that the process may reach.</param>
     /// <param name="label">Identifies this worker's sandboxes on the machine.</param>
     internal StepCommandRunner(ISandboxLauncher launcher, NetworkTargetResolver targets, TimeProvider time, string label)
     {
         var stopper = new CommandStopper(time);
+        _time = time;
         _connections = new SshConnectionPool(launcher, time);
         _starter = new CommandStarter(launcher, targets, _connections, new SandboxRequestFactory(label), time);
         _supervisor = new CommandSupervisor(stopper, time);
@@ -32,7 +35,12 @@ internal sealed class StepCommandRunner
 
     /// <summary>Runs the step's command on one host or on the worker.</summary>
     internal Task<StepExecutionResult> RunAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
-        RunProcessAsync(invocation with { Step = AddCarriedSecrets(invocation.Step, invocation.Host) }, cancellationToken);
+        invocation.Step.Planned?.Copy switch
+        {
+            null => RunProcessAsync(invocation with { Step = AddCarriedSecrets(invocation.Step, invocation.Host) }, cancellationToken),
+            { Upload: { } file } => new UploadSender(invocation, file, _time).RunAsync(RunProcessAsync, cancellationToken),
+            _ => new DownloadReceiver(invocation, _time).RunAsync(RunProcessAsync, cancellationToken),
+        };
 
     /// <summary>
     /// Runs the command for several hosts in one process that reports a result per host. A sandbox's network and certificates are fixed

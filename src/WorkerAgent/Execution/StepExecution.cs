@@ -96,6 +96,9 @@ internal sealed record StepExecution
     /// <summary>The assignment's folder for downloads and temporary copies. It is created on demand and deleted with the assignment.</summary>
     internal string? FilesFolder { get; init; }
 
+    /// <summary>Loads and stores the content of the run's uploads and downloads.</summary>
+    internal SavedObjectClient? CopyChunks { get; init; }
+
     /// <summary>Uploads the step's artifacts. Null if the step saves none.</summary>
     internal ArtifactUploader? Uploader { get; init; }
 

@@ -53,6 +53,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         try
         {
             var contents = new PreviewContentReader(launcher, step, time, label);
+            await contents.LoadUploadsAsync(cancellationToken);
             var preview = await HostPreview.CalculateAsync(report, step, invocation.Host!, contents, cancellationToken);
             var previewed = report.Result with { Preview = preview, HasPreviewGap = preview.After is null };
             return await invocation.CompletePreviewAsync(previewed, preview.Text, FileChangeFormatter.HardLinkNotes, preview.Fingerprint);

@@ -44,6 +44,12 @@ internal sealed class SavedObjectClient(
         JsonSerializer.SerializeToUtf8Bytes(page, WireJson.Options),
         CancellationToken.None);
 
+    internal async Task<byte[]> LoadChunkAsync(int number, CancellationToken cancellationToken) =>
+        (await SendAsync(SavedObjectAction.LoadChunk, SavedObject.GetPosition(attempt, number), [], cancellationToken))?.Content ?? [];
+
+    internal Task SaveChunkAsync(int number, byte[] content, CancellationToken cancellationToken) =>
+        SendAsync(SavedObjectAction.SaveChunk, SavedObject.GetPosition(attempt, number), content, cancellationToken);
+
     internal Task RemoveAsync(long position, CancellationToken cancellationToken) =>
         SendAsync(SavedObjectAction.Remove, position, [], cancellationToken);
 

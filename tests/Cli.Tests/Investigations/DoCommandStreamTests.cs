@@ -171,7 +171,7 @@ public sealed class DoCommandStreamTests
         (await cli.RunAsync("do", "--run", "3", "--", "cat", "/file")).ShouldBe(exitCode, cli.Error);
 
         cli.Out.ShouldBe(output);
-        cli.Error.Contains("base64 -d", StringComparison.Ordinal).ShouldBe(exitCode != 0);
+        cli.Error.Contains("cp HOST:PATH", StringComparison.Ordinal).ShouldBe(exitCode != 0);
     }
 
     [Theory]

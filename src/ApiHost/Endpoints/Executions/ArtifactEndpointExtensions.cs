@@ -1,8 +1,13 @@
+using Cavra.Actors.ApiHost.Endpoints.Copying;
 using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 internal static class ArtifactEndpointExtensions
 {
-    public static void MapArtifactEndpoints(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<ArtifactEndpoints>().Map(routes);
+    public static void MapArtifactEndpoints(this IEndpointRouteBuilder routes)
+    {
+        routes.GetOrCreateEndpoints<ArtifactEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<FileCopyEndpoints>().Map(routes);
+    }
 }

@@ -84,7 +84,7 @@ internal sealed partial class AdHocCommandEndpoints
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return ApiResult<PreviewSheet>.ProblemWritten;
         var request = ReadStandaloneRequest(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body))
+        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body, isPreview: true))
             return ApiResult<PreviewSheet>.ProblemWritten;
         var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(actor.Tenant, request.Ticket, context.RequestAborted);
         var planRequest = open is null ? CreateStandalonePlanRequest(actor, request) : await JoinOrWriteProblemAsync(context, actor, open, request);

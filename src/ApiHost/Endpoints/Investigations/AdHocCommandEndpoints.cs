@@ -1,9 +1,11 @@
+using Cavra.Actors.ApiHost.Endpoints.Copying;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Registries;
@@ -26,7 +28,7 @@ internal sealed partial class AdHocCommandEndpoints(
     CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
     RequestSessionResolver sessions, NewSessionStreamer streamer,
     InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction,
-    IClusterFormat format)
+    IClusterFormat format, FileCopyService copies)
 {
     private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
@@ -39,7 +41,7 @@ internal sealed partial class AdHocCommandEndpoints(
         ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied, ApiError.NotReadOnly,
         ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
         ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.ClusterUpgrading, ApiError.TicketRequired,
-        ApiError.DatabaseInvalid, ApiError.DatabaseForbidden,
+        ApiError.DatabaseInvalid, ApiError.DatabaseForbidden, ApiError.NoSuchFile,
     ];
 
     /// <summary>The investigation or paused session that an ad hoc command belongs to.</summary>
@@ -113,6 +115,7 @@ internal sealed partial class AdHocCommandEndpoints(
                 + "working directory of earlier blocks", MaxNameLength);
         if (blockId is not null && (runbookId is not null || !followUps.IsEmpty)) body.Fail("block", "cannot be combined with 'runbook_id' or 'then'");
         if (isReadOnly && (runbookId ?? blockId) is not null) body.Fail("read_only", "cannot be combined with 'runbook_id' or 'block'");
+        FileCopyRequestReader.CheckCombination(body, command, hasBlock: blockId is not null);
         return new(
             runbookId is null ? command : null, runbookId, PlanRequestReader.ReadInputs(body),
             body.ReadMaskedString("reason", "The reason for the command (shown to approvers)", SessionOrigin.MaxReasonLength),
@@ -146,7 +149,7 @@ internal sealed partial class AdHocCommandEndpoints(
         command = FileEditReader.ReadInto(command, body);
         if (command is { Cwd: not null, Hosts.IsEmpty: true }) body.Fail("cwd", "requires 'hosts'");
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
-        return command;
+        return FileCopyRequestReader.AddCopy(body, command);
     }
 
     private async Task StartCommandAsync(HttpContext context, Func<HttpContext, bool, ValueTask<CommandParent?>> findParent)
@@ -188,13 +191,13 @@ internal sealed partial class AdHocCommandEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var request = ReadRequest(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request)) return;
+        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request, isPreview: true)) return;
         if (await findParent(context, false) is { } parent
             && await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request, true) is { } planRequest)
             await previewEndpoints.WritePreviewAsync(context, planRequest, parent.IsPausedSession);
     }
 
-    private async ValueTask<bool> RejectIfUnsafeAsync(HttpContext context, CommandRequestBody request)
+    private async ValueTask<bool> RejectIfUnsafeAsync(HttpContext context, CommandRequestBody request, bool isPreview = false)
     {
         if (request.Command is not { } command) return false;
         var refusal = format.Level < FormatLevel.Eighth && command.GetAllCommands().Any(c => c.Database is not null)
@@ -206,6 +209,11 @@ internal sealed partial class AdHocCommandEndpoints(
         // In a notebook's block, a mask is a placeholder that gets its value later.
         if (request.BlockId is null)
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction);
+        if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.Copy is not null))
+            refusal ??= FileCopyService.UpgradeRefusal;
+        // A client previews an upload before it sends the content.
+        if (!isPreview)
+            refusal ??= await copies.CheckUploadsAsync(AuthenticatedCaller.FromContext(context).Actor, command, context.RequestAborted);
         if (refusal is null) return false;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return true;

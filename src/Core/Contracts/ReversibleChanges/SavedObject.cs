@@ -51,6 +51,12 @@ public enum SavedObjectAction
 
     /// <summary>Stores a page of a SQL result. Results are kept apart from saved objects, and no worker can load them.</summary>
     SaveResult,
+
+    /// <summary>Returns a chunk of the file that the step uploads. The position's change number is the chunk's number.</summary>
+    LoadChunk,
+
+    /// <summary>Stores a chunk of the file that the step downloads.</summary>
+    SaveChunk,
 }
 
 /// <summary>A worker's request to save, load or remove a saved object. Every action is idempotent.</summary>

@@ -1,3 +1,5 @@
+using Cavra.Actors.Sessions;
+
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>
@@ -43,6 +45,9 @@ public sealed record AdHocCommand(string Text)
 
     /// <summary>The notebook block that the command runs for, if any.</summary>
     [Id(115)] public NotebookBlockRef? Block { get; init; }
+
+    /// <summary>The file to transfer. The text is then the equivalent command.</summary>
+    [Id(220)] public FileCopy? Copy { get; init; }
 
     /// <summary>The Kubernetes cluster that the command uses.</summary>
     [Id(100)] public string? Cluster { get; init; }

@@ -227,6 +227,9 @@ public sealed record PlannedStep
     [Id(100), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedKubeCluster? Cluster { get; init; }
 
+    /// <summary>The file that the worker transfers, with the effect that the command describes. Null for other steps.</summary>
+    [Id(220), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public FileCopy? Copy { get; init; }
+
     /// <summary>The database that receives the step's SQL. Null if it has none.</summary>
     [Id(130), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedDatabase? Database { get; init; }

@@ -285,6 +285,9 @@ public sealed record StepView
     /// <summary>The people who chose the notebook values that the step used. Not part of the API.</summary>
     [Id(116), JsonIgnore] public ImmutableArray<ValueSupplier> Suppliers { get; init; }
 
+    /// <summary>The file that the step transfers. Not included in API responses.</summary>
+    [Id(220), JsonIgnore] public FileCopy? Copy { get; init; }
+
     /// <summary>The changes of another run that the step previews or reverses. Not included in API responses.</summary>
     [Id(117), JsonIgnore] public PlannedUndo? Undo { get; init; }
 

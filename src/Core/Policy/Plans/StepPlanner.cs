@@ -170,6 +170,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Undo = step.Undo,
             RollbackOf = step.RollbackOf,
             SourceRunbooks = step.SourceRunbooks.IsEmpty ? default : step.SourceRunbooks,
+            Copy = step.Copy,
             ActionBudget = step.ActionBudget,
             Ask = step.Ask,
             SandboxProfile = _profile.Name,

@@ -34,7 +34,7 @@ public static class DecisionStrictnessComparer
 
     internal static bool IsUnknownOrSensitive(RuleHit rule) =>
         rule.Id is UnknownProgramRule.RuleId or SensitiveReadRule.CredentialRuleId or SensitiveReadRule.DatabaseRuleId
-            or RowPreviewRule.FunctionRuleId;
+            or RowPreviewRule.FunctionRuleId or FileCopyRule.DownloadRuleId;
 
     /// <summary>
     /// Returns whether a step or its rollback runs as a user other than the login user of its hosts. Such a step must be approved before it

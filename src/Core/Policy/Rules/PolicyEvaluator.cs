@@ -53,6 +53,9 @@ public sealed record PolicyQuestion
     /// <summary>The directory in which the command starts, or null for the default.</summary>
     public string? WorkingDirectory { get; init; }
 
+    /// <summary>The transfer that the command stands for, or null.</summary>
+    internal FileCopy? Copy { get; init; }
+
     /// <summary>The step's Kubernetes cluster, or null.</summary>
     public PlannedKubeCluster? Cluster { get; init; }
 
@@ -94,6 +97,7 @@ public sealed record PolicyQuestion
         EquivalentScript = FileEditEffects.GetEquivalentScript(step.Command),
         BlastRadius = step.BlastRadius,
         Destructive = step.Destructive,
+        Copy = step.Copy,
         LacksMandatoryRollback = step.Irreversible && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
         RollbackCommand = step.Rollback is { Automatic: false, Ask: null } rollback
             ? StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, rollback.Command)
@@ -187,6 +191,8 @@ public static class PolicyEvaluator
         {
             if (!RowPreviewRule.IsWaived(rule, question) && CommandRuleMatcher.FindMatch(rule, question, ruleFacts) is { } match)
                 hits.Add((rule.Effect, new RuleHit(rule.Id, FormatRuleReason(rule, match, data))));
+            else if (FileCopyRule.FindWriteMatch(rule, question) is { } write)
+                hits.Add((rule.Effect, new RuleHit(rule.Id, FormatRuleReason(rule, write, data))));
         }
 
         CheckAllowList(question, facts, data, hits);
@@ -208,6 +214,8 @@ public static class PolicyEvaluator
             hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hasUnknownProgram));
         if (SensitiveReadRule.FindHit(question, facts, data) is { } sensitiveRead)
             hits.Add((RuleEffect.Approval, sensitiveRead));
+        if (question.Copy is { Upload: null })
+            hits.Add((RuleEffect.Approval, FileCopyRule.Download));
         if (RowPreviewRule.FindUnknownFunction(question) is { } unknownFunction)
             hits.Add((RuleEffect.Approval, unknownFunction));
         return BuildDecision(question.Profile, data, hits);

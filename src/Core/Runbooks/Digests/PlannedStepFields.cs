@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Copying;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -18,13 +19,14 @@ public static class PlannedStepFields
     /// <summary>The field capabilities that every worker of this release supports.</summary>
     public static ImmutableArray<string> Capabilities { get; } =
     [
-        .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability,
+        .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability, FileCopy.Capability,
         .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
     ];
 
     /// <summary>Returns the worker capabilities that the step's fields require.</summary>
     public static IEnumerable<string> GetRequiredCapabilities(RunbookStep step) =>
         WorkerFields.Where(f => !f.GetValues(step).IsEmpty).Select(f => f.Capability!)
+        .Concat(step.Copy is null ? [] : [FileCopy.Capability])
         .Concat(step.Credentials.Any(c => c.PathEnv is not null) ? [CredentialUse.PathCapability] : [])
         .Concat(step.Preview is { IsAuto: true } ? [ChangeKindRegistry.GetForStep(step).PreviewCapability] : [])
             .Concat(HostChangeKind.IsUsedBy(step) || step.Undo is not null ? [PlannedHostChange.Capability] : [])
@@ -45,6 +47,8 @@ public static class PlannedStepFields
                 (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(field.Name, string.Join('\n', texts)));
         }
 
+        if (step.Copy is { } copy)
+            (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(FileCopyCommand.Describe(copy));
         if (HostChangeItems.Describe(step) is { IsEmpty: false } restored)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new("restores", string.Join('\n', restored)));
         if (StepConnectorRegistry.GetForStep(step).GetDisplayNotice(step) is { } note)
@@ -85,6 +89,8 @@ public static class PlannedStepFields
                 digest.WriteString(field.Name).WriteStrings(texts);
         }
 
+        if (step.Copy is { } copy)
+            digest.WriteString("copy").WriteStrings(FileCopyCommand.FormatForDigest(copy));
         if (step is not { HostChange: null, Undo: null })
             digest.WriteString("restores").WriteStrings(HostChangeItems.FormatForDigest(step));
     }

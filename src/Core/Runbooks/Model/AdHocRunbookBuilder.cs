@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Runbooks.Copying;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Runbooks.Pages;
@@ -38,7 +39,8 @@ public static class AdHocRunbookBuilder
             {
                 RunbookId = AdHocCommand.RunbookId,
                 Steps =
-                [.. runbook.Steps.Zip(command.GetAllCommands(), (step, source) => RestoreForeignTemplates(step, source, formatLevel))]
+                [.. runbook.Steps.Zip(command.GetAllCommands(), (step, source) => RestoreForeignTemplates(step, source, formatLevel))
+                    .Zip(command.GetAllCommands(), FileCopyCommand.AddToStep)]
             };
         var errors = loaded.Problems
             .GroupBy(p => MapToRequestField(p.Path))
@@ -156,8 +158,10 @@ public static class AdHocRunbookBuilder
         return line.Length <= MaxNameLength ? line : line[..(MaxNameLength - 4)] + " ...";
     }
 
+    private static string GetTitleText(AdHocCommand command) => command.Copy is { } copy ? FileCopyCommand.FormatTitle(copy) : JoinSqlLines(command);
+
     // In SQL, a line break does not end a statement. It does end a comment, and what follows must not look commented out.
-    private static string GetTitleText(AdHocCommand command) => command.Database is null ? ToValidatedText(command.Text) : string.Join(
+    private static string JoinSqlLines(AdHocCommand command) => command.Database is null ? ToValidatedText(command.Text) : string.Join(
         command.Text.Contains("--", StringComparison.Ordinal) || command.Text.Contains('#', StringComparison.Ordinal) ? " ↵ " : " ",
         command.Text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
 

@@ -92,6 +92,9 @@ public sealed record RunbookStep
     /// <summary>Whether the step was generated for <c>preview: auto</c>.</summary>
     internal bool IsDryRun { get; init; }
 
+    /// <summary>The file that an ad hoc step transfers. Authors cannot set it.</summary>
+    internal FileCopy? Copy { get; init; }
+
     /// <summary>The changes of a finished run that the step reverses. Authors cannot set it.</summary>
     internal PlannedUndo? Undo { get; init; }
 

@@ -28,6 +28,7 @@ public static class PreviewStepFactory
             HostValues = default,
             Values = default,
             Keep = default,
+            Copy = null,
             Outputs = [new StepOutputRule(StepPreview.EffectOutputName, null, null, null) { Ignore = preview.Ignore }],
         };
     }

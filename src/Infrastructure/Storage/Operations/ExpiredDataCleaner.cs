@@ -1,5 +1,6 @@
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Copying;
 using Cavra.Actors.Storage.ReversibleChanges;
 using Cavra.Actors.Storage.Sessions;
 using Npgsql;
@@ -91,6 +92,7 @@ internal sealed class ExpiredDataCleaner : IAsyncDisposable
         foreach (var sql in new[] { SavedObjectStore.ObjectsTable, SavedObjectStore.ResultsTable }.Select(SavedObjectStore.GetDeleteEndedSql))
             removed += await DeleteInBatchesAsync(
                 () => DatabaseExecutor.CreateCommand(sql, BatchSize, (now - _options.SavedCopyLifetime).UtcDateTime), cancellationToken);
+        removed += await new CopyChunkStore(_database, _time).DeleteExpiredAsync(cancellationToken);
         removed += await new ArtifactStore(_database, _time).DeleteExpiredAsync(_options.ArtifactLifetime, cancellationToken);
         return removed + await DeleteInBatchesAsync(
             () => DatabaseExecutor.CreateCommand(DeleteInputFilesSql, (now - InputFileLifetime).UtcDateTime, BatchSize), cancellationToken);

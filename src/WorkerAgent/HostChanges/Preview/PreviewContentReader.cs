@@ -2,6 +2,8 @@ using System.Formats.Tar;
 using System.Security.Cryptography;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Copying;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -16,11 +18,37 @@ internal sealed class PreviewContentReader(ISandboxLauncher launcher, StepExecut
     internal const int MaxShownBytes = 256 * 1024;
 
     private const int MaxErrorBytes = 500;
+    private readonly Dictionary<string, (UploadedFile File, byte[]? Content)> _uploads = new(StringComparer.Ordinal);
+
+    /// <summary>Makes the uploads of the previewed steps available to <see cref="ReadStepFile"/>. Only small ones are transferred.</summary>
+    internal async Task LoadUploadsAsync(CancellationToken cancellationToken)
+    {
+        foreach (var owner in step.PreviewedStep is { } previewed ? [previewed] : step.LaterSteps)
+        {
+            if (owner.Copy?.Upload is not { } file)
+                continue;
+            try
+            {
+                var chunks = UploadReader.ReadChunksAsync(step.CopyChunks!.ForStep(owner.Number), file, cancellationToken);
+                _uploads[file.SourcePath] = (file, file.Size > MaxShownBytes ? null : await chunks.FirstOrDefaultAsync([], cancellationToken));
+            }
+            catch (Exception error) when (error is OrchestratorClientException or OperationCanceledException)
+            {
+                throw new PreviewException($"{file.Name} is unavailable: {error.Message}");
+            }
+        }
+    }
 
     /// <summary>Returns an input file or a file in the step's folder, as it will be on the host.</summary>
     internal HostFile ReadStepFile(string path, HostUser user)
     {
         var file = new HostFile(HostFileKind.File) { User = user.User, Group = user.Group, Mode = FileModes.ReadWrite & ~user.Umask };
+        if (_uploads.TryGetValue(path, out var upload))
+        {
+            var mode = (UnixFileMode)Convert.ToInt32(upload.File.Mode, 8);
+            return file with { Mode = mode, Size = upload.File.Size, Digest = upload.File.Sha256, Content = upload.Content };
+        }
+
         if (step.Files.FirstOrDefault(candidate => candidate.Input.Path == path) is { } input)
         {
             using var content = File.OpenRead(input.SourcePath);

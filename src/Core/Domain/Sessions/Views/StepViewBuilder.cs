@@ -58,6 +58,7 @@ public static class StepViewBuilder
         Files = planned.Files,
         Effect = StepEffectAnalyzer.Describe(planned, preview),
         IsPreview = PhraseFallback.IsPreviewStepName(planned.Name),
+        Copy = planned.Copy,
         Undo = planned.Undo,
         Database = planned.Database,
         Fields = PlannedStepFields.GetDisplayValues(planned),

@@ -40,10 +40,8 @@ public static class CertificateScriptBuilder
 
         """;
 
-    // The inner shell reads from a pipe that closes when this script's input ends, which is how a step is stopped. Any remaining input is
-    // discarded.
+    // The inner shell reads from a pipe that closes when this script's input ends, which is how a step is stopped.
     private const string ScriptFooter = """
-        while read -r cavra_size; do :; done
         } <&3 3<&- 2>/dev/null & } | exec SHELL 3<&-
         """;
 
@@ -65,7 +63,9 @@ public static class CertificateScriptBuilder
     /// <param name="script">The script, including the markers defined in <see cref="ConnectorLaunch"/>.</param>
     /// <param name="hasPassword">Whether the first line of the shell's input is a password.</param>
     /// <param name="variables">The names of the variables that hold secrets.</param>
-    public static string BuildScript(string shell, string script, bool hasPassword, ImmutableArray<InputFile> files, IEnumerable<string> variables)
+    /// <param name="forwardsInput">Whether the command gets the remaining input. The script always exits before its shell could run that.</param>
+    public static string BuildScript(
+        string shell, string script, bool hasPassword, ImmutableArray<InputFile> files, IEnumerable<string> variables, bool forwardsInput = false)
     {
         var text = new StringBuilder(ScriptHeader);
         if (hasPassword)
@@ -87,6 +87,7 @@ public static class CertificateScriptBuilder
         // If the input was truncated, exit before sending the end of the script, so that the shell runs none of it.
         text.Append("read -r cavra_size && [ \"$cavra_size\" = run ] || exit\n");
         AppendPrintCommand(text, after);
+        text.Append(forwardsInput ? "cat\n" : "while read -r cavra_size; do :; done\n");
         return text.Append(ScriptFooter.Replace("SHELL", shell, StringComparison.Ordinal)).ToString();
     }
 

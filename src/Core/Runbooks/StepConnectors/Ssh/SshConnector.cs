@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Runbooks.Copying;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
@@ -84,6 +85,7 @@ public sealed class SshConnector : StepConnector
     /// <inheritdoc/>
     public override ConnectorLaunch CreateLaunch(ConnectorCall call)
     {
+        call = FileCopyScript.ReplaceCommand(call);
         var host = GetRequiredHost(call);
         var become = PrivilegeEscalation.FromCall(call);
         var marks = new CommandOutputMarkers($"cavra-{call.Nonce}-begin\n", $"cavra-{call.Nonce}-end ");
@@ -138,13 +140,15 @@ public sealed class SshConnector : StepConnector
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(
-                become?.ShellCommand ?? "/bin/sh", script, become is { HasPassword: true }, call.Step.Files, variables)
+                become?.ShellCommand ?? "/bin/sh", script, become is { HasPassword: true }, call.Step.Files, variables,
+                forwardsInput: call.Step.Copy is { Upload: not null })
             : script;
     }
 
     /// <inheritdoc/>
     public override ConnectorFailure? ClassifyFailure(ConnectorCall call, ConnectorExitResult exit)
     {
+        call = FileCopyScript.ReplaceCommand(call);
         var host = GetRequiredHost(call);
         var become = PrivilegeEscalation.FromCall(call);
         if (AdHocShellScript.DetectMissingBash(call, exit) is { } missingBash)

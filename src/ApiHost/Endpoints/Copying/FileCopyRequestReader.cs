@@ -1,0 +1,80 @@
+using System.Security.Cryptography;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Copying;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Copying;
+
+/// <summary>Reads the <c>upload</c> and <c>download</c> fields of a command.</summary>
+internal static class FileCopyRequestReader
+{
+    private const int MaxPathLength = 1024;
+
+    /// <summary>Returns the command with its transfer, if the body has one.</summary>
+    public static AdHocCommand AddCopy(JsonBody body, AdHocCommand command)
+    {
+        var upload = body.ReadObject("upload", "A file to write to the hosts instead of running a command. The rollback defaults to 'auto'", ReadUpload);
+        var download = body.ReadObject(
+            "download", "A file to fetch from one host instead of running a command. It always needs approval", inner => new FileCopy(ReadPath(inner)));
+        if ((upload ?? download) is not { } copy)
+            return command;
+        var field = upload is null ? "download" : "upload";
+        if (command is not { Text: "", Database: null, Cluster: null } || (upload is not null && download is not null))
+            body.Fail(field, "cannot be combined with a command, a database, a cluster or another transfer");
+        if (command.Hosts.IsEmpty)
+            body.Fail("hosts", $"is required with '{field}'");
+        if (command.Rollback is not (null or AutomaticRollback.Keyword))
+            body.Fail("rollback", $"cannot be a command with '{field}'");
+        if (download is not null && command is not { Rollback: null, NoRollback: null })
+            body.Fail(field, "changes nothing, so it takes neither 'rollback' nor 'no_rollback'");
+        if (download is not null && (command.Hosts.Length > 1 || command.Hosts.Any(host => host.AsSpan().ContainsAny("=*?, "))))
+            body.Fail("hosts", "must be one host name with 'download'");
+        return FileCopyCommand.AddCopy(command, copy);
+    }
+
+    public static void CheckCombination(JsonBody body, AdHocCommand command, bool hasBlock)
+    {
+        var copies = command.GetAllCommands().Select(item => item.Copy).OfType<FileCopy>().ToList();
+        if (hasBlock && copies.Count > 0)
+            body.Fail("block", "cannot be combined with 'upload' or 'download'");
+        if (!command.Then.IsEmpty && copies.Exists(copy => copy.Upload is null))
+            body.Fail("then", "cannot be combined with 'download'");
+        var uploads = copies.Select(copy => copy.Upload).OfType<UploadedFile>().Distinct();
+        if (uploads.CountBy(file => file.Id, StringComparer.Ordinal).Any(group => group.Value > 1))
+            body.Fail("then", "must not describe different files with the same upload ID");
+    }
+
+    private static string ReadPath(JsonBody body)
+    {
+        if (body.ReadString("path", "The file's absolute path on the host", MaxPathLength, required: true) is not { } path)
+            return "";
+        var plain = FileCopyCommand.NormalizePath(path);
+        if (plain is null)
+            body.Fail("path", "must be the absolute path of a file, without '..' or control characters");
+        return plain ?? "";
+    }
+
+    private static FileCopy ReadUpload(JsonBody body)
+    {
+        var path = ReadPath(body);
+        var id = body.ReadName("id", "The ID under which you stored the content with PUT /api/v1/uploads/{id}", UploadedFile.IdLength, required: true);
+        var name = body.ReadString("name", "The original file name, which approvers see", InputFile.MaxNameLength) ?? "file";
+        var size = body.ReadInt32("size", "The size in bytes", 0, FileCopy.MaxBytes, required: true);
+        var hash = body.ReadName("sha256", "The SHA-256 hash of the content, in lowercase hex", 64, required: true);
+        var mode = body.ReadName("mode", "The permissions of a new file before the umask applies (default: 644)", 3) ?? "644";
+        if (id is not null && !UploadedFile.IsValidId(id))
+            body.Fail("id", $"must be {UploadedFile.IdLength} lowercase hex digits");
+        if (!InputFile.IsValidFileName(name))
+            body.Fail("name", "must be a file name without a directory or control characters");
+        if (hash is not null && !InputFile.IsValidDigest(hash))
+            body.Fail("sha256", "must be 64 lowercase hex digits");
+        // A worker checks the hash along with the last chunk, and an empty file has none.
+        if (size == 0 && hash != Convert.ToHexStringLower(SHA256.HashData([])))
+            body.Fail("sha256", "must be the hash of an empty file if the size is 0");
+        if (mode is not [>= '4' and <= '7', >= '0' and <= '7', >= '0' and <= '7'])
+            body.Fail("mode", "must be three octal digits that let the owner read the file");
+        return new(path, new(id ?? "", name, size ?? 0, hash ?? "", mode));
+    }
+}

@@ -1,0 +1,95 @@
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Copying;
+
+/// <summary>
+/// Passes files between requesters and workers through the database, so that any server can handle any chunk. Both ends check the hash, so the
+/// server computes none.
+/// </summary>
+public sealed class FileCopyService(ICopyChunkStore store, SealedValueService values, IAuditLog audit, TimeProvider time)
+{
+    public static readonly Refusal UpgradeRefusal = Refusal.Create(
+        ApiError.ClusterUpgrading, "Files cannot be copied until all servers and workers are upgraded. Some still run an earlier release.");
+
+    private readonly EncryptedChunkStore _chunks = new(store, values);
+
+    public Task<Refusal?> SaveUploadAsync(Actor actor, string id, int number, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
+        _chunks.SaveAsync(GetUploadId(actor.Tenant, actor.Subject, id), number, content, cancellationToken);
+
+    public Task<bool> TryRemoveUploadAsync(Actor actor, string id, CancellationToken cancellationToken) =>
+        store.TryExpireAsync(GetUploadId(actor.Tenant, actor.Subject, id), cancellationToken);
+
+    /// <summary>Refuses a request whose uploads are incomplete, so that nobody is asked to approve it.</summary>
+    public async Task<Refusal?> CheckUploadsAsync(Actor actor, AdHocCommand command, CancellationToken cancellationToken)
+    {
+        foreach (var file in command.GetAllCommands().Select(item => item.Copy?.Upload).OfType<UploadedFile>())
+        {
+            var id = GetUploadId(actor.Tenant, actor.Subject, file.Id);
+            if (await store.GetSizeAsync(id, FileCopy.CountChunks(file.Size), cancellationToken) != file.Size)
+                return EncryptedChunkStore.Missing;
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns a chunk of a run's download to its requester. Every request for content is audited.</summary>
+    public async Task<EditResult<byte[]>> ReadDownloadAsync(ChangeAuthor reader, SessionView run, int number, CancellationToken cancellationToken)
+    {
+        var refusal = CheckDownload(reader.Actor, run);
+        if (number != FileCopy.SummaryChunk)
+        {
+            var entry = reader.CreateAuditEntry(time.GetUtcNow(), "download.read", $"session:{run.SessionId}", $"chunk {number}");
+            await audit.WriteEntryAsync(refusal is null ? entry : entry with { Outcome = refusal.Code }, cancellationToken);
+        }
+
+        return refusal is null ? await _chunks.LoadAsync(GetDownloadId(run), number, cancellationToken) : new(null, refusal);
+    }
+
+    public async Task<Refusal?> RemoveDownloadAsync(Actor actor, SessionView run, CancellationToken cancellationToken)
+    {
+        var refusal = CheckDownload(actor, run);
+        if (refusal is null)
+            await store.TryExpireAsync(GetDownloadId(run), cancellationToken);
+        return refusal;
+    }
+
+    /// <summary>Serves the worker to which the run is assigned. A preview loads the upload of a later step.</summary>
+    internal async Task<(SavedObject? Found, Refusal? Refusal)> HandleWorkerRequestAsync(
+        SessionView run, SavedObjectRequest request, CancellationToken cancellationToken)
+    {
+        var number = (int)(request.Position % SavedObject.PositionsPerAttempt);
+        var step = run.State == SessionState.Executing ? run.Steps.FirstOrDefault(step => step.StepNumber == request.StepNumber) : null;
+        if (request.Action == SavedObjectAction.LoadChunk && step?.Copy?.Upload is { } file)
+        {
+            var chunk = await _chunks.LoadAsync(GetUploadId(run.TenantId, run.RequestedBy, file.Id), number, cancellationToken);
+            return (chunk.Item is null ? null : new(request.Position, chunk.Item), chunk.Refusal);
+        }
+
+        var isDownloading = step is { Copy.Upload: null } && step.Attempt == SavedObject.GetAttempt(request.Position);
+        if (request.Action != SavedObjectAction.SaveChunk || !isDownloading)
+            return (null, Refusal.Create(ApiError.StaleAssignment, $"Step {request.StepNumber} is not transferring this file."));
+        if (number > FileCopy.SummaryChunk || request.Content.Length > FileCopy.ChunkBytes)
+            return (null, Refusal.Create(ApiError.FileTooLarge, "The chunk is beyond the size limit."));
+        return (null, await _chunks.SaveAsync(GetDownloadId(run), number, request.Content, cancellationToken));
+    }
+
+    private static Refusal? CheckDownload(Actor actor, SessionView run)
+    {
+        if (run is not { State: SessionState.Completed, Steps: [{ Copy.Upload: null, State: StepState.Succeeded }] })
+            return Refusal.Create(ApiError.NoSuchFile, "This run is not a completed download.");
+        return actor.Subject == run.RequestedBy ? null : Refusal.Create(ApiError.Forbidden, "Only the requester can fetch a download.");
+    }
+
+    private static StoredCopyId GetUploadId(TenantId tenant, string owner, string id) => new(tenant, owner, $"upload-{id}");
+
+    // A download is its run's only step.
+    private static StoredCopyId GetDownloadId(SessionView run) =>
+        new(run.TenantId, run.RequestedBy, FormattableString.Invariant($"download-{run.SessionId}-{run.Steps[0].Attempt}"));
+}

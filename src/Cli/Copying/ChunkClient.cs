@@ -1,0 +1,105 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Copying;
+
+/// <summary>Transfers a file to or from the server in chunks. It hashes one while others travel, and retries each on its own.</summary>
+internal sealed class ChunkClient(ApiCommandContext call)
+{
+    private const int MaxInFlight = 3;
+    private const int MaxRetries = 4;
+
+    internal static string GetUploadPath(string id) => $"/api/v1/uploads/{id}";
+
+    /// <summary>Sends the first bytes of a file, and returns their SHA-256 hash.</summary>
+    internal async Task<string> SendAsync(string id, Stream source, long size, CopyProgressPrinter progress)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var pending = new Queue<(Task Sending, Memory<byte> Chunk)>();
+        var remaining = size;
+        for (var number = 1; remaining > 0; number++)
+        {
+            var length = (int)Math.Min(remaining, FileCopy.ChunkBytes);
+            var chunk = pending.Count == MaxInFlight ? (await CompleteOldestAsync())[..length] : new byte[length];
+            await source.ReadExactlyAsync(chunk, call.CancellationToken);
+            pending.Enqueue((SendChunkAsync(id, number, chunk), chunk));
+            hash.AppendData(chunk.Span);
+            remaining -= length;
+        }
+
+        while (pending.Count > 0)
+            await CompleteOldestAsync();
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+
+        async Task<Memory<byte>> CompleteOldestAsync()
+        {
+            var (sending, sent) = pending.Dequeue();
+            await sending;
+            progress.Add(sent.Length);
+            return sent;
+        }
+    }
+
+    /// <summary>Writes a download to the stream, and returns its SHA-256 hash.</summary>
+    internal async Task<string> ReceiveAsync(string path, Stream destination, long size, CopyProgressPrinter progress)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var count = FileCopy.CountChunks(size);
+        var pending = new Queue<Task<byte[]>>(Enumerable.Range(1, Math.Min(count, MaxInFlight)).Select(number => LoadChunkAsync(path, number)));
+        for (var next = MaxInFlight + 1; pending.Count > 0; next++)
+        {
+            var chunk = await pending.Dequeue();
+            if (next <= count)
+                pending.Enqueue(LoadChunkAsync(path, next));
+            hash.AppendData(chunk);
+            await destination.WriteAsync(chunk, call.CancellationToken);
+            progress.Add(chunk.Length);
+        }
+
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
+
+    /// <summary>Frees the server's storage early, also after Ctrl-C.</summary>
+    internal async Task DiscardAsync(string path)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(3));
+        try
+        {
+            await call.Api.SendForBytesAsync(new(HttpMethod.Delete, path), timeout.Token);
+        }
+        catch (Exception error) when (error is CliFailureException or OperationCanceledException)
+        {
+            // The content expires anyway.
+        }
+    }
+
+    private static bool IsTransient(CliFailureException error) => error is ApiUnreachableException or UnknownOutcomeException
+        || ApiError.IsAnyOf(error.Code, ApiError.RateLimited, ApiError.Unavailable);
+
+    private Task<byte[]> LoadChunkAsync(string path, int number) =>
+        SendWithRetryAsync(() => new(HttpMethod.Get, FormattableString.Invariant($"{path}/content?chunk={number}")));
+
+    private Task<byte[]> SendChunkAsync(string id, int number, ReadOnlyMemory<byte> chunk) =>
+        SendWithRetryAsync(() => new(HttpMethod.Put, FormattableString.Invariant($"{GetUploadPath(id)}?chunk={number}"))
+        {
+            Body = new ReadOnlyMemoryContent(chunk) { Headers = { ContentType = new("application/octet-stream") } },
+        });
+
+    private async Task<byte[]> SendWithRetryAsync(Func<ApiCall> createCall)
+    {
+        for (var retries = 0; ; retries++)
+        {
+            try
+            {
+                return await call.Api.SendForBytesAsync(createCall(), call.CancellationToken);
+            }
+            catch (CliFailureException error) when (retries < MaxRetries && IsTransient(error))
+            {
+                await call.Context.Delay(TimeSpan.FromSeconds(1 << retries), call.CancellationToken);
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Copying;
+
+/// <summary>Finds the file that an upload writes, and anticipates what its hosts would refuse after the approval.</summary>
+/// <param name="isQueued">Whether earlier commands may still create the directory or change its permissions.</param>
+internal sealed class UploadDestinationFinder(ApiCommandContext call, RemoteFile remote, bool isQueued)
+{
+    private readonly RemotePathInspector _inspector = new(call, remote);
+
+    /// <summary>Returns the path, and the reason why writing it cannot be undone, if there is one.</summary>
+    internal async Task<(string Path, string? NoRollback)> FindAsync(string name)
+    {
+        var path = await _inspector.GetAbsolutePathAsync();
+        var isDirectory = remote.Path == "~" || remote.Path.Split('/')[^1] is "" or "." or "..";
+        var hosts = isDirectory ? [] : await _inspector.InspectAsync(path);
+        if (isDirectory || hosts.Exists(host => host.Target is { IsDirectory: true }))
+        {
+            path = $"{path.TrimEnd('/')}/{name}";
+            hosts = await _inspector.InspectAsync(path);
+        }
+
+        if (!isQueued)
+            hosts.ForEach(CheckWritable);
+        // Hosts save the file that a link leads to.
+        if (hosts.Find(host => host.Resolved.StartsWith('/') && host.Resolved != path) is { } linked)
+            hosts.AddRange(await _inspector.InspectAsync(linked.Resolved));
+        var problem = FindProtection(path) ?? hosts.Select(FindUndoProblem).FirstOrDefault(text => text is not null);
+        if (problem is null && (hosts.Count == 0 || hosts.Exists(host => host.IsHidden)))
+            call.Printer.PrintStatus($"{path} cannot be examined before the approval. If the host cannot save it for undo, the upload needs --no-rollback");
+        return (path, problem);
+    }
+
+    private static string? FindProtection(string path) => HostPaths.IsProtected(new("copy", path)) ? $"the file {HostPaths.ProtectedReason}" : null;
+
+    /// <summary>Applies the rule of <c>examine</c> in <c>files.sh</c>.</summary>
+    private static bool CanOthersReplace(PathEntry directory, PathEntry? child)
+    {
+        var isShared = directory.HasAny(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite);
+        var isGuarded = directory.HasAny(UnixFileMode.StickyBit) && child is null or { Owner: 0 };
+        return directory.Owner != 0 || (isShared && !isGuarded);
+    }
+
+    private void CheckWritable(RemotePathStatus host)
+    {
+        if (host.Target is { IsFile: false })
+            throw CliFailureException.WithCode("not_a_file", $"{remote.Hosts}:{host.Path} is not a regular file.");
+        if (!host.IsHidden && !host.HasDirectory)
+            throw CliFailureException.WithCode(ApiError.NoSuchFile, $"the directory {HostPaths.GetParent(host.Path)} does not exist on {remote.Hosts}.");
+        if (remote.Become is null && (host.IsHidden || !host.Entries[^1].Allows('w')))
+            throw CliFailureException.WithCode("permission_denied", $"the SSH user cannot write {remote.Hosts}:{host.Path}. Add --become USER.");
+    }
+
+    private string? FindUndoProblem(RemotePathStatus host)
+    {
+        if (FindProtection(host.Path) is { } protection)
+            return protection;
+        if (host.Target is { Size: > HostPaths.MaxSavedBytes })
+            return $"the file that it replaces is larger than {HostPaths.MaxSavedBytes >> 20} MiB";
+        if (remote.Become is null && host.Target?.Allows('r') == false)
+            return "the SSH user cannot read the file that it replaces";
+        var isRoot = remote.Become is null ? host.IsRootLogin : remote.Become == "root";
+        var shared = host.Entries.Where((entry, index) => entry.IsDirectory && CanOthersReplace(entry, host.Entries.ElementAtOrDefault(index + 1)));
+        return isRoot && shared.FirstOrDefault() is { } directory
+            ? $"root cannot safely restore files in {directory.Path}, where other users can replace them"
+            : null;
+    }
+}

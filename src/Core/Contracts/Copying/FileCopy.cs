@@ -1,0 +1,42 @@
+using System.Text.Json.Serialization;
+
+namespace Cavra.Actors.Sessions;
+
+/// <summary>The transfer of one file between the requester and a step's hosts. The content never appears in plans or events.</summary>
+/// <param name="Path">The file's absolute path on the hosts.</param>
+/// <param name="Upload">The content to write there. Null for a download.</param>
+[GenerateSerializer, Alias("cavra.file-copy"), Immutable]
+public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] UploadedFile? Upload = null)
+{
+    /// <summary>The capability of a worker that transfers files.</summary>
+    public const string Capability = "file-copies";
+
+    public const int MaxBytes = 1024 * 1024 * 1024;
+
+    /// <summary>The size of every chunk but the last. Chunks are numbered from 1.</summary>
+    public const int ChunkBytes = 2 * 1024 * 1024;
+
+    public const int MaxChunks = MaxBytes / ChunkBytes;
+
+    /// <summary>The number of the chunk that completes a download. It holds the SHA-256 hash, a space and the size, as text.</summary>
+    public const int SummaryChunk = MaxChunks + 1;
+
+    public static int CountChunks(long size) => (int)((size + ChunkBytes - 1) / ChunkBytes);
+}
+
+/// <summary>A file that the requester has stored on the server.</summary>
+/// <param name="Id">The random ID that the requester chose.</param>
+/// <param name="Name">The original file name.</param>
+/// <param name="Size">The size in bytes.</param>
+/// <param name="Sha256">The SHA-256 hash of the content, in lowercase hex.</param>
+/// <param name="Mode">The permissions of a new file before the umask applies, as three octal digits.</param>
+[GenerateSerializer, Alias("cavra.uploaded-file"), Immutable]
+public sealed record UploadedFile(string Id, string Name, long Size, string Sha256, string Mode)
+{
+    public const int IdLength = 32;
+
+    /// <summary>The path that stands for the file in the step's command. It exists on no machine.</summary>
+    [JsonIgnore] public string SourcePath => new InputFile(Id, Name, Size, Sha256).Path;
+
+    public static bool IsValidId(string text) => text.Length == IdLength && text.All(char.IsAsciiHexDigitLower);
+}

@@ -1,0 +1,20 @@
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Rules;
+
+/// <summary>Adds what a transfer needs beyond the rules for its <c>cp</c> or <c>cat</c> command.</summary>
+internal static class FileCopyRule
+{
+    public const string DownloadRuleId = "reads.download";
+
+    public static readonly RuleHit Download = new(DownloadRuleId, "A download needs approval, because secrets in the file cannot be masked.");
+
+    /// <summary>Matches a rule about redirections against an upload, which writes the file just as well.</summary>
+    public static string? FindWriteMatch(CommandRule rule, PolicyQuestion question)
+    {
+        if (question.Copy is not { Upload: not null } copy || !rule.Programs.Contains("(write)"))
+            return null;
+        var write = question with { Command = new() { Argv = [$": > {ShellQuoting.Quote(copy.Path)}"], Shell = true } };
+        return CommandRuleMatcher.FindMatch(rule, write, write.AnalyzeCommand());
+    }
+}
