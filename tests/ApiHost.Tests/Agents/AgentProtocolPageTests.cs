@@ -46,6 +46,8 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             "A worker calls this endpoint to upload an artifact (a file that a step produced) in chunks of up to 1 MiB. In the path, `{id}` "
             + "is the run ID and `{sha256}` is the SHA-256 digest of the whole file. Send an empty request body to start the upload, and then "
             + "send each chunk as a request body. After all bytes are stored, send another empty body to complete the upload.",
+        ["GET copy-chunks"] = "Chunks have 2 MiB, and their numbers replace the change number. Check the plan's hash before you write the file.",
+        ["PUT copy-chunks"] = "After the content, store chunk 513 with the SHA-256 hash, a space and the size.",
         ["PUT sql-results"] = "A worker sends each page of a database step's result here instead of as output. The server encrypts and stores it.",
         ["PUT saved-objects"] =
             "A worker calls this endpoint before a step with `rollback: auto` changes a Kubernetes object. The request body is the worker's "
@@ -101,6 +103,8 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         ["notes"] = "The response is the same even if a lease has already ended, so you can safely retry the request.",
         ["certificates"] = "The response contains the certificates in OpenSSH format.",
         ["kept-files"] = "In the response, `stored` is the number of bytes stored so far, and `whole` is true when the upload is complete.",
+        ["GET copy-chunks"] = "The response is the chunk's raw bytes.",
+        ["PUT copy-chunks"] = "You can safely retry the request.",
         ["PUT sql-results"] = "You can safely retry the request.",
         ["PUT saved-objects"] = "The server responds after the object is stored durably. You can safely retry the request.",
         ["GET saved-objects"] = "The response contains the record's `position` and Base64-encoded `content`, or is `{}` if no record is left.",
@@ -147,7 +151,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             details.Append(doc.Body?.Name == "StepResult"
                 ? "The request body has the same fields as the [`session.result` message](#sessionresult-from-the-worker).\n"
                 : RequestFields(doc));
-            details.Append($"\n{Responses[key]} For example:\n\n`{doc.ResponseExample}`\n");
+            details.Append($"\n{Responses[key]}").Append(doc.ResponseExample is null ? "\n" : $" For example:\n\n`{doc.ResponseExample}`\n");
         }
 
         return text.Append(details).ToString();

@@ -28,7 +28,7 @@ internal static class TeamRouteRules
         access access/{id}/remove access-explanation me people on-call keys cluster diagnostics demo/history admin/rekey
         accounts accounts/{id} accounts/{id}/enable accounts/{id}/disable accounts/{id}/tokens accounts/{id}/tokens/{token}
         accounts/{id}/tokens/{token}/rotate accounts/agents accounts/agents/stop accounts/agents/resume
-        credentials credentials/{id} host-ca host-ca/rotate host-ca/retire input-files folder-archives/{id} runbooks/validate
+        credentials credentials/{id} host-ca host-ca/rotate host-ca/retire input-files folder-archives/{id} runbooks/validate uploads/{id}
         notification-channels notification-channels/{id} notification-channels/{id}/test notification-connectors notification-connectors/{id}/test
         policy policy/check policy/preset policy/proposals policy/proposals/{id} policy/proposals/{id}/accept policy/proposals/{id}/decline
         sources sources/{id} sources/{id}/look feature-flags feature-flags/{name} worker-enrollments worker-tokens

@@ -50,7 +50,11 @@ public sealed class NginxHostFixture : IAsyncLifetime
             return;
         Hosts = await SshHostFixture.StartAsync([.. "web-1 app-1 app-2 mixed job-1 job-2".Split().Select(
             name => new SshHostOptions(name) { HasWebServer = name != "web-1", Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" })]);
-        var settings = new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
+        var settings = new Dictionary<string, string>
+        {
+            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
+            ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
+        };
         Installation = await RunningInstallation.StartAsync(workerCount: 1, settings, "--policy", "team");
         Client = new(Installation);
         await RunCliAsync("policy", "preset", "team");
