@@ -35,6 +35,7 @@ using Cavra.Actors.Cli.Runbooks;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Schedules;
 using Cavra.Actors.Cli.Setup;
+using Cavra.Actors.Cli.Shell;
 using Cavra.Actors.Cli.Sources;
 using Cavra.Actors.Cli.Teams;
 using Cavra.Actors.Cli.Terminal;
@@ -58,6 +59,7 @@ internal static class CliApplication
         ("cp", CopyCommand.Create),
         ("investigate", InvestigateCommand.Create),
         ("investigation", InvestigationCommands.Create),
+        ("shell", ShellCommand.Create),
         ("do", DoCommand.Create),
         ("edit", EditCommand.Create),
         ("sql", SqlCommand.Create),

@@ -29,17 +29,11 @@ internal sealed record RemoteFile(string Hosts, string Path)
 
     internal CommandOfHandRequest CreateRequest() => new() { Hosts = Hosts.Split(' ', StringSplitOptions.RemoveEmptyEntries), Become = Become };
 
-    internal Task<SessionView> StartAsync(ApiCommandContext call, CommandOfHandRequest request) =>
-        new CommandSubmitter(Ticket, Environment).StartAsync(call, request);
+    internal CommandSubmitter CreateSubmitter() => new(Ticket, Environment);
 
-    /// <summary>Plans the request in the investigation that <see cref="StartAsync"/> would use.</summary>
-    internal async Task<PreviewSheet> PreviewAsync(ApiCommandContext call, CommandOfHandRequest request)
-    {
-        var joined = Ticket is null ? await InvestigationResolver.ListJoinedAsync(call, Environment) : [];
-        var preview = new CommandPreview { TicketId = joined is [var only] ? only.TicketId : Ticket, Environment = Environment };
-        request.CopyTo(preview);
-        return await call.Client.Commands.Preview.PostAsync(preview, call.CancellationToken);
-    }
+    internal Task<SessionView> StartAsync(ApiCommandContext call, CommandOfHandRequest request) => CreateSubmitter().StartAsync(call, request);
+
+    internal Task<PreviewSheet> PreviewAsync(ApiCommandContext call, CommandOfHandRequest request) => CreateSubmitter().PreviewAsync(call, request);
 
     /// <summary>Fails if the server would refuse the transfer.</summary>
     internal async Task CheckAsync(ApiCommandContext call, CommandOfHandRequest request)

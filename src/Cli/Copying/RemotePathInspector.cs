@@ -1,6 +1,5 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Runs.Watching;
-using Cavra.Actors.Client.Models;
+using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Copying;
@@ -39,28 +38,6 @@ internal sealed class RemotePathInspector(ApiCommandContext call, RemoteFile rem
     {
         var request = (remote with { Become = null }).CreateRequest();
         request.Command = command;
-        var preview = await remote.PreviewAsync(call, request);
-        if (!preview.Startable || preview.Steps.Any(step => !step.Gate.Automatic))
-            return [];
-        var run = new WatchedSession(await remote.StartAsync(call, request), 0);
-        await using var view = new OutputCollector(call);
-        await new SessionEventWatcher(call, run, view, stopWhenPaused: true).WatchAsync();
-        if (run.State == "completed")
-            return [.. view.Outputs.Values];
-        run.PrintSummary(call.Printer.PrintStatus);
-        throw new CliFailureException($"cannot examine {remote.Hosts}:{remote.Path}, so nothing was copied.");
-    }
-
-    private sealed class OutputCollector(ApiCommandContext call) : SessionWatchView
-    {
-        internal Dictionary<string, string> Outputs { get; } = new(StringComparer.Ordinal);
-
-        internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
-
-        internal override void PrintEvent(SessionEvent envelope)
-        {
-            if (envelope is { Event: "execution.step.output", Payload: { ChunkType: "stdout" } chunk })
-                Outputs[chunk.Host] = Outputs.GetValueOrDefault(chunk.Host) + chunk.Data;
-        }
+        return await new OutputReader(call, remote.CreateSubmitter()).TryReadUnaskedAsync(request) ?? [];
     }
 }

@@ -10,11 +10,21 @@ internal sealed record PathEntry(string Path, string Access, int Mode, long Owne
 {
     private const int TypeBits = 0xF000;
 
+    internal long Device { get; init; }
+
     internal bool IsDirectory => (Mode & TypeBits) == 0x4000;
 
     internal bool IsFile => (Mode & TypeBits) == 0x8000;
 
     internal bool Allows(char access) => Access.Contains(access, StringComparison.Ordinal);
+
+    /// <summary>Returns whether users other than root can replace a file in this directory, like <c>examine</c> in <c>files.sh</c>.</summary>
+    internal bool CanOthersReplace(long? fileOwner)
+    {
+        var isShared = HasAny(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite);
+        var isGuarded = HasAny(UnixFileMode.StickyBit) && fileOwner is null or 0;
+        return IsDirectory && (Owner != 0 || (isShared && !isGuarded));
+    }
 
     internal bool HasAny(UnixFileMode bits) => (Mode & (int)bits) != 0;
 }

@@ -35,14 +35,6 @@ internal sealed class UploadDestinationFinder(ApiCommandContext call, RemoteFile
 
     private static string? FindProtection(string path) => HostPaths.IsProtected(new("copy", path)) ? $"the file {HostPaths.ProtectedReason}" : null;
 
-    /// <summary>Applies the rule of <c>examine</c> in <c>files.sh</c>.</summary>
-    private static bool CanOthersReplace(PathEntry directory, PathEntry? child)
-    {
-        var isShared = directory.HasAny(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite);
-        var isGuarded = directory.HasAny(UnixFileMode.StickyBit) && child is null or { Owner: 0 };
-        return directory.Owner != 0 || (isShared && !isGuarded);
-    }
-
     private void CheckWritable(RemotePathStatus host)
     {
         if (host.Target is { IsFile: false })
@@ -62,7 +54,8 @@ internal sealed class UploadDestinationFinder(ApiCommandContext call, RemoteFile
         if (remote.Become is null && host.Target?.Allows('r') == false)
             return "the SSH user cannot read the file that it replaces";
         var isRoot = remote.Become is null ? host.IsRootLogin : remote.Become == "root";
-        var shared = host.Entries.Where((entry, index) => entry.IsDirectory && CanOthersReplace(entry, host.Entries.ElementAtOrDefault(index + 1)));
+        var shared = host.Entries.Where((entry, index) => entry.IsDirectory
+            && entry.CanOthersReplace(host.Entries.ElementAtOrDefault(index + 1)?.Owner));
         return isRoot && shared.FirstOrDefault() is { } directory
             ? $"root cannot safely restore files in {directory.Path}, where other users can replace them"
             : null;

@@ -18,6 +18,8 @@ internal static class CommandExamples
     // An example belongs to the command whose names it starts with. A group shows the first example of its first subcommands.
     private static readonly string[] Examples =
     [
+        "shell web-1",
+        "shell role=web --ticket INC-204",
         "do --hosts web-1 -- uptime",
         "do --hosts role=web -- journalctl -u nginx -n 50",
         "do --hosts web-1 --rollback \"rm /tmp/drain\" -- touch /tmp/drain",

@@ -10,7 +10,7 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
 {
     internal static readonly (string Heading, string[] Commands)[] Groups =
     [
-        ("Core commands", ["do", "edit", "cp", "sql", "run", "runbook", "approvals", "approve", "reject", "grant", "investigate"]),
+        ("Core commands", ["shell", "do", "edit", "cp", "sql", "run", "runbook", "approvals", "approve", "reject", "grant", "investigate"]),
         ("Login commands", ["login", "logout", "whoami", "context"]),
         ("Automation commands", ["schedule", "notification", "hook", "source", "mcp"]),
         ("Administration commands", ["host", "kube", "db", "credential", "worker", "account", "policy", "access", "on-call", "break-glass", "setup", "doctor"]),
@@ -23,8 +23,8 @@ internal sealed class GroupedHelpAction(CliContext context) : SynchronousCommand
     /// <summary>The commands that <c>cavra --help</c> lists. Each needs an entry in <see cref="CommandExamples"/>.</summary>
     internal static readonly string[] ListedCommands =
     [
-        "do", "sql", "run", "runbook", "approvals", "approve", "reject", "investigate", "login", "whoami", "context", "schedule", "notification",
-        "hook", "host", "kube", "db", "credential", "worker", "policy", "evidence", "up", "setup", "doctor",
+        "shell", "do", "edit", "cp", "sql", "run", "runbook", "approvals", "approve", "reject", "investigate", "login", "schedule", "notification",
+        "host", "kube", "db", "credential", "worker", "policy", "evidence", "up", "setup", "doctor",
     ];
 
     /// <summary>Help must work even when required arguments are missing.</summary>

@@ -15,7 +15,22 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
     internal long? PausedRunId { get; init; }
 
     /// <summary>Starts a run. Watching it with the same API client usually needs no further request.</summary>
-    internal async Task<SessionView> StartAsync(ApiCommandContext call, CommandOfHandRequest request)
+    internal Task<SessionView> StartAsync(ApiCommandContext call, CommandOfHandRequest request)
+    {
+        call.CancellationToken.ThrowIfCancellationRequested();
+        return CommandInterrupter.FinishRequestAsync(call, patient => SubmitAsync(patient, request));
+    }
+
+    /// <summary>Plans the request in the investigation that <see cref="StartAsync"/> would use.</summary>
+    internal async Task<PreviewSheet> PreviewAsync(ApiCommandContext call, CommandOfHandRequest request)
+    {
+        var joined = ticket is null ? await InvestigationResolver.ListJoinedAsync(call, environment) : [];
+        var preview = new CommandPreview { TicketId = joined is [var only] ? only.TicketId : ticket, Environment = environment };
+        request.CopyTo(preview);
+        return await call.Client.Commands.Preview.PostAsync(preview, call.CancellationToken);
+    }
+
+    private async Task<SessionView> SubmitAsync(ApiCommandContext call, CommandOfHandRequest request)
     {
         // All attempts share the key. During an upgrade, an older server can reject the retry of a request that a newer one has accepted.
         var key = Guid.NewGuid().ToString("N");

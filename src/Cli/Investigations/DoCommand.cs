@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
@@ -69,6 +70,7 @@ internal sealed class DoCommand
         HelpName = "TEXT",
     };
     private readonly Option<bool> _noStdin = new("--no-stdin", "-n") { Description = "Do not read standard input or send it to the command" };
+    private readonly Option<bool> _detach = new("--detach") { Description = "Submit the command, and do not wait for its approval or output" };
     private readonly Option<bool> _noDiff = new("--no-diff") { Description = "Do not show approvers a diff. JSON output implies this." };
 
     internal static Command Create(CliContext context)
@@ -82,7 +84,7 @@ internal sealed class DoCommand
         {
             instance._command, instance._ticket, instance._environment, instance._run, instance._hosts, instance._become, instance._timeout,
             instance._rollback, instance._noRollback, instance._reason, instance._use,
-            instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin, instance._noDiff,
+            instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin, instance._noDiff, instance._detach,
         };
         command.Validators.Add(result =>
         {
@@ -122,10 +124,31 @@ internal sealed class DoCommand
                 $"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
         }
 
+        var request = CreateRequest(call, command, inputs);
+        if (piped is not [_, ..] && await HandleTerminalProgramAsync(call, request) is { } exitCode) return exitCode;
         var submitter = new CommandSubmitter(GetTicket(call), call.GetValue(_environment)) { PausedRunId = call.GetValue(_run) };
-        var session = await submitter.StartAsync(call, CreateRequest(call, command, inputs));
+        if (call.IsInteractive && submitter.PausedRunId is null) await RollbackChecker.DeclineImpossibleRollbackAsync(call, submitter, request);
+        var session = await submitter.StartAsync(call, request);
         WarnIfClusterIsMissing(call, session, command);
-        return await WatchCommandAsync(call, session, piped is null ? stdin : null);
+        return call.GetValue(_detach) ? ReportDetached(call, session) : await WatchCommandAsync(call, session, piped is null ? stdin : null);
+    }
+
+    internal static int ReportDetached(ApiCommandContext call, SessionView run) =>
+        call.Printer.PrintResponse(run, $"submitted run {run.SessionId}; to follow it: {CliExecutable.Name} run watch {run.SessionId}");
+
+    /// <summary>Runs an editor locally, or refuses a program that needs a terminal. Returns null for any other command.</summary>
+    private async Task<int?> HandleTerminalProgramAsync(ApiCommandContext call, CommandOfHandRequest request)
+    {
+        if (request is not { Command: { } command, Hosts: { } hosts } || command.StartsWith("#!", StringComparison.Ordinal)) return null;
+        var canEdit = !call.Printer.IsJson && !call.GetValue(_detach) && call.GetValue(_run) is null;
+        if (canEdit && hosts.ToList() is [var host] && TerminalProgramAdvisor.FindEdit(command, request.Become, null) is { } file)
+        {
+            var editor = new FileEditor(GetTicket(call), call.GetValue(_environment)) { Reason = request.Reason };
+            return await editor.EditAndSubmitAsync(call, host, file);
+        }
+
+        TerminalProgramAdvisor.RefuseIfInteractive(command);
+        return null;
     }
 
     private string? GetTicket(ApiCommandContext call) =>

@@ -16,6 +16,23 @@ internal static class RollbackChecker
         && Analyze(request) is { Problem: null } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory);
 
+    /// <summary>Marks a command as "cannot be undone" if a host would refuse the rollback that the server infers.</summary>
+    internal static async Task DeclineImpossibleRollbackAsync(ApiCommandContext call, CommandSubmitter submitter, CommandOfHandRequest request)
+    {
+        try
+        {
+            if (AppearsRestorable(request) && (await submitter.PreviewAsync(call, request)).Steps.Any(step => step.Rollback.Automatic))
+                request.NoRollback = await FindObstacleAsync(call, submitter, request, []);
+        }
+        catch (CliFailureException)
+        {
+            // Starting the command reports the refusal.
+        }
+
+        if (request.NoRollback is { } reason)
+            call.Printer.PrintStatus($"cannot be undone: {reason}");
+    }
+
     /// <summary>Returns why a host could not undo the command. Returns null if all can, or if finding out would cost an approval.</summary>
     internal static async Task<string?> FindObstacleAsync(
         ApiCommandContext call, CommandSubmitter submitter, CommandOfHandRequest request, IEnumerable<CommandOfHandRequest> earlier)

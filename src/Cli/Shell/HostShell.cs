@@ -98,6 +98,7 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
         // As in a terminal, reads go on after one of them has failed.
         if (PlainCommandParser.Parse(request.Command!) is null && text.AsSpan().ContainsAny(";\n$"))
             request.Command = "set +eu\n" + request.Command;
+        request.Command = LineRewriter.MarkAsInspection(request.Command!);
         try
         {
             var exitCode = unpaged is not null && call.IsInteractive

@@ -130,7 +130,7 @@ internal sealed partial class HostShellState(ShellSettings settings, CommandSubm
         foreach (var (index, name) in names.Index())
         {
             var request = CreateRequest("");
-            request.Command = $"{script}\nprintf %s \"${name}\"";
+            request.Command = LineRewriter.MarkAsInspection($"{script}\nprintf %s \"${name}\"");
             _variables[name] = literals?[index][(name.Length + 1)..] ?? GetCommonValue(await new OutputReader(call, submitter).ReadAsync(request));
             if (isExported) _exported.Add(name);
         }

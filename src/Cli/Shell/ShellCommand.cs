@@ -68,7 +68,7 @@ internal sealed class ShellCommand
         var submitter = new CommandSubmitter(settings.Ticket, settings.Environment);
         try
         {
-            var preview = await submitter.PreviewAsync(call, new() { Command = "true", Hosts = [settings.Target], Cwd = "/" });
+            var preview = await submitter.PreviewAsync(call, new() { Command = "pwd", Hosts = [settings.Target], Cwd = "/" });
             if (preview.Problems is [var problem, ..])
                 throw CliFailureException.WithCode(problem.Code, problem.Detail);
             var hosts = preview.Steps[0].Hosts;
