@@ -67,7 +67,7 @@ internal sealed class RemoteFileOpener(ApiCommandContext call, CommandSubmitter 
         }
         catch (OperationCanceledException) when (call.CancellationToken.IsCancellationRequested)
         {
-            await call.Client.Executions[run.Id].Cancel.PostAsync(new CancelRequest { Reason = "the edit was interrupted" }, CancellationToken.None);
+            await CommandInterrupter.InterruptAsync(call, session);
             throw;
         }
 

@@ -22,8 +22,9 @@ internal sealed class SavedObjectClient(
     internal SessionId Session => session;
 
     /// <summary>Returns a client for each step that this step undoes, newest first.</summary>
-    internal IEnumerable<SavedObjectClient> ForUndo(PlannedUndo undo) =>
-        undo.ListSavedSteps().Select(saved => new SavedObjectClient(send, session, saved.Key, attempt, time));
+    internal IEnumerable<SavedObjectClient> ForUndo(PlannedUndo undo) => undo.ListSavedSteps().Select(saved => ForStep(saved.Key));
+
+    internal SavedObjectClient ForStep(int otherStep) => new(send, session, otherStep, attempt, time);
 
     /// <summary>Saves a new change and returns its position.</summary>
     internal async Task<long> AddAsync(ISavedChange change, CancellationToken cancellationToken)
