@@ -66,7 +66,8 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
         return ExitCodes.Ok;
     }
 
-    private static string ToLocalPath(ApiCommandContext call, string path) => path is ['~', '/', ..] ? call.Context.GetVariable("HOME") + path[1..] : path;
+    private static string ToLocalPath(ApiCommandContext call, string path) =>
+        path is ['~', '/', ..] ? call.Context.GetVariable("HOME") + path[1..] : path;
 
     private RemoteFile ToRemoteFile(string path, string? user) => new(Settings.Target, path is ['/' or '~', ..] ? path : $"{State.Directory ?? "."}/{path}")
     {

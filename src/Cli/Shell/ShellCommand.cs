@@ -92,7 +92,8 @@ internal sealed class ShellCommand
     private async Task<int> ExecuteAsync(ApiCommandContext call)
     {
         var ticket = call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName);
-        var settings = new ShellSettings(call.GetValue(_target), ticket, call.GetValue(_environment), call.GetValue(_reason), call.GetValue(_timeout));
+        var settings = new ShellSettings(
+            call.GetValue(_target), ticket, call.GetValue(_environment), call.GetValue(_reason), call.GetValue(_timeout));
         var target = await OpenAsync(call, settings);
         var history = new ShellHistory(call.Context, target is DatabaseShell ? "sql-history" : "shell-history");
         return await new ShellSession(target, new(call.Context, history)).RunAsync(call);

@@ -65,7 +65,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         return exitCode;
     }
 
-    /// <summary>Ends a run that a rejection or a plain failure has paused, because it would block the next change. Returns its latest state.</summary>
+    /// <summary>Ends a run that a rejection or a plain failure has paused, because it would block the next change. Returns the run.</summary>
     private static Task<SessionView> SettleAsync(ApiCommandContext call, long id) => CommandInterrupter.FinishRequestAsync(call, async patient =>
     {
         var resource = call.Client.Executions[id];

@@ -179,7 +179,8 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
     {
         "" => [.. _queue.Items.TakeLast(1)],
         "all" => [.. _queue.Items],
-        _ when int.TryParse(argument, CultureInfo.InvariantCulture, out var number) && _queue.Items.ElementAtOrDefault(number - 1) is { } item => [item],
+        _ when int.TryParse(argument, CultureInfo.InvariantCulture, out var number)
+            && _queue.Items.ElementAtOrDefault(number - 1) is { } item => [item],
         _ => throw new CliFailureException($"the queue has no entry {argument}. See :queue.", ExitCodes.Usage),
     };
 

@@ -99,8 +99,6 @@ public sealed class PostgresStorage : IAsyncDisposable
         Runbooks = new RunbookStore(Database);
         RunbookProposals = new ProposalStore<RunbookProposal>(Database, "runbook_proposals", RunbookProposal.MaxOpenPerTenant);
         PolicyProposals = new PostgresPolicyProposalStore(Database);
-        Comments = new SessionCommentStore(Database);
-        Investigations = new InvestigationStore(Database);
         FeatureFlags = new FeatureFlagStore(Database);
         Audit = new AuditLog(Database);
         Idempotency = new IdempotencyStore(Database, connections.Options.IdempotencyLifetime, time);
@@ -182,10 +180,10 @@ public sealed class PostgresStorage : IAsyncDisposable
     public IInitialPresetStore InitialPresets => (PostgresPolicyProposalStore)PolicyProposals;
 
     /// <summary>Stores users' comments on runs.</summary>
-    public ISessionCommentStore Comments { get; }
+    public ISessionCommentStore Comments => field ??= new SessionCommentStore(Database);
 
     /// <summary>Stores investigations, in which users run commands without a runbook.</summary>
-    public IInvestigationStore Investigations { get; }
+    public IInvestigationStore Investigations => field ??= new InvestigationStore(Database);
 
     public IFeatureFlagStore FeatureFlags { get; }
 

@@ -1,5 +1,5 @@
-using SystemTests.Cluster;
-using SystemTests.Workers;
+using Cavra.Actors.SystemTests.Cluster;
+using Cavra.Actors.SystemTests.Workers;
 using Cavra.Actors.Testing.Ssh;
 using Npgsql;
 

@@ -2,7 +2,7 @@ using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using SystemTests.Hosts;
+using Cavra.Actors.SystemTests.Hosts;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Copying;
