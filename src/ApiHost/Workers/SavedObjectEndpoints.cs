@@ -42,6 +42,8 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
         group.MapPut(ChunkPath, context => HandleRequestAsync(context, SavedObjectAction.SaveChunk),
             CreateDoc("Store a chunk of the file that a step downloads", ApiError.FileTooLarge, ApiError.FilesFull) with
             {
+                Status = StatusCodes.Status204NoContent,
+                ResponseExample = null,
                 BodyMediaTypes = ["application/octet-stream"],
             });
     }
@@ -80,6 +82,12 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
         }
 
         context.Response.Headers.CacheControl = "no-store";
+        if (action == SavedObjectAction.SaveChunk)
+        {
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+            return;
+        }
+
         if (action == SavedObjectAction.LoadChunk)
         {
             await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "application/octet-stream", found!.Content);

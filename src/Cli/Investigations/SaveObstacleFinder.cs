@@ -20,8 +20,7 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
     internal string CreateCommand()
     {
         var paths = operations.SelectMany(ListPaths).SelectMany(ListParts).Append(RootStore).Append(UserStore);
-        var units = Services.Select(operation => ShellQuoting.Quote(operation.Target))
-            .Select(unit => $"echo unit {unit} $(systemctl show -p Type,RemainAfterExit,Transient {unit} 2>/dev/null)");
+        var units = Services.Select(operation => CreateUnitCommand(operation.Target));
         var operands = string.Join(' ', paths.Distinct(StringComparer.Ordinal).Select(ShellQuoting.Quote));
         string[] formats = ["-c 'name %f,%u,%s,%d %n'", "-L -c 'file %f,%u,%s,%d %n'", "-f -c 'free %a,%S %n'"];
         return string.Join('\n', ["id -u", .. formats.Select(format => $"stat {format} {operands} 2>/dev/null || true"), .. units]);
@@ -37,6 +36,15 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
             .Concat(isRoot ? operations.SelectMany(ListChangedPaths).Select(path => CheckParents(host, path)) : [])
             .Append(CheckSpace(host, isRoot ? RootStore : UserStore));
         return obstacles.FirstOrDefault(obstacle => obstacle is not null);
+    }
+
+    /// <summary>Without D-Bus, only root can ask systemd, so the unit's file is read instead.</summary>
+    private static string CreateUnitCommand(string name)
+    {
+        var unit = ShellQuoting.Quote(name);
+        var file = ShellQuoting.Quote(name.EndsWith(".service", StringComparison.Ordinal) ? name : name + ".service");
+        return $"echo unit {unit} $(systemctl show -p Type,RemainAfterExit,Transient {unit} 2>/dev/null "
+            + $"|| grep -hsE '^(Type|RemainAfterExit)=' /etc/systemd/system/{file} /lib/systemd/system/{file})";
     }
 
     private static IEnumerable<string> ListParts(string path) => path == "/" ? [path] : [.. ListParts(HostPaths.GetParent(path)), path];
@@ -55,7 +63,7 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
     private static string? CheckService(HostStatusReport host, HostOperation operation)
     {
         var unit = operation.Target;
-        if (host.HasUnitProperty(unit, "Type=oneshot") && host.HasUnitProperty(unit, "RemainAfterExit=no"))
+        if (host.HasUnitProperty(unit, "Type=oneshot") && !host.HasUnitProperty(unit, "RemainAfterExit=yes"))
             return $"{unit} runs a job";
         return operation.Name == "stop" && host.HasUnitProperty(unit, "Transient=yes") ? $"{unit} is a transient unit" : null;
     }

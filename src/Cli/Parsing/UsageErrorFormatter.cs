@@ -18,6 +18,7 @@ internal static partial class UsageErrorFormatter
             return [$"unknown command '{word}' for '{FormatCommand(result)}'.{FormatSuggestion(SuggestCommand(result, word))}"];
         if (FindUnknownOption(result) is { } option)
             return [$"unknown option '{option}'.{FormatSuggestion(SuggestOption(command, option))}"
+                + (command.Name == "cp" && option == "-r" ? " To copy a directory, pack it with tar." : "")
                 + (command.Name == "do" ? " If the option belongs to the command that you want to run, put -- before that command." : "")];
         if (result.UnmatchedTokens is [var extra, ..]) return [$"unexpected argument '{extra}'."];
         return [.. result.Errors.Select(error => FormatParserError(command, error.Message)).Distinct()];

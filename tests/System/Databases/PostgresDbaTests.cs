@@ -34,7 +34,7 @@ public sealed class PostgresDbaTests(DatabaseInstallationFixture fixture) : IAsy
         ];
         await _db.CompareWithNativeAsync(work);
         (await _db.FailAsync("VACUUM jobs; VACUUM jobs")).ShouldContain("--for maintenance");
-        (await _db.FailAsync("UPDATE jobs SET n = 1 WHERE id = 1", "--rollback", "UPDATE jobs SET m = 1")).ShouldMention("\"m\" ... rollback");
+        (await _db.FailAsync("UPDATE jobs SET n = 1 WHERE id = 1", "--rollback", "UPDATE jobs SET m = 1")).ShouldMatch("(?s)\"m\".*rollback");
 
         await _db.GrantAsync("monitoring,sessions,maintenance,schema,settings,replication");
 
@@ -95,7 +95,7 @@ public sealed class PostgresDbaTests(DatabaseInstallationFixture fixture) : IAsy
     {
         const string Explain = "EXPLAIN (COSTS OFF) DELETE FROM jobs";
         (await _db.ReadAsync($"BEGIN; {Explain}; ROLLBACK")).ShouldContain(await _db.AdministerAsync(Explain));
-        foreach (var command in new[] { @"\di", @"\dv", @"\ds", @"\df t*", @"\dt+ old.*", @"\dp public.j?bs" })
+        foreach (var command in new[] { @"\di", @"\dv", @"\ds", @"\df public.t*", @"\dt+ old.*", @"\dp public.j?bs" })
         {
             var expected = (await _db.AdministerAsync(command)).Split('|');
             (await _db.ReadAsync(command, "--csv")).ShouldContain($"\n{expected[0]},{expected[1]},");

@@ -22,7 +22,7 @@ public sealed partial class HostRollbackSystemTests
 
         var printed = await _site.RunCliAsync("run", "undo", "--all", _ticket);
 
-        var undo = JsonNode.Parse(await _site.RunCliAsync("run", "show", _ticket, "-o", "json"))!["session_id"]!.GetValue<long>();
+        var undo = JsonNode.Parse(await _site.RunCliAsync("run", "list", "--ticket", _ticket, "-o", "json"))!["items"]![0]!["session_id"]!.GetValue<long>();
         await _site.ApproveAsync(undo, "completed");
         (await _site.RunOnWebAsync($"exec 2>&1; {State}")).ShouldBe(start);
         printed.Split('\n').Single(line => line.StartsWith("not undone", StringComparison.Ordinal)).ShouldMention($"run {lasting} ... truncate");
