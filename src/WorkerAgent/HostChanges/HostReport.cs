@@ -79,7 +79,7 @@ internal sealed partial class HostReport
         ^( end | last | unchanged | reverted | (error|note|warning|acl|capabilities|attributes|uncertain|busy)\t.+
         | device\t[^\t]+\t[0-9]+ | space\t[^\t]+(\t[0-9]{1,18}){2} | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
         | (clock|changed\t[^\t]+)\t[-0-9]{10}\ [.:0-9]{8,18}
-        | (remove|create|rename)(\t[^\t]+){2} | (service|refusal)(\t[^\t]+){3} | conflict(\t[^\t]+){7}
+        | (remove|create|rename)(\t[^\t]+){2} | (service|refusal|repeat)(\t[^\t]+){3} | conflict(\t[^\t]+){7}
         | host\t[0-9]{1,10}\t[0-7]{1,4}\t[^\t]*\t[a-z]+ | group\t[^\t]+\t[0-9]{1,10} | user\t[^\t]+(\t[0-9]{1,10}){2}\t[0-9\ ]*
         | (current|original|before|after)\t/[^\t]*\t( (absent|blocked)(\t-){3} | (file|directory|link|special)\t[0-7]{1,4}(\t[0-9]{1,10}){2} )
           (\t[^\t]+){3}\t[0-9]{1,9}\t[0-9]{1,18}(\t[^\t]+){2} )$

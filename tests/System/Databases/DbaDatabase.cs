@@ -64,10 +64,7 @@ internal sealed class DbaDatabase(DatabaseInstallationFixture fixture, MariaDbSe
     {
         using var response = await fixture.Client.SendWithoutRetryAsync(HttpMethod.Post, path, request);
         var body = await response.Content.ReadAsStringAsync();
-        var run = await WaitAsync((long)JsonNode.Parse(body)!["session_id"].ShouldNotBeNull(body));
-        if (request["then"] is JsonArray { Count: > 0 })
-            TestContext.Current.TestOutputHelper!.WriteLine(await fixture.RunAsync("run", "why", $"{run.Id}"));
-        return run;
+        return await WaitAsync((long)JsonNode.Parse(body)!["session_id"].ShouldNotBeNull(body));
     }
 
     /// <summary>Checks that one vote completes the run.</summary>
