@@ -183,10 +183,7 @@ public static class CavraSiloExtensions
         services.AddInventoryStores();
         services.AddStore(s => s.SqlResults);
         services.AddStore(s => s.Sources);
-        services.AddStore(s => s.InputFiles);
-        services.AddStore(s => s.KeptFiles);
-        services.AddStore(s => s.SavedObjects);
-        services.AddStore(s => s.CopyChunks);
+        services.AddFileStores();
         services.AddStore(s => s.Accounts);
         services.AddStore(s => s.Schedules);
         services.AddStore(s => s.Hooks);
@@ -204,6 +201,14 @@ public static class CavraSiloExtensions
         services.AddStore<IConsoleKeyStore>(s => s.ConsoleKeys);
         services.AddStore(s => s.Assurance);
         services.AddStore(s => s.AssuranceReader);
+    }
+
+    private static void AddFileStores(this IServiceCollection services)
+    {
+        services.AddStore(s => s.InputFiles);
+        services.AddStore(s => s.KeptFiles);
+        services.AddStore(s => s.SavedObjects);
+        services.AddStore(s => s.CopyChunks);
     }
 
     private static void AddInventoryStores(this IServiceCollection services)

@@ -9,7 +9,6 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
-using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Application.Credentials;

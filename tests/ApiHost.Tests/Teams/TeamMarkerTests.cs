@@ -162,6 +162,10 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
             ["sql"] = "SELECT 1",
             ["command"] = "uptime",
             ["hosts"] = new[] { "pay-1" },
+            ["host"] = "pay-1",
+            ["path"] = "/etc/motd",
+            ["old_text"] = "a",
+            ["new_text"] = "b",
             ["wait_seconds"] = 0,
             ["source"] = "title: A\nsteps: [{name: A, use: rb-pay-edit}]",
             ["reason"] = "a test",
@@ -171,6 +175,7 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
         foreach (var tool in (await agent.ListToolsAsync()).Where(tool => !onlyReads || tool.ProtocolTool.Annotations?.ReadOnlyHint == true))
         {
             var required = tool.JsonSchema.TryGetProperty("required", out var names) ? names.Deserialize<string[]>()! : [];
+            if (tool.Name == "undo_changes") required = [.. required, "ticket_id"];
             if (tool.Name == "read_command") required = [.. required, "hosts"];
             if (tool.Name is "read_command" or "read_sql") required = [.. required, "wait_seconds"];
             foreach (var run in marked.Runs)

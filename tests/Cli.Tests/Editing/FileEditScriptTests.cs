@@ -210,6 +210,7 @@ public sealed class FileEditScriptTests : IDisposable
         string[] arguments = ["sh", "-c", $"{prelude}\n{script}"];
         var start = new ProcessStartInfo(_shell, _shell == "busybox" ? arguments : arguments[1..])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

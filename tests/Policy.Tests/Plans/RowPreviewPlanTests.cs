@@ -62,8 +62,8 @@ public sealed class RowPreviewPlanTests
     [InlineData(Update, "database: maria, preview: auto, irreversible: true", "only on PostgreSQL")]
     [InlineData(Update, "database: maria, rollback: auto", "only on PostgreSQL")]
     [InlineData(Update, "database: plain, " + Auto, "--allow-previews")]
-    [InlineData(Update + "; TRUNCATE t", Auto, "every statement")]
-    [InlineData("SELECT requeue()", Auto, "every statement")]
+    [InlineData(Update + "; TRUNCATE t", Auto, "INSERT, UPDATE, DELETE or MERGE")]
+    [InlineData("SELECT requeue()", Auto, "INSERT, UPDATE, DELETE or MERGE")]
     [InlineData("UPDATE t SET n = $1", Auto, "parameter")]
     public void Auto_WhereItCannotWork_IsRefused(string sql, string fields, string expected) =>
         Compile(sql, fields).Problems[0].Detail.ShouldContain(expected);

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Hosts;
 
