@@ -1,3 +1,5 @@
+using Cavra.Actors.Wire;
+
 namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Writes the SQL that lets existing users do administrative work. The read user gets no right that can change anything.</summary>
@@ -42,7 +44,7 @@ public static partial class DatabaseGrantWriter
             """;
     }
 
-    private static string FormatName(DatabaseOperation operation) => operation.ToString().ToLowerInvariant();
+    private static string FormatName(DatabaseOperation operation) => operation.ToWireName();
 
     private static string WritePostgresOperation(DatabaseOperation operation) => operation switch
     {
