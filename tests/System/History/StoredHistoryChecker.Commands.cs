@@ -87,6 +87,15 @@ internal sealed partial class StoredHistoryChecker
                 case StepHosts e:
                     CheckOutputSequence(i, (e.Step, e.Attempt, e.IsRollback), e.StreamSeq);
                     break;
+                case StepFileChanged e:
+                    CheckOutputSequence(i, (e.Step, e.Attempt, e.IsRollback), e.StreamSeq);
+                    break;
+                case StepRowsChanged e:
+                    CheckOutputSequence(i, (e.Step, e.Attempt, e.IsRollback), e.StreamSeq);
+                    break;
+                case StepKubernetesRequest e:
+                    CheckOutputSequence(i, (e.Step, e.Attempt, e.IsRollback), e.StreamSeq);
+                    break;
                 case RollbackStarted e:
                     rollbacks[e.Step!.Value] = rollbacks.GetValueOrDefault(e.Step!.Value) + 1;
                     break;
@@ -106,7 +115,7 @@ internal sealed partial class StoredHistoryChecker
             }
         }
 
-        // Per-host status events share their sequence numbers with the output.
+        // Per-host status events and records of changes share their sequence numbers with the output.
         void CheckOutputSequence(int index, (int? Step, int Attempt, bool IsRollback) attemptKey, long streamSeq)
         {
             var last = output.GetValueOrDefault(attemptKey);
