@@ -27,7 +27,7 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
         await fixture.RunAsync("sql", "replica", "SELECT 1", "-t", "SQL-1");
         await fixture.RunAsync("sql", "replica", "SELECT 1", "-t", "SQL-2");
         (await fixture.RunAsync("sql", "replica", "SELECT 6 * 7")).ShouldMatch("(?s)no ticket.*42");
-        (await fixture.RunFailingAsync("do", "--hosts", "nowhere", "-e", "staging", "--", "uptime")).ShouldMatch("(?s)no ticket.*nowhere");
+        (await fixture.RunFailingAsync("do", "--hosts", "nowhere", "-e", "staging", "--", "uptime")).ShouldMatch("hosts_invalid.*nowhere");
     }
 
     [Fact]
