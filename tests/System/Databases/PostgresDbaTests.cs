@@ -42,7 +42,7 @@ public sealed class PostgresDbaTests(DatabaseInstallationFixture fixture) : IAsy
         [
             .. work, "VACUUM \"Root's\"", "VACUUM nope", "VACUUM", "DROP TABLE IF EXISTS nope", "ALTER TABLE jobs ADD m int; ALTER TABLE jobs ADD",
             "UPDATE jobs SET n = nwo() WHERE id = 1", "DELETE FROM old.jobs WHERE id = tick()", "CREATE ROLE nobody",
-            "SET search_path = old; LOCK jobs; UPDATE jobs SET mood = 'bad' WHERE id = 1", $"ALTER DATABASE {_db.Name} SET jit = off",
+            "BEGIN; SET search_path = old; LOCK jobs; UPDATE jobs SET mood = 'bad' WHERE id = 1; COMMIT", $"ALTER DATABASE {_db.Name} SET jit = off",
         ]);
         await fixture.RunAsync("db", "edit", _db.Name, "--auto-approve-reads=false");
         (await _db.FailAsync("SELECT nope FROM jobs")).ShouldContain("\"nope\"");
