@@ -93,7 +93,7 @@ public sealed class OperationalEndpointsTests(ApiFixture fixture)
                 var operation = document["paths"].GetProperty(path).GetProperty(method.ToLowerInvariant());
                 operation.GetProperty("summary").GetString().ShouldNotBeNullOrEmpty();
                 var successResponse = operation.GetProperty("responses").GetProperty($"{doc.Status}");
-                if (doc.ResponseMediaType == "application/json" && doc.Status != 101)
+                if (doc.ResponseMediaType == "application/json" && doc.Status is not (101 or 204))
                     successResponse.GetProperty("content").GetProperty("application/json").TryGetProperty("example", out _).ShouldBeTrue($"{method} {path}");
                 if (doc.Body is not null)
                     operation.TryGetProperty("requestBody", out _).ShouldBeTrue($"{method} {path}");
