@@ -29,7 +29,7 @@ internal sealed record PathEntry(string Path, string Access, int Mode, long Owne
     internal bool HasAny(UnixFileMode bits) => (Mode & (int)bits) != 0;
 }
 
-/// <summary>What a plain read tells about an absolute path on one host.</summary>
+/// <summary>The status of an absolute path on one host, as the SSH user sees it.</summary>
 /// <param name="Resolved">The path without links, or an empty string if its directory is missing or inaccessible.</param>
 /// <param name="Entries">The parts of the path that the user can see, starting with <c>/</c>.</param>
 internal sealed record RemotePathStatus(string Path, bool IsRootLogin, string Resolved, IReadOnlyList<PathEntry> Entries)

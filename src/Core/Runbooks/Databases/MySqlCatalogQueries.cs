@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Runbooks.Databases;
 
-/// <summary>The queries behind backslash commands on MySQL and MariaDB.</summary>
+/// <summary>The queries that implement backslash commands on MySQL and MariaDB.</summary>
 internal static class MySqlCatalogQueries
 {
     public static string? Find(string command, SqlNamePattern pattern, bool isDetailed) => command switch
