@@ -7,7 +7,7 @@ namespace Cavra.Actors.ApiHost.Tests.Operations;
 
 /// <summary>
 /// Tests the backup procedure for an external database: <c>pg_dump</c> while the server runs, then <c>pg_restore</c> into another database.
-/// See docs/guides/database.md.
+/// See docs/reference/postgresql-and-backups.md.
 /// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]

@@ -4,7 +4,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Backups;
 
-/// <summary>Tests the backup procedure in docs/guides/database.md for the private PostgreSQL server: stop, copy and start.</summary>
+/// <summary>Tests the backup procedure in docs/reference/postgresql-and-backups.md for the private PostgreSQL server: stop, copy and start.</summary>
 public sealed class ColdBackupTests
 {
     [Fact]
