@@ -52,6 +52,7 @@ public sealed class StepFieldDefinitionsTests
         ["lock"] = "lock: false",
         ["sql"] = "sql: SELECT 1, database: shop",
         ["database"] = "sql: SELECT 1, database: shop",
+        ["guard"] = "hosts: web-1, rollback: auto, guard: {timeout: 2m}",
         ["max_rows"] = "sql: DELETE FROM t, database: shop, max_rows: 5",
         ["services"] = "services: [nginx], connector: host",
         ["id"] = "id: found",

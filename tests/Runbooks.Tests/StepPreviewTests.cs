@@ -26,7 +26,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.Critical), nameof(RunbookStep.Destructive), nameof(RunbookStep.Irreversible), nameof(RunbookStep.BlastRadius),
         nameof(RunbookStep.OnFailure), nameof(RunbookStep.Quorum), nameof(RunbookStep.MaxRetries), nameof(RunbookStep.ActionBudget),
         nameof(RunbookStep.Expect), nameof(RunbookStep.Keep), nameof(RunbookStep.Wave), nameof(RunbookStep.Terminal),
-        nameof(RunbookStep.Files), nameof(RunbookStep.Copy),
+        nameof(RunbookStep.Files), nameof(RunbookStep.Copy), nameof(RunbookStep.Guard),
     ];
 
     private static readonly string[] ComputedFields =

@@ -97,6 +97,9 @@ internal sealed record CommandToRun
     [JsonPropertyName("no_rollback"), Description("The reason why the change cannot be rolled back. Set this only for an irreversible change.")]
     public string? NoRollback { get; init; }
 
+    [JsonPropertyName("guard"), Description("For firewall and network changes: the host runs the rollback unless a new login works.")]
+    public bool? IsGuarded { get; init; }
+
     /// <summary>Converts the command to the API's request format.</summary>
     public JsonObject ToJson()
     {
@@ -104,6 +107,7 @@ internal sealed record CommandToRun
         if (Hosts is { Length: > 0 }) json["hosts"] = new JsonArray([.. Hosts.Select(h => JsonValue.Create(h))]);
         if (!string.IsNullOrEmpty(Cluster)) json["cluster"] = Cluster;
         if (Rollback is not null) json["rollback"] = Rollback;
+        if (IsGuarded == true) json["guard"] = true;
         if (NoRollback is not null) json["no_rollback"] = NoRollback;
         return json;
     }

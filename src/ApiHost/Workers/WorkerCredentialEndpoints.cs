@@ -89,6 +89,7 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
             (_, _, true, _, _) => CertifiedCall.Change,
             (_, _, _, true, _) => CertifiedCall.Check,
             (_, _, _, _, true) => CertifiedCall.Sources,
+            _ when body.Flag("guards", "Whether the SSH session controls the step's lockout guard") == true => CertifiedCall.Guard,
             _ => CertifiedCall.Step,
         });
 

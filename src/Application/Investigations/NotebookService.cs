@@ -108,6 +108,7 @@ public sealed class NotebookService(
         var suppliers = SavedValueAuthors.FindSuppliers(block, command, stored.Notebook);
         command = command with
         {
+            IsGuarded = command.IsGuarded || block.IsGuarded,
             Block = new(blockId, block.Shell, history.CreateTerminal(GetScope(id), usable) with { Suppliers = suppliers })
             {
                 Template = template == command.Text ? null : template,

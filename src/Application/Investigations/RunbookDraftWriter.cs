@@ -125,6 +125,7 @@ public sealed class RunbookDraftWriter(
                 ? new(block, GetInput("shell") ?? "bash", GetInput("template") ?? commandText)
                 : null,
             Rollback = GetInput("rollback"),
+            IsGuarded = isCommand && inputs.ContainsKey("guard"),
             NoRollbackReason = GetInput("no_rollback"),
             Succeeded = session.State == SessionState.Completed || (isCommand && step.State == StepState.Succeeded),
             Output = session.Outputs.GetValueOrDefault(step.StepNumber)?.StdoutTail ?? "",

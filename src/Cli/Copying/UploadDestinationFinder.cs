@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Wire;
 
@@ -28,12 +29,21 @@ internal sealed class UploadDestinationFinder(ApiCommandContext call, RemoteFile
         if (hosts.Find(host => host.Resolved.StartsWith('/') && host.Resolved != path) is { } linked)
             hosts.AddRange(await _inspector.InspectAsync(linked.Resolved));
         var problem = FindProtection(path) ?? hosts.Select(FindUndoProblem).FirstOrDefault(text => text is not null);
+        problem ??= await FindGuardProblemAsync(path, hosts);
         if (problem is null && (hosts.Count == 0 || hosts.Exists(host => host.IsHidden)))
             call.Printer.PrintStatus($"{path} cannot be examined before the approval. If the host cannot save it for undo, the upload needs --no-rollback");
         return (path, problem);
     }
 
-    private static string? FindProtection(string path) => HostPaths.IsProtected(new("copy", path)) ? $"the file {HostPaths.ProtectedReason}" : null;
+    private static string? FindProtection(string path) => AccessFiles.IsProtectedDespiteGuard(path) ? $"the file {HostPaths.ProtectedReason}" : null;
+
+    private async Task<string?> FindGuardProblemAsync(string path, List<RemotePathStatus> hosts)
+    {
+        if (!AccessFiles.NeedsGuard(new("copy", path)))
+            return hosts.Exists(host => HostPaths.IsProtected(new("copy", host.Path))) ? $"the linked file {HostPaths.ProtectedReason}" : null;
+        var systems = await _inspector.InspectAsync(AccessFiles.SystemdDirectory);
+        return systems.Exists(host => host.Target is null) ? AccessFiles.NoSystemdReason : null;
+    }
 
     private void CheckWritable(RemotePathStatus host)
     {
@@ -54,6 +64,7 @@ internal sealed class UploadDestinationFinder(ApiCommandContext call, RemoteFile
         if (remote.Become is null && host.Target?.Allows('r') == false)
             return "the SSH user cannot read the file that it replaces";
         var isRoot = remote.Become is null ? host.IsRootLogin : remote.Become == "root";
+        isRoot &= AccessFiles.FindKeyOwner([new(HostOperationKind.Copy, host.Path) { Account = remote.Become }]) is null;
         var shared = host.Entries.Where((entry, index) => entry.IsDirectory
             && entry.CanOthersReplace(host.Entries.ElementAtOrDefault(index + 1)?.Owner));
         return isRoot && shared.FirstOrDefault() is { } directory

@@ -56,6 +56,10 @@ internal sealed class DoCommand
             + "The rollback runs automatically if the main command fails, and is included in any runbook that you draft from the investigation.",
         HelpName = "COMMAND",
     };
+    private readonly Option<bool> _guard = new("--guard")
+    {
+        Description = "Have each host run --rollback by itself, unless Cavra can log in again within a minute. Use it for firewall and network changes.",
+    };
     private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the command has no rollback", HelpName = "TEXT" };
     private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason to show to approvers", HelpName = "TEXT" };
     private readonly Option<string?> _use = new("--use") { Description = "Run a saved runbook instead of a command", HelpName = "RUNBOOK" };
@@ -83,7 +87,7 @@ internal sealed class DoCommand
                 + "`cavra do` returns the exit code of the command that it runs.")
         {
             instance._command, instance._ticket, instance._environment, instance._run, instance._hosts, instance._become, instance._timeout,
-            instance._rollback, instance._noRollback, instance._reason, instance._use,
+            instance._rollback, instance._guard, instance._noRollback, instance._reason, instance._use,
             instance._cluster, instance._namespace, instance._input, instance._comment, instance._noStdin, instance._noDiff, instance._detach,
         };
         command.Validators.Add(result =>
@@ -182,6 +186,7 @@ internal sealed class DoCommand
         Become = call.GetValue(_become),
         Timeout = call.GetValue(_timeout),
         Rollback = call.GetValue(_rollback),
+        Guard = call.GetValue(_guard) ? true : null,
         NoRollback = call.GetValue(_noRollback),
         Reason = call.GetValue(_reason),
         Hosts = call.GetValue(_hosts) is [_, ..] hosts ? hosts.SelectMany(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries)) : null,

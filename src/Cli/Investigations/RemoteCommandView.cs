@@ -67,7 +67,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 if (run.GetOrAddStep(step).HostStates.Count > 1 || !_hostFailures.Remove((step, payload.Reason)))
                     PrintStatus(FormatFailure(payload.Reason, payload.Detail));
                 break;
-            case "execution.step.failed" when payload.IsUnchanged && payload.Outcome == "failed":
+            case "execution.step.failed" when payload.IsUnchanged && payload.Outcome == "failed" && payload.Reason != "guard_reverted":
                 PrintStatus("the command changed nothing, so it needs no rollback");
                 break;
         }

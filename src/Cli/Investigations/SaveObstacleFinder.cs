@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Wire;
 
@@ -19,7 +20,7 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
 
     internal string CreateCommand()
     {
-        var paths = operations.SelectMany(ListPaths).SelectMany(ListParts).Append(RootStore).Append(UserStore);
+        var paths = operations.SelectMany(ListPaths).SelectMany(ListParts).Append(RootStore).Append(UserStore).Append(AccessFiles.SystemdDirectory);
         var units = Services.Select(operation => CreateUnitCommand(operation.Target));
         var operands = string.Join(' ', paths.Distinct(StringComparer.Ordinal).Select(ShellQuoting.Quote));
         string[] formats = ["-c 'name %f,%u,%s,%d %n'", "-L -c 'file %f,%u,%s,%d %n'", "-f -c 'free %a,%S %n'"];
@@ -31,6 +32,9 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
     {
         var host = new HostStatusReport(output);
         var isRoot = operations.Any(operation => operation.Account == "root" || (operation.Account is null && host.IsRootLogin));
+        if (operations.SelectMany(HostChangeItems.ListSaved).Any(AccessFiles.NeedsGuard) && host.FindFile(AccessFiles.SystemdDirectory) is null)
+            return AccessFiles.NoSystemdReason;
+        isRoot &= AccessFiles.FindKeyOwner(operations) is null;
         var obstacles = Services.Select(operation => CheckService(host, operation))
             .Concat(operations.Select((operation, index) => CheckKind(host, operation, earlier.Concat(operations.Take(index)))))
             .Concat(isRoot ? operations.SelectMany(ListChangedPaths).Select(path => CheckParents(host, path)) : [])

@@ -31,7 +31,7 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
     }
 
     /// <summary>Gives the last command a written rollback, or a reason for having none.</summary>
-    internal async Task SetRollbackAsync(ApiCommandContext call, string? rollback, string? reason)
+    internal async Task SetRollbackAsync(ApiCommandContext call, string? rollback, string? reason, bool isGuarded = false)
     {
         if (_items is not [.., var last] || (rollback ?? reason) is "")
             throw new CliFailureException("queue a command first, then type :rollback COMMAND or :no-rollback REASON.", ExitCodes.Usage);
@@ -39,6 +39,7 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         last.Request.CopyTo(request);
         request.Rollback = rollback;
         request.NoRollback = reason;
+        request.Guard = isGuarded ? true : null;
         last.Effect = await DescribeEffectAsync(call, request);
         last.Request = request;
         Print(call, last, "queued ");
@@ -81,6 +82,7 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
             throw CliFailureException.WithCode(refusal.Code, refusal.Detail);
         if (preview.Problems.Count > 0)
             return "needs :rollback COMMAND or :no-rollback REASON";
-        return request.NoRollback is { } reason ? $"cannot be undone: {reason}" : preview.Steps[^1].ReadEffect().ToLabel();
+        var guard = preview.Steps[^1].Fields.Any(field => field.Name == "guard") ? ", guarded against a lockout" : "";
+        return request.NoRollback is { } reason ? $"cannot be undone: {reason}" : preview.Steps[^1].ReadEffect().ToLabel() + guard;
     }
 }

@@ -16,6 +16,7 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
           :queue                Show what has not run yet
           :drop [NUMBER|all]    Remove the last or another queued change
           :rollback COMMAND     Say how to undo the last queued change
+          :guard COMMAND        The same, and the host runs it if the change locks Cavra out
           :no-rollback REASON   Say why it cannot be undone
           :undo [REASON]        Reverse the changes that this shell has made
           :put FROM [TO]        Queue an upload (--become USER)
@@ -100,7 +101,7 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
 
     private bool IsComplete(string text) => SplitCommand(text.TrimEnd()) switch
     {
-        (":now" or ":add" or ":rollback", var command) => target is DatabaseShell || target.IsComplete(command),
+        (":now" or ":add" or ":rollback" or ":guard", var command) => target is DatabaseShell || target.IsComplete(command),
         _ => IsOwnCommand(text.TrimEnd()) || target.IsComplete(text),
     };
 
@@ -148,8 +149,8 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
             case ":add" when argument.Length > 0:
                 await _queue.AddAsync(call, target.CreateChange(argument));
                 break;
-            case ":rollback" when argument.Length > 0:
-                await _queue.SetRollbackAsync(call, target.CreateChange(argument).Request.Command, null);
+            case ":rollback" or ":guard" when argument.Length > 0:
+                await _queue.SetRollbackAsync(call, target.CreateChange(argument).Request.Command, null, isGuarded: name == ":guard");
                 break;
             case ":no-rollback":
                 await _queue.SetRollbackAsync(call, null, argument);

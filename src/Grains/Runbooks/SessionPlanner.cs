@@ -305,6 +305,7 @@ internal sealed class SessionPlanner(
             IsReadOnly = request.OnlyReads,
             IsScheduled = key.IsScheduled,
             CanDeferReadChecks = key.CanDeferReadChecks,
+            CanGuard = format.Level >= FormatLevel.Ninth,
             InfersRollbacks = CanSaveOnHosts && (request.Command is not null || entry.IsMarkdown),
             AllowsExtendedSql = format.Level >= FormatLevel.Ninth,
             OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },

@@ -182,6 +182,7 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
         (body["host"], body["login"], body["nonce"], body["public_key"]) = (request.Host, request.Login, request.Nonce, request.PublicKey);
         var flag = request.Call switch
         {
+            CertifiedCall.Guard => "guards",
             CertifiedCall.Files => "keeps",
             CertifiedCall.Preview => "previews",
             CertifiedCall.Change => "saves",

@@ -36,6 +36,9 @@ internal sealed class RolloutRunner(
     private readonly bool _isMultiHostProcess =
         runBatch is not null && step.Planned is { } planned && StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts;
 
+    /// <summary>Whether no further host may start until each running one has its guard's verdict.</summary>
+    private bool IsGuarded => step is { Planned.Guard: not null, IsRollback: false };
+
     internal async Task<StepExecutionResult> RunAsync(CancellationToken cancellationToken)
     {
         var stopwatch = Stopwatch.StartNew();
@@ -46,7 +49,7 @@ internal sealed class RolloutRunner(
             var updates = ImmutableArray.CreateBuilder<HostProgress>();
             if (_running.Count > 0 && IsAtCapacity(schedule))
             {
-                await (_isMultiHostProcess ? Task.WhenAll(_running.Keys) : (Task)Task.WhenAny(_running.Keys));
+                await (_isMultiHostProcess || IsGuarded ? Task.WhenAll(_running.Keys) : (Task)Task.WhenAny(_running.Keys));
                 foreach (var task in _running.Keys.Where(task => task.IsCompleted).ToList())
                     schedule = RecordHostResult(schedule, task, await task, updates);
             }
@@ -144,8 +147,9 @@ internal sealed class RolloutRunner(
             ReusedLogin = result.ReusedLogin,
             Detail = FormatFailureDetail(result) is { Length: > 500 } detail ? detail[..500] : FormatFailureDetail(result),
         });
+        var isUnconfirmed = IsGuarded && result is { Reason: StepReason.GuardReverted or StepReason.GuardFailed } or { Outcome: StepOutcome.Unknown };
         // Stop the rollout on a changed host key: the host may be an impostor, and the other hosts may be affected too.
-        return schedule.RecordHostResult(succeeded, stopRollout: result.Reason == StepReason.HostKeyChanged);
+        return schedule.RecordHostResult(succeeded, stopRollout: result.Reason == StepReason.HostKeyChanged || isUnconfirmed);
     }
 
     /// <summary>
@@ -191,6 +195,8 @@ internal sealed class RolloutRunner(
                 Detail = $"stopped; {notStarted} {(notStarted == 1 ? "host has" : "hosts have")} not started",
             };
 
+        if (step.Planned?.Guard is not null && failed.Find(e => e.End.Outcome == StepOutcome.Unknown) is { Host: not null } lockedOut)
+            return lockedOut.End with { Detail = $"{lockedOut.Host.Name}: {lockedOut.End.Detail}", AllProcessesExited = processesExited };
         var first = failed.Find(e => e.End.Reason == StepReason.HostKeyChanged) is { Host: not null } changed ? changed : failed[0];
         var names = string.Join(", ", failed.Take(MaxListedHosts).Select(e => e.Host.Name)) + (failed.Count > MaxListedHosts ? ", ..." : "");
         var notStartedText = notStarted == 0 ? "" : $"; {notStarted} not started";

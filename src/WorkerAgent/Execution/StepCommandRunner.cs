@@ -73,9 +73,9 @@ internal sealed class StepCommandRunner
         ? step with { SecretEnvironment = [.. step.SecretEnvironment, .. state.GetSecretVariables(host?.Name ?? ShellStates.Worker)] }
         : step;
 
-    /// <summary>A preview is followed by its step, and a failed command may be retried.</summary>
+    /// <summary>A preview is followed by its step, a guard by its verdict, and a failed command may be retried.</summary>
     private static bool ShouldKeepConnection(StepExecution step, PlannedHost host, StepExecutionResult result) =>
-        step.IsPreview || (result.Outcome != StepOutcome.Succeeded && step.Planned!.MaxRetries > 0)
+        step.IsPreview || step.Planned?.Guard is not null || (result.Outcome != StepOutcome.Succeeded && step.Planned!.MaxRetries > 0)
         || step.ConnectionDemand?.IsNeededAfter(host.Name, step.Planned!.Number, step.IsRollback) != false;
 
     private async Task<StepExecutionResult> RunProcessAsync(CommandInvocation invocation, CancellationToken cancellationToken)

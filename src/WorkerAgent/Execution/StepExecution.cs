@@ -87,6 +87,9 @@ internal sealed record StepExecution
     /// <summary>Allows the step to share SSH logins with other commands. Null unless the step belongs to an investigation.</summary>
     internal LoginSharingGrant? LoginSharing { get; init; }
 
+    /// <summary>Whether the command must not use an open connection to its host.</summary>
+    internal bool NeedsNewLogin { get; init; }
+
     /// <summary>The step's Kubernetes cluster and its credential. Null if the step has no cluster.</summary>
     internal KubeAccess? Kube { get; init; }
 
@@ -141,6 +144,9 @@ internal sealed record StepExecutionResult
 
     /// <summary>Whether the failed step certainly changed nothing, so that its rollback must not run.</summary>
     internal bool IsUnchanged { get; init; }
+
+    /// <summary>Whether a lockout guard has already closed the host's record of the attempt.</summary>
+    internal bool IsRecorded { get; init; }
 
     /// <summary>Whether an automatic preview may not show every change.</summary>
     internal bool HasPreviewGap { get; init; }

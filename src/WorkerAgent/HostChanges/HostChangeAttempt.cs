@@ -29,7 +29,7 @@ internal sealed class HostChangeAttempt
     /// <summary>Saves, runs the command and records, with as few calls as the host allows.</summary>
     internal async Task<StepExecutionResult> RunAsync(Func<Task<StepExecutionResult>> runCommand, CancellationToken cancellationToken)
     {
-        await using var saveCall = _hints.ShouldQuiesce ? null : _client.CreateSaveCall(_hints.Text);
+        await using var saveCall = _hints.ShouldQuiesce || _step.Planned!.Guard is not null ? null : _client.CreateSaveCall(_hints.Text);
         _saveCall = saveCall;
         if (await SaveAsync(cancellationToken) is { } refusal)
             return refusal;
@@ -59,7 +59,7 @@ internal sealed class HostChangeAttempt
     internal async Task<StepExecutionResult> CompleteAsync(StepExecutionResult result)
     {
         // The command may still be running. Without a record, a rollback asks an operator first.
-        if (result.Outcome == StepOutcome.Unknown)
+        if (result.Outcome == StepOutcome.Unknown || result.IsRecorded)
             return result;
         var outcome = DescribeOutcome(result);
         var recorded = _saveCall is null ? null : await _saveCall.TryRecordAsync(outcome);

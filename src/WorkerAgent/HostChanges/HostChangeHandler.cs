@@ -2,6 +2,7 @@ using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Guards;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -82,7 +83,10 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         }
 
         var command = invocation with { KeepsConnection = true };
-        return await new HostChangeAttempt(client).RunAsync(() => commands.RunAsync(command, cancellationToken), cancellationToken);
+        Task<StepExecutionResult> RunCommandAsync() => commands.RunAsync(command, cancellationToken);
+        Task<StepExecutionResult> RunGuardedAsync() => new GuardedCommand(client, time).RunAsync(RunCommandAsync, cancellationToken);
+        var isGuarded = invocation.Step.Planned is { Guard: not null, Rollback.Automatic: true };
+        return await new HostChangeAttempt(client).RunAsync(isGuarded ? RunGuardedAsync : RunCommandAsync, cancellationToken);
     }
 
     public async Task<IReadOnlyDictionary<string, StepExecutionResult>> ApplyToBatchAsync(

@@ -5,6 +5,7 @@ using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Guards;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;
@@ -63,6 +64,8 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
     private async Task<StepExecutionResult> RestoreHostAsync(PlannedHost host, Func<Task> recordStart, CancellationToken cancellationToken)
     {
         var client = new HostScriptClient(commands, invocation with { Host = host, RecordStart = recordStart });
+        if (await new GuardClient(client, time).PrepareRollbackAsync(cancellationToken) is { } lockedOut)
+            return lockedOut;
         var number = _step.Planned!.Number;
         var required = HostScriptClient.FormatSteps(_scope.UnconfirmedHosts.Contains(host.Name) ? [] : [number]);
         var selection = $"{number} {HostScriptClient.FormatSteps(_scope.Steps.Append(number).Distinct())} {required} {Extent}";

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -47,6 +48,14 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     {
         var script = HostChangeScript.CreateSourceCheckStep(invocation.Step.Planned!, invocation.Host!);
         return RunAsync(CreateCall(string.Join('\n', paths), script) with { Purpose = CertifiedCall.Sources }, cancellationToken);
+    }
+
+    /// <summary>Sends a request to the step's lockout guard.</summary>
+    internal Task<HostReport> SendToGuardAsync(string request, bool needsNewLogin, CancellationToken cancellationToken)
+    {
+        var call = CreateCall(request, GuardScript.CreateStep(invocation.Step.Planned!, invocation.Step.ChangeScope!.RunKey, invocation.Host!));
+        var step = call.Step with { NeedsNewLogin = needsNewLogin, Timeout = MinTimeout };
+        return RunAsync(call with { Step = step, Purpose = CertifiedCall.Guard }, cancellationToken);
     }
 
     private async Task<HostReport> RunAsync(CommandInvocation request, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Guards;
 using Cavra.Actors.WorkerAgent.HostChanges;
 
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -43,7 +44,19 @@ internal sealed class ChangeRunner(
         }
 
         return await new InstalledSourceChecker(commands).CheckAsync(invocation, cancellationToken)
-            ?? await DispatchAsync(invocation, cancellationToken);
+            ?? await DispatchWithGuardAsync(invocation, cancellationToken);
+    }
+
+    /// <summary>Applies the guard of a written rollback. That of an automatic one starts later, when the files are saved.</summary>
+    private async Task<StepExecutionResult> DispatchWithGuardAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        Task<StepExecutionResult> RunCommandAsync() => DispatchAsync(invocation, cancellationToken);
+        if (step.Planned is not { Guard: not null, Rollback.Automatic: false })
+            return await RunCommandAsync();
+        var client = new HostScriptClient(commands, invocation);
+        if (step.IsRollback)
+            return await new GuardClient(client, time).PrepareRollbackAsync(cancellationToken) ?? await RunCommandAsync();
+        return await new GuardedCommand(client, time).RunAsync(RunCommandAsync, cancellationToken);
     }
 
     /// <summary>Runs the command for hosts that share one process, unless its preview has changed on any of them.</summary>

@@ -49,10 +49,10 @@ public sealed class HostChangePlanTests
     [InlineData("touch /srv/a; /opt/cat /srv/a")]
     [InlineData("echo /srv/a | xargs rm")]
     [InlineData("touch /srv/a &")]
-    [InlineData("sed -i s/yes/no/ /etc/ssh/sshd_config")]
-    [InlineData("echo key >> /root/.ssh/authorized_keys")]
+    [InlineData("sed -i s/yes/no/ /etc/ssh/sshd_config /etc/ufw/ufw.conf")]
+    [InlineData("echo key >> /root/.ssh/known_hosts")]
     [InlineData("echo 1 > /proc/sys/vm/drop_caches")]
-    [InlineData("systemctl restart sshd.service")]
+    [InlineData("systemctl stop sshd.service")]
     [InlineData("systemctl start reboot.target")]
     [InlineData("systemctl restart 'app*'")]
     [InlineData("sudo touch /srv/d/a; sudo chown app /srv/d")]
@@ -62,6 +62,40 @@ public sealed class HostChangePlanTests
         Compile(FormatStep(command), infers: true).Plan!.Steps[0].Rollback.ShouldBeNull();
         Compile(FormatStep(command, "rollback: auto")).Plan!.Steps[0].Decision.Rules[0].Id.ShouldBe("rollback.auto-irreversible");
     }
+
+    [Theory]
+    [InlineData("sudo sed -i s/yes/no/ /etc/ssh/sshd_config", "root", "reload")]
+    [InlineData("sudo cp /srv/a.conf /etc/ssh/sshd_config.d", "root", "reload")]
+    [InlineData("sudo sed -i s/yes/no/ /etc/ssh/sshd_config && sudo systemctl reload ssh", "root", null)]
+    [InlineData("sudo cp /etc/ssh/sshd_config /etc/ssh/sshd_config.bak", "root", null)]
+    [InlineData("sudo sed -i s/a/b/ /etc/default/ssh", "root", "restart")]
+    [InlineData("sudo rm /etc/sudoers.d/robin", "root", null)]
+    [InlineData("sudo sed -i /robin/d /home/app/.ssh/authorized_keys", "app", null)]
+    [InlineData("echo key >> /home/deploy/.ssh/authorized_keys", null, null)]
+    public void Compile_ChangeToAccess_InfersAGuardedRollback(string command, string? account, string? activation)
+    {
+        var compiled = Compile(FormatStep(command), infers: true);
+
+        compiled.Problems.ShouldBeEmpty();
+        var step = compiled.Plan!.Steps[0];
+        (step.Rollback!.Become, step.Guard).ShouldBe((account, new PlannedGuard(60) { Activation = activation }));
+        compiled.Plan.Requirements.Capabilities.ShouldContain(PlannedGuard.Capability);
+        StepDigest.ComputeForStep(step with { Guard = null }, StepOrigin.FromPlan(compiled.Plan)).ShouldNotBe(step.Digest);
+    }
+
+    [Fact]
+    public void Compile_GuardedRollbackWithASecret_IsDenied() =>
+        Compile(FormatStep("ufw enable", "rollback: {command: ufw disable}, guard: true, credentials: [{id: cred-a, env: TOKEN}]"))
+            .Plan!.Steps[0].Decision.Rules[0].Id.ShouldBe("guard.unsupported");
+
+    [Theory]
+    [InlineData("hosts: web, guard: true")]
+    [InlineData("rollback: {command: ufw disable}, guard: true")]
+    [InlineData("hosts: web, rollback: {command: ufw disable, conditions: [manual]}, guard: true")]
+    [InlineData("hosts: web, rollback: auto, guard: {timeout: 1h}")]
+    public void Load_GuardThatCannotWork_IsRefused(string fields) =>
+        RunbookLoader.Load($"runbook_id: rb-t\nsteps: [{FormatStep("ufw enable", fields)}]", RunbookFormat.Yaml)
+            .Problems.ShouldHaveSingleItem().Path.ShouldStartWith("steps[0].guard");
 
     [Theory]
     [InlineData("irreversible: true")]

@@ -16,8 +16,9 @@ public sealed class FileEditPolicyTests
     [InlineData(EditedKind.File, "/etc/app.conf", Reversal.Exact)]
     [InlineData(EditedKind.Unit, DropIn, Reversal.Exact)]
     [InlineData(EditedKind.Crontab, "app", Reversal.Command)]
-    [InlineData(EditedKind.File, "/etc/ssh/sshd_config", Reversal.None)]
-    [InlineData(EditedKind.File, "/etc/sudoers.d/app", Reversal.None)]
+    [InlineData(EditedKind.File, "/etc/ssh/sshd_config", Reversal.State)]
+    [InlineData(EditedKind.File, "/etc/sudoers.d/app", Reversal.Exact)]
+    [InlineData(EditedKind.File, "/etc/network/interfaces", Reversal.None)]
     public void Edit_UnderBothPresets_IsOneRequestThatShowsItsLines(EditedKind kind, string path, Reversal reversal)
     {
         var command = CreateEdit(kind, path);

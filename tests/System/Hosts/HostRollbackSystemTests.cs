@@ -6,15 +6,17 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>Tests automatic previews, rollbacks and undos in prod, with a real server, worker, sshd, systemd and nginx.</summary>
-public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFixture>
+public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFixture>, IClassFixture<LockoutHost>
 {
     private const string ListState = "sha256sum /etc/nginx/*; curl -s --noproxy '*' localhost; systemctl show -p MainPID nginx";
     private readonly NginxHostFixture _site;
+    private readonly LockoutHost _gate;
 
-    public HostRollbackSystemTests(NginxHostFixture site)
+    public HostRollbackSystemTests(NginxHostFixture site, LockoutHost gate)
     {
         Assert.SkipWhen(NginxHostFixture.SkipReason is not null, NginxHostFixture.SkipReason ?? "");
         _site = site;
+        _gate = gate;
     }
 
     [Theory]

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Receivers;
 using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Hosts;
@@ -44,16 +45,24 @@ public sealed class NginxHostFixture : IAsyncLifetime
 
     internal RetryingSessionClient Client { get; private set; } = null!;
 
+    /// <summary>Receives a notification for each failed run.</summary>
+    internal NotificationProviderStandIn Failures { get; private set; } = null!;
+
     public async ValueTask InitializeAsync()
     {
         if (SkipReason is not null)
             return;
         Hosts = await SshHostFixture.StartAsync([.. "web-1 app-1 app-2 mixed job-1 job-2".Split().Select(
             name => new SshHostOptions(name) { HasWebServer = name != "web-1", Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" })]);
+        Failures = await NotificationProviderStandIn.StartAsync();
         var settings = new Dictionary<string, string>
         {
             ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
             ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
+            ["CAVRA_CONNECTORS__ALLOW_PRIVATE"] = Failures.Target,
+            ["CAVRA_CONNECTORS__HOOK__TYPE"] = "webhook",
+            ["CAVRA_CONNECTORS__HOOK__URL"] = Failures.Address + "/hook",
+            ["CAVRA_CONNECTORS__HOOK__EVENTS__0"] = "session.failed",
         };
         Installation = await RunningInstallation.StartAsync(workerCount: 1, settings, "--policy", "team");
         Client = new(Installation);
@@ -87,6 +96,7 @@ public sealed class NginxHostFixture : IAsyncLifetime
 
         Client?.Dispose();
         await (Installation?.DisposeAsync() ?? default);
+        await (Failures?.DisposeAsync() ?? default);
         await (Hosts?.DisposeAsync() ?? default);
     }
 
@@ -122,10 +132,15 @@ public sealed class NginxHostFixture : IAsyncLifetime
     /// <summary>Approves one request, after which the run must reach the state without asking again.</summary>
     internal async Task<JsonNode> ApproveAsync(long run, string state)
     {
+        await ApproveWithoutWaitingAsync(run);
+        return await WaitForAsync(run, state);
+    }
+
+    internal async Task ApproveWithoutWaitingAsync(long run)
+    {
         var step = (await WaitForAsync(run, "waiting_for_approval"))["current_step"]!.GetValue<int>();
         await Client.ApproveStepAsync(run, step);
         if ((await RunCliAsync("run", "show", $"{run}")).Contains("pending, requires 2", StringComparison.Ordinal))
             await Client.ApproveStepAsync(run, step, voter: "approver2");
-        return await WaitForAsync(run, state);
     }
 }

@@ -144,6 +144,7 @@ internal sealed partial class AdHocCommandEndpoints(
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m, or 30s for SQL)", MaxNameLength),
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services, Kubernetes objects or rows", AdHocCommand.MaxTextLength),
+            IsGuarded = body.Flag("guard", "Have each host run the rollback by itself, unless a new login confirms the change within a minute") == true,
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };
         command = FileEditReader.ReadInto(command, body);
@@ -206,6 +207,8 @@ internal sealed partial class AdHocCommandEndpoints(
         refusal ??= FileEditReader.Check(command, redaction, format.Level);
         if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.Cwd is not null))
             refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'cwd' is unavailable until all servers and workers are upgraded.");
+        if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.IsGuarded))
+            refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'guard' is unavailable until all servers and workers are upgraded.");
         // In a notebook's block, a mask is a placeholder that gets its value later.
         if (request.BlockId is null)
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction);

@@ -7,6 +7,7 @@ using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
@@ -65,7 +66,7 @@ public sealed partial class LoginCertificateIssuer(
             if (request.Call == CertifiedCall.Preview && (request.StepAttempt.IsRollback || permit.Step.Preview is null))
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no preview"));
             if ((request.Call, permit) is (CertifiedCall.Change, { Step: { HostChange: null, Rollback: null } })
-                or (CertifiedCall.Check, { Check: null }))
+                or (CertifiedCall.Check, { Check: null }) or (CertifiedCall.Guard, { Step.Guard: null }))
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no files to save or check to repeat"));
             var certificate = BuildCertificate(permit, request, host, login);
             using var correlation = VaultCorrelation.BeginStepScope(
@@ -100,6 +101,12 @@ public sealed partial class LoginCertificateIssuer(
             return new(check, check.Command, host, request.Nonce) { Become = check.Become };
         }
 
+        if (request.Call == CertifiedCall.Guard)
+        {
+            var guard = GuardScript.CreateStep(step, permit.RunKey!, host);
+            return new(guard, guard.Command, host, request.Nonce) { Become = guard.Become };
+        }
+
         // These steps have no command of their own to run.
         var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
         if (request.Call == CertifiedCall.Check)
@@ -110,6 +117,7 @@ public sealed partial class LoginCertificateIssuer(
         var call = new ConnectorCall(step, PerHostOutputResolver.GetCommandForHost(step, host.Name, isRollback), host, request.Nonce)
         {
             Become = isRollback ? step.Rollback?.Become : step.Become,
+            IsGuarded = step.Guard is not null && !isRollback,
         };
         return request.Call == CertifiedCall.Step ? TerminalStepBinder.AddState(call, isRollback) : call;
     }

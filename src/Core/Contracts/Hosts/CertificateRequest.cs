@@ -31,4 +31,7 @@ public enum CertifiedCall
 
     /// <summary>The script that reports when the files that the step installs last changed.</summary>
     Sources,
+
+    /// <summary>The script that starts, confirms or reverts the step's lockout guard.</summary>
+    Guard,
 }

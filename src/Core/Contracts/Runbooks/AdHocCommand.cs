@@ -32,6 +32,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The rollback command, as typed in a shell.</summary>
     [Id(4)] public string? Rollback { get; init; }
 
+    /// <summary>Whether each host runs the rollback by itself, unless a new login confirms the change.</summary>
+    [Id(320)] public bool IsGuarded { get; init; }
+
     /// <summary>The reason the command has no rollback.</summary>
     [Id(5)] public string? NoRollback { get; init; }
 
@@ -87,6 +90,7 @@ public sealed record AdHocCommand(string Text)
             if (value is not null) inputs[name] = ToJsonString(value);
         }
 
+        if (IsGuarded) inputs["guard"] = "true";
         if (Cwd is not null) inputs["cwd"] = ToJsonString(Cwd);
         if (Cluster is not null) inputs["cluster"] = ToJsonString(Cluster);
         if (Namespace is not null) inputs["namespace"] = ToJsonString(Namespace);

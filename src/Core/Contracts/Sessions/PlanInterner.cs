@@ -48,6 +48,7 @@ public sealed class PlanInterner
         Wave = step.Wave is { } wave ? Intern(wave with { Group = Intern(wave.Group), Hosts = InternArray(wave.Hosts) }) : null,
         Repeat = step.Repeat is { } repeat ? repeat with { Hosts = InternArray(repeat.Hosts) } : null,
         Become = Intern(step.Become),
+        Guard = Intern(step.Guard),
         SourceRunbooks = InternArray(step.SourceRunbooks),
         HostChange = step.HostChange is { } change ? Intern(change with { Items = InternArray(change.Items) }) : null,
     };

@@ -237,6 +237,9 @@ public sealed record PlannedStep
     /// <summary>The files and services of an automatic preview or rollback on hosts. Null for other steps.</summary>
     [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedHostChange? HostChange { get; init; }
 
+    /// <summary>The lockout guard on the step's hosts. Null if it has none.</summary>
+    [Id(320), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedGuard? Guard { get; init; }
+
     /// <summary>The changes of a finished run that the step reverses. Null if the step runs its command.</summary>
     [Id(121), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedUndo? Undo { get; init; }
 

@@ -154,6 +154,12 @@ public enum StepReason
 
     /// <summary>A host refused to switch to the step's <c>become</c> user. Nothing ran on that host.</summary>
     BecomeRefused,
+
+    /// <summary>A guarded change was not confirmed, so its host reverted it.</summary>
+    GuardReverted,
+
+    /// <summary>A guarded change was not confirmed, and its host failed to revert it.</summary>
+    GuardFailed,
 }
 
 /// <summary>The effect of a step, as far as it is known.</summary>

@@ -43,6 +43,8 @@ public sealed record DraftCommand(string? Text, ImmutableArray<string> Hosts)
     /// <summary>The reason why the command has no rollback.</summary>
     public string? NoRollbackReason { get; init; }
 
+    public bool IsGuarded { get; init; }
+
     /// <summary>The notebook block that the command ran for, if any.</summary>
     public DraftBlock? Block { get; init; }
 
@@ -273,6 +275,8 @@ public static partial class RunbookDraftGenerator
         ];
         foreach (var (name, value) in fields.Where(f => f.Value is not null))
             yield return $"# {name}: {FormatYaml(value!)}";
+        if (command.IsGuarded)
+            yield return "# guard: true";
         if (command.MaxRows is not null)
             yield return "# max_rows: " + command.MaxRows;
         if (command.NoRollbackReason is not null)

@@ -37,7 +37,7 @@ public static class CommandDiffPlanner
         { IsProvenReadOnly: true } or { Terminal: not null } => false,
         // The command of an edit is its diff.
         _ when FileEditCommand.Parse(step.Command) is not null => false,
-        { Copy: { Upload: not null } copy } => !HostPaths.IsProtected(new("copy", copy.Path)),
+        { Copy: { Upload: not null } copy } => step.Guard is not null || !HostPaths.IsProtected(new("copy", copy.Path)),
         { Hosts.IsDefaultOrEmpty: false } => HostChangePlanner.HasStableDiff(step, policy),
         // The dry run of an edit to named objects fails only if the edit would. Other commands can wait for their effect, or enter a pod.
         { Cluster: not null, Command: { Shell: false, Argv: ["kubectl", ..] } } =>

@@ -52,6 +52,9 @@ public sealed record CompileRequest
     /// <summary>Whether every server and worker checks a step's <see cref="PlannedStep.ReadAssumption"/>, so that the plan can rely on it.</summary>
     public bool CanDeferReadChecks { get; init; } = true;
 
+    /// <summary>Whether every server knows lockout guards.</summary>
+    public bool CanGuard { get; init; } = true;
+
     /// <summary>Whether steps without a rollback can get an automatic one. See <see cref="AutomaticRollbackInferrer"/>.</summary>
     public bool InfersRollbacks { get; init; }
 
@@ -115,7 +118,8 @@ public sealed record CompileRequest
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
         digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
-        return digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
+        digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard);
+        return digest.WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }
 

@@ -81,12 +81,13 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         if (FindDenial(planned, effects, change, hasList: !listed.IsEmpty) is { } denial)
             _denials[planned.Number] = denial;
         _hasAutomaticRollback |= planned.Rollback is { Automatic: true };
-        return planned with
+        planned = planned with
         {
             HostChange = change,
             Rollback = planned.Rollback is { Automatic: true } rollback ? rollback with { Become = change.Account } : planned.Rollback,
             Preview = planned.Preview is { IsAuto: true } preview ? preview with { Command = CreateReadCommand(planned, change) } : planned.Preview,
         };
+        return LockoutGuardPlanner.AddGuard(planned, effects);
     }
 
     /// <summary>Denies a step whose <c>auto</c> cannot work, unless policy already denies it.</summary>
@@ -133,7 +134,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         if (items.Count(item => item.IsChangedPath || item.Action == HostChangeItem.Service) > HostPaths.MaxItems
             || items.Length > HostPaths.MaxItems * 3)
             return $"it uses more than {HostPaths.MaxItems} files and services";
-        if (items.FirstOrDefault(HostPaths.IsProtected) is { } vital)
+        if (LockoutGuardPlanner.FindProtectedItem(step, items) is { } vital)
             return $"{vital.Target} {HostPaths.ProtectedReason}";
         if (items.FirstOrDefault(IsInvalidListedPath) is { } invalid)
             return $"{invalid.Target} under 'files' is not a plain absolute path";

@@ -171,6 +171,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             RollbackOf = step.RollbackOf,
             SourceRunbooks = step.SourceRunbooks.IsEmpty ? default : step.SourceRunbooks,
             Copy = step.Copy,
+            Guard = step.Guard,
             ActionBudget = step.ActionBudget,
             Ask = step.Ask,
             SandboxProfile = _profile.Name,
@@ -311,6 +312,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             || (rollbackDecision is { Verdict: Verdict.RequireApproval } && decision.Verdict == Verdict.Allow && rollbackQuestion!.RunsAsAnotherUser);
         if (rollbackDecision is not null && approveRollback && decision.Verdict != Verdict.Deny)
             decision = MergeRollbackDecision(decision, rollbackDecision);
+        decision = LockoutGuardPlanner.ApplyToDecision(decision, planned, request);
         var quorum = CombineQuorums(planned.Number, step);
         return planned with
         {

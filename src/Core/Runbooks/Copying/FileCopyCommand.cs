@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -19,7 +20,7 @@ public static class FileCopyCommand
         command = command with { Copy = copy, Text = ShellQuoting.FormatCommand(ListArguments(copy)), Timeout = command.Timeout ?? DefaultTimeout };
         if (copy.Upload is null || command is not { Rollback: null, NoRollback: null })
             return command;
-        return HostPaths.IsProtected(new("copy", copy.Path))
+        return AccessFiles.IsProtectedDespiteGuard(copy.Path)
             ? command with { NoRollback = $"the file {HostPaths.ProtectedReason}" }
             : command with { Rollback = AutomaticRollback.Keyword };
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -14,8 +15,10 @@ public static class FileEditEffects
     {
         if (edit.Action != FileEditAction.Edit || (command.Rollback ?? command.NoRollback) is not null)
             return command;
-        if (HostPaths.IsProtected(new("write", GetWrittenPath(edit))))
+        if (AccessFiles.IsProtectedDespiteGuard(GetWrittenPath(edit)))
             return command with { NoRollback = $"the file {HostPaths.ProtectedReason}" };
+        if (prefersPatch && AccessFiles.NeedsGuard(new("write", edit.Path)))
+            return command with { NoRollback = "the file controls logins, and the lockout guard lacks systemd, root or a safe copy on this host" };
         if (edit.Kind != EditedKind.Crontab && !prefersPatch)
             return command with { Rollback = AutomaticRollback.Keyword };
         return edit.Reverse() is { } revert

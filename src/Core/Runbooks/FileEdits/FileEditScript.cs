@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -16,7 +17,7 @@ public static class FileEditScript
     /// <summary>The exit code if the step's user cannot open the file.</summary>
     public const int DeniedExitCode = 77;
 
-    private static readonly string OpenFunctions = Load("files", "text", "open");
+    private static readonly string OpenFunctions = Load("files", "text", "open") + AccessFiles.ShellFunction;
     private static readonly string EditFunctions = Load("files", "text", "edit");
 
     public static StepCommand Build(FileEditCommand edit)

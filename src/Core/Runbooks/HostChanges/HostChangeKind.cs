@@ -10,6 +10,9 @@ namespace Cavra.Actors.Runbooks.HostChanges;
 /// <summary>Plans changes to files and services on hosts. <c>HostChangePlanner</c> checks the command once its inputs are known.</summary>
 internal sealed class HostChangeKind : ChangeKind
 {
+    /// <summary>A change to the login user's own keys needs root for its lockout guard.</summary>
+    private static readonly string[] PrivilegeHints = ["sudo", "doas", ".ssh", "authorized_"];
+
     public override string ObjectsName => "files and services";
 
     public override string PreviewCapability => PlannedHostChange.Capability;
@@ -22,8 +25,8 @@ internal sealed class HostChangeKind : ChangeKind
     public static bool IsUsedBy(RunbookStep step) => step is { Rollback.IsAutomatic: true } or { Preview.IsAuto: true } && IsOnHosts(step);
 
     /// <summary>Returns whether the saved copies may belong to another user although the step has no <c>become</c>.</summary>
-    public static bool MaySwitchUser(RunbookStep step) => step.Undo is not null || (IsUsedBy(step)
-        && step.Command.Argv.Any(text => text.Contains("sudo", StringComparison.Ordinal) || text.Contains("doas", StringComparison.Ordinal)));
+    public static bool MaySwitchUser(RunbookStep step) => step is not { Undo: null, Guard: null } || (IsUsedBy(step)
+        && step.Command.Argv.Concat(step.Files).Any(text => PrivilegeHints.Any(hint => text.Contains(hint, StringComparison.Ordinal))));
 
     public static bool IsOnHosts(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true };
 

@@ -57,6 +57,13 @@ public static class HostChangeScript
     /// <summary>Returns whether the text can be part of a path on a host.</summary>
     public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');
 
+    /// <summary>Builds the script that a lockout guard keeps on the host, from the functions of a rollback and its own.</summary>
+    internal static string BuildRevert(PlannedStep step, string runKey, PlannedHost host, string guardFunctions)
+    {
+        var (_, functions) = SelectFunctions(step, isRollback: true, HostScriptVersion.Current);
+        return $"{{\n{FormatCommand(step, runKey, host, "flush revert", functions + guardFunctions).Argv[0]}\n}} </dev/null";
+    }
+
     internal static string FormatItem(HostChangeItem item) => string.Join(
         ' ', new[] { item.Action, item.Target, item.Name, item.Source, item.KeepsLink ? "keep" : "follow" }.Select(ShellQuoting.QuoteAlways));
 
@@ -71,9 +78,17 @@ public static class HostChangeScript
 
     private static StepCommand CreateCommand(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion version)
     {
-        if (step.HostChange is not { } change || SavesNothing(step))
+        if (SavesNothing(step))
             return new() { Argv = [$"{HostScriptVersion.Observe}main 2>/dev/null\nsay end"], Shell = true };
         var (requests, functions) = SelectFunctions(step, isRollback, version);
+        if (step is { Guard: not null, Rollback.Automatic: true })
+            functions += HostScriptVersion.GuardedProtection;
+        return FormatCommand(step, runKey, host, requests, functions);
+    }
+
+    private static StepCommand FormatCommand(PlannedStep step, string runKey, PlannedHost host, string requests, string functions)
+    {
+        var change = step.HostChange!;
         // Two inventory hosts can be one machine.
         var directory = $"{step.Undo?.RunKey ?? runKey}-{host.Name}";
         var script = string.Create(CultureInfo.InvariantCulture, $$"""

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Wire;
 
@@ -29,6 +30,14 @@ public sealed record HostScriptVersion(string Inspect, string Journal, string Sa
 
     public static HostScriptVersion Level8 { get; } = new(
         LoadLevel8("files", "inspect"), LoadLevel8("files", "journal"), LoadLevel8("save"), LoadLevel8("services"), LoadLevel8("restore"));
+
+    /// <summary>Replaces the protection in a step with a lockout guard.</summary>
+    internal static string GuardedProtection { get; } = AccessFiles.ShellFunction
+        + Protection.Replace("is_protected", "is_vital", StringComparison.Ordinal) + """
+        is_protected() { is_vital "$1" && ! is_access_file "$1"; }
+        is_protected_service() { is_vital_service "$1" && [ "${1%d}" != ssh ]; }
+
+        """;
 
     internal static string Observe { get; } = Load("files", "units", "observe");
 

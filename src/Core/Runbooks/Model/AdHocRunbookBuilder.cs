@@ -19,7 +19,7 @@ public static class AdHocRunbookBuilder
     private static readonly (string Step, string Request)[] RequestFieldMap =
     [
         ("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback"),
-        ("cluster", "cluster"), ("namespace", "namespace"), ("database", "database"), ("max_rows", "max_rows"), ("cwd", "cwd"),
+        ("cluster", "cluster"), ("namespace", "namespace"), ("database", "database"), ("max_rows", "max_rows"), ("cwd", "cwd"), ("guard", "guard"),
     ];
 
     /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
@@ -207,6 +207,8 @@ public static class AdHocRunbookBuilder
         WriteOptionalString(json, "namespace", command.Namespace);
         WriteOptionalString(json, "become", command.Become);
         WriteOptionalString(json, "timeout", command.Timeout);
+        if (command.IsGuarded)
+            json.WriteBoolean("guard", true);
         if (command.Rollback == AutomaticRollback.Keyword)
         {
             json.WriteString("rollback", AutomaticRollback.Keyword);

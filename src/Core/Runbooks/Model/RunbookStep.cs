@@ -53,6 +53,9 @@ public sealed record RunbookStep
     /// <summary>The paths on the step's hosts that <c>rollback: auto</c> saves, in addition to those that the command names.</summary>
     public ImmutableArray<string> Files { get; internal set; } = [];
 
+    /// <summary>The lockout guard that the author asked for.</summary>
+    public PlannedGuard? Guard { get; internal set; }
+
     public string? When { get; internal set; }
 
     /// <summary>The name of the step's Kubernetes cluster, or null.</summary>

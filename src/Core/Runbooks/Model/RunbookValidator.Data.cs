@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
@@ -57,6 +58,8 @@ internal sealed partial class RunbookValidator
     {
         if (!step.Files.IsEmpty && !(step.Rollback is { IsAutomatic: true } && HostChangeKind.IsOnHosts(step)))
             AddError(path + ".files", "'files' lists what an automatic rollback restores, so the step needs 'hosts' and 'rollback: auto'.");
+        if (GuardField.FindProblem(step) is { } guardProblem)
+            AddError(path + ".guard", guardProblem);
         if (step.Rollback is not { } rollback)
             return;
         if (rollback.IsAutomatic)

@@ -1,5 +1,6 @@
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -66,6 +67,7 @@ internal static class StepFieldDefinitions
             MinFormatLevel = FormatLevel.Eighth,
             EffectDescription = "the restored files",
         },
+        GuardField.Definition,
         new(StepPreview.Field, StepPreview.Shape, (s, read) => s.Preview = StepPreview.ReadFromStep(read, s.Command) ?? s.Preview,
             StepPreview.WriteNormalForm)
         {

@@ -56,6 +56,7 @@ internal static partial class NotebookReader
         Become = GetField(found.Block, "become"),
         Timeout = GetField(found.Block, "timeout") ?? (CommandWarnings.NeverExits(found.Command) ? CommandWarnings.ShortTimeout : null),
         Rollback = found.Rollback,
+        IsGuarded = found.Block?.Code?.Fields.Any(field => field is { Name: "guard", Value: not RawScalar { Text: "false" } }) == true,
     };
 
     private static CommandBlock ToSqlBlock(CommandBlock block, FoundCommand found, MarkdownPage page) => block with

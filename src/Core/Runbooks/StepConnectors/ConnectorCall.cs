@@ -17,6 +17,9 @@ public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, Planne
     /// <summary>Whether the command reads the rest of standard input. Closing the input then does not kill it, so it must exit by itself.</summary>
     public bool ReadsInput { get; init; }
 
+    /// <summary>Whether the command must run inside the service of its step's lockout guard.</summary>
+    public bool IsGuarded { get; init; }
+
     /// <summary>Whether a process for several hosts runs the step's rollback.</summary>
     public bool IsRollback { get; init; }
 

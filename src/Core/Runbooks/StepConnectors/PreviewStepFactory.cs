@@ -29,6 +29,7 @@ public static class PreviewStepFactory
             Values = default,
             Keep = default,
             Copy = null,
+            Guard = null,
             Outputs = [new StepOutputRule(StepPreview.EffectOutputName, null, null, null) { Ignore = preview.Ignore }],
         };
     }

@@ -150,7 +150,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         if (Payload.TryGetProperty("summary", out var summary) && summary.ValueKind == JsonValueKind.Object)
             fields = [.. fields, .. summary.EnumerateObject()];
         return fields
-            .Where(f => f.Name is not ("link" or "product" or "detail" or "next_command")
+            .Where(f => f.Name is not ("link" or "product" or "detail" or "next_command" or "access_warning")
                 && f.Value.ValueKind is (JsonValueKind.String or JsonValueKind.Number))
             .Select(f => KeyValuePair.Create(f.Name.Replace('_', ' '), SanitizeText(f.Value.ToString(), MaxTextLength)))
             .Where(f => f.Value.Length > 0)
@@ -164,6 +164,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     public IEnumerable<string> GetOutcomeLines()
     {
         foreach (var alert in GetAlertMessages()) yield return alert;
+        if (Payload.TryGetProperty("access_warning", out var warning)) yield return SanitizeText(warning.ToString(), MaxDetailLength);
         if (Payload.TryGetProperty("detail", out var detail)) yield return "Why: " + SanitizeText(detail.ToString(), MaxDetailLength);
         foreach (
             var (field, label) in new[]

@@ -199,6 +199,6 @@ internal sealed class CommandStarter(
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var sharing = step.LoginSharing?.CreateRequest(step.Hosts, connection.Hops[^1].Host, step.ConnectionDemand);
-        return await connections.StartCommandAsync(request, connection, sharing, linkedCts.Token);
+        return await connections.StartCommandAsync(request, connection, step.NeedsNewLogin ? null : sharing, step.NeedsNewLogin, linkedCts.Token);
     }
 }

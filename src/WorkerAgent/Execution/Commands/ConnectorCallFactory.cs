@@ -20,6 +20,7 @@ internal static class ConnectorCallFactory
         {
             Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
             IsRollback = step.IsRollback,
+            IsGuarded = step is { Planned.Guard: not null, IsRollback: false },
             Hosts = lines?.Hosts ?? [],
             DelegateHosts = lines?.DelegateHosts ?? [],
             Waves = lines is null ? [] : RolloutRunner.CreateSchedule(step, isMultiHostProcess: true).GetWaves(),

@@ -35,7 +35,7 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
     /// <exception cref="SandboxException">The sandbox cannot be created.</exception>
     /// <exception cref="OperationCanceledException">The step was stopped before the host was reached. Nothing has run.</exception>
     internal async Task<ICommandProcess> StartCommandAsync(
-        SandboxRequest request, ConnectorConnection target, SharedLoginRequest? sharing, CancellationToken cancellationToken)
+        SandboxRequest request, ConnectorConnection target, SharedLoginRequest? sharing, bool needsNewLogin, CancellationToken cancellationToken)
     {
         var hops = BuildLoginChain(request, target.Hops);
         var key = (request.WorkFolder, hops[^1].Identity);
@@ -45,7 +45,8 @@ internal sealed class SshConnectionPool(ISandboxLauncher launcher, TimeProvider 
         if (sharing?.Grant.Pool.TakeLogin(sharing, sharedIdentity) is { } shared
             && await StartOnSharedLoginAsync(shared, sharing.Grant, target, cancellationToken) is { } continued)
             return continued;
-        if (TakeIdleConnection(key) is { } pooled && await StartOnSessionConnectionAsync(pooled, key, target, cancellationToken) is { } reused)
+        if (!needsNewLogin && TakeIdleConnection(key) is { } pooled
+            && await StartOnSessionConnectionAsync(pooled, key, target, cancellationToken) is { } reused)
             return reused;
 
         // Log in to the jump hosts first, so that a failure is attributed to the right host.

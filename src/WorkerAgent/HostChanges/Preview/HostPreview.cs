@@ -38,7 +38,8 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
             var before = tree.TakeSnapshot();
             var operations = HostCommandAnalyzer.Analyze(owner, owner.Command).Operations;
             var user = accounts.GetUser(owner.HostChange!.Account);
-            var limits = HostChangeScript.SavesNothing(owner) ? null : new SaveLimitChecker(report, accounts, user);
+            var limits = HostChangeScript.SavesNothing(owner) ? null
+                : new SaveLimitChecker(report, accounts, user) { IsGuarded = owner.Guard is not null };
             limits?.CheckServices(operations);
             await simulator.ApplyAsync(operations, cancellationToken);
             if (user.IsRoot && limits is not null)

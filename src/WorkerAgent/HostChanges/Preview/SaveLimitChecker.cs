@@ -1,4 +1,6 @@
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
 
@@ -8,9 +10,12 @@ internal sealed class SaveLimitChecker(HostReport report, HostAccounts accounts,
 {
     private const int MinCheckedBytes = 64 * 1024;
 
+    internal bool IsGuarded { get; init; }
+
     internal void CheckServices(IEnumerable<HostOperation> operations)
     {
         var used = operations.Select(operation => (operation.Target, operation.Name)).ToHashSet();
+        used.RemoveWhere(use => IsGuarded && AccessFiles.IsSshService(new(HostChangeItem.Service, use.Target, use.Name)));
         if (report.GetLines("refusal").FirstOrDefault(line => used.Contains((line[0], line[1]))) is { } refusal)
             throw Refuse(refusal[2]);
     }
@@ -37,7 +42,7 @@ internal sealed class SaveLimitChecker(HostReport report, HostAccounts accounts,
 
     private void CheckAccess(string path, HostFile before, HostFile after)
     {
-        if (HostPaths.IsProtected(new("write", path)))
+        if (HostPaths.IsProtected(new("write", path)) && !(IsGuarded && AccessFiles.Covers(new("write", path))))
             throw Refuse($"{path} {HostPaths.ProtectedReason}");
         if (before.Kind == HostFileKind.Special)
             throw Refuse($"{path} is a device, socket or pipe");

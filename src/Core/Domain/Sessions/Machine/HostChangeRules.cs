@@ -13,7 +13,7 @@ internal static class HostChangeRules
     /// <summary>Returns what the worker must know about the other steps, or null if the step saves nothing on hosts.</summary>
     public static HostChangeScope? CreateScope(Session session, PlannedStep step, bool isRollback)
     {
-        if (step.HostChange is null)
+        if (step is { HostChange: null, Guard: null })
             return null;
         var scope = new HostChangeScope(GetRunKey(session));
         var neighbors = FindStepsOnSameHosts(step, session.Plan.Steps).Where(other => other.HostChange is not null).Select(other => other.Number);

@@ -24,6 +24,7 @@ internal static class InterruptedStepAnalyzer
     /// <summary>Returns whether the step can no longer change anything.</summary>
     public static bool HasStopped(PlannedStep step, WorkerLossEvidence evidence) => evidence switch
     {
+        not WorkerLossEvidence.Silent when GuardRules.CanRollBackAfterLoss(step) => true,
         WorkerLossEvidence.ProcessesStopped => RunsOnlyOnWorker(step),
         // Such a step can only change its sandbox, which was lost with the worker.
         WorkerLossEvidence.Gone =>

@@ -12,7 +12,7 @@ internal static class RollbackSummaryFormatter
         var session = turn.Session;
         var remaining = FormatMatchingSteps(
             session, s => s.MayHaveActed && s.Outcome != StepOutcome.Unknown && RunChangeAnalyzer.CanMakeChanges(turn, s.Number));
-        var unknown = FormatMatchingSteps(session, s => s.Outcome == StepOutcome.Unknown && RunChangeAnalyzer.CanMakeChanges(turn, s.Number));
+        var unknown = FormatMatchingSteps(session, s => HasUnknownEffects(session, s) && RunChangeAnalyzer.CanMakeChanges(turn, s.Number));
         var services = FormatMatchingSteps(session, s => s.State == StepState.RolledBack
             && session.Plan.Steps[s.Number - 1] is { HostChange.HasServices: true, Rollback.Automatic: true });
         var partial = FormatMatchingSteps(session, s => s.State == StepState.RolledBack
@@ -34,8 +34,14 @@ internal static class RollbackSummaryFormatter
         return string.Concat(reversible.Select(FormatSkippedRollback).OfType<string>().Take(MaxSkippedRollbacks));
     }
 
+    /// <summary>A guard ends its command before the rollback, so nothing of it can take effect later.</summary>
+    private static bool HasUnknownEffects(Session session, StepProgress step) =>
+        step.Outcome == StepOutcome.Unknown && (step.State != StepState.RolledBack || session.Plan.Steps[step.Number - 1].Guard is null);
+
     private static string? FormatSkippedRollback(StepProgress step)
     {
+        if (step.Hosts.Values.Where(h => h.Reason == StepReason.GuardReverted).Select(h => h.Host).ToList() is [_, ..] reverted)
+            return $"; the lockout guard reverted step {step.Number} on {PauseMessages.FormatNameList(reverted)}";
         if (step.IsUnchanged)
             return $"; step {step.Number} changed nothing, so its rollback was skipped";
         var unchanged = step.Hosts.Values.Where(h => h is { IsUnchanged: true, State: StepState.Failed });

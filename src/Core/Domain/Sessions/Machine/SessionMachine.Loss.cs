@@ -106,14 +106,14 @@ internal static partial class SessionMachine
             Attempt = execution.Key.Attempt,
             Outcome = StepOutcome.Unknown,
             Reason = stepReason,
-            Detail = WorkerLossMessages.StepOutcomeUnknown + unstartedSuffix,
+            Detail = WorkerLossMessages.StepOutcomeUnknown + unstartedSuffix + GuardRules.DescribePendingRevert(step),
         });
 
         var pause = new SessionPaused
         {
             To = SessionState.Paused,
             Reason = reason,
-            Detail = WorkerLossMessages.FormatUnknownStepOutcome(number) + unstartedSuffix,
+            Detail = WorkerLossMessages.FormatUnknownStepOutcome(number) + unstartedSuffix + GuardRules.DescribePendingRevert(step),
         };
         var rollbackSteps = GetRollbackStepsAfterLoss(turn.Session, execution);
         if (!rollbackSteps.IsEmpty && !InterruptedStepAnalyzer.HasStopped(step, evidence)) WithholdRollback(turn, execution, worker, pause);
@@ -189,7 +189,7 @@ internal static partial class SessionMachine
     /// </summary>
     private static void HandleUnknownOutcome(SessionTurn turn, int number, bool isStopRequested)
     {
-        var detail = WorkerLossMessages.FormatUnknownStepOutcome(number);
+        var detail = WorkerLossMessages.FormatUnknownStepOutcome(number) + GuardRules.DescribePendingRevert(turn.Session.Plan.Steps[number - 1]);
         if (!isStopRequested && RunChangeAnalyzer.IsScheduledCheck(turn, number))
         {
             turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = SessionReason.StepFailed, Detail = detail + "; it only reads" });

@@ -210,6 +210,12 @@ internal static partial class SessionMachine
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
         var progress = session.Steps[number - 1];
+        if (GuardRules.HasIntervened(progress))
+        {
+            ApplyFailurePolicy(turn, step, reason);
+            return;
+        }
+
         if (progress.AutomaticRetries < step.MaxRetries && IsRetryable(progress.Reason))
         {
             turn.EmitEvent(new StepRetrying

@@ -17,7 +17,7 @@ internal static class StepTimeoutCalculator
     /// <summary>Returns the command's timeout. For a rollout, returns the total for all batches of hosts, capped at 24 hours.</summary>
     public static TimeSpan GetMaxDuration(PlannedStep step, bool isRollback)
     {
-        var timeoutSeconds = GetTimeoutSeconds(step, isRollback);
+        var timeoutSeconds = GetTimeoutSeconds(step, isRollback) + GuardRules.GetExtraSeconds(step, isRollback);
         if (step.Rollout is not { } rollout || step.Hosts.IsDefaultOrEmpty)
             return TimeSpan.FromSeconds(timeoutSeconds);
         var parallelism = Math.Clamp(rollout.AtOnce, 1, MaxAssumedParallelism);

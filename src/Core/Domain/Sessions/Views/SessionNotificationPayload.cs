@@ -43,6 +43,7 @@ internal static class SessionNotificationPayload
             else if (sessionEvent is SessionPaused paused) WritePause(json, session, paused, denial);
             else if (sessionEvent is SessionFailed failed && denial is not null) WriteDetail(json, session, failed.Reason, failed.Detail, denial);
             if (sessionEvent is EndingEvent or SessionPaused { Reason: not null }) WriteStepOutcomes(json, session);
+            if (GuardRules.DescribeRestoredAccess(session) is { } warning) json.WriteString("access_warning", warning);
             if (GetNextCommand(session, sessionEvent, open) is { } command) json.WriteString("next_command", command);
             session.Origin?.Alert.WriteTo(json);
             json.WriteString("at", WireTimeFormatter.FormatTimestamp(sessionEvent.OccurredAt));

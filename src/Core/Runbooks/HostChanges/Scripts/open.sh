@@ -6,6 +6,11 @@ can_write() {
   [ -w "$path" ] || { [ "$me" != 0 ] && [ -O "$path" ] && [ -w "$directory/" ]; }
 }
 
+can_guard() {
+  [ -d /run/systemd/system ] || return 1
+  [ "$me" = 0 ] || [ "$writer" != - ] || sudo -n -l /bin/sh >/dev/null 2>&1
+}
+
 # can_owner_write UID GID NAME: whether that user can replace the file without changing its owner, and the login user can become that user.
 can_owner_write() {
   [ "$1" != 0 ] || return 1
@@ -44,6 +49,7 @@ main() {
     undo='patch'
   else
     choose_writer
+    if is_access_file "$path" && ! can_guard; then undo='patch'; fi
     is_public=$(me=-; examine "$path"; echo "$public")
   fi
   printf '%s\n%s' "kind=$subject_kind version=$version writer=$writer undo=$undo public=$is_public source=${source:--} path=$path" "$content"

@@ -59,6 +59,7 @@ check_service() {
   local properties=''
   unit=$1
   [ "$2" != daemon-reload ] || return 0
+  if [ "$1" = ssh ] && has_systemd && [ "$(show_unit ssh LoadState)" = not-found ]; then set -- sshd "$2"; fi
   if has_systemd && properties=$newline$(systemctl show -p Id,Type,RemainAfterExit,Transient -- "$1"); then
     unit=${properties#*"${newline}Id="}
     unit=${unit%%"$newline"*}

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -54,11 +55,11 @@ internal static class RemoteScriptBuilder
     /// <param name="folder">The archive of the step's folder, which is one of its files, or null.</param>
     public static string BuildScript(
         StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null,
-        InputFile? folder = null, bool loadsProfile = false, bool readsInput = false, AdHocShellScript? adHoc = null)
+        InputFile? folder = null, bool loadsProfile = false, bool readsInput = false, AdHocShellScript? adHoc = null, string? guardEntry = null)
     {
         var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
-        var script = new StringBuilder("{\n");
+        var script = new StringBuilder("{\n").Append(guardEntry);
         // Duplicate standard input, because a shell without job control redirects a background command's input from `/dev/null`.
         script.Append("exec 3<&0\n");
         if (hasFiles)
@@ -83,6 +84,7 @@ internal static class RemoteScriptBuilder
         else
             script.Append(EscalationScriptBuilder.BuildRunCommand(become, changeDirectory, QuoteArguments(command, hasFiles)));
         script.Append(hasFiles ? RemoveDirScript : "");
+        script.Append(guardEntry is null ? "" : GuardScript.ReportExit);
         script
             .Append("printf '%s' ")
             .Append(QuoteForShell(marks.End))
@@ -91,6 +93,13 @@ internal static class RemoteScriptBuilder
             .Append(" $cavra_status >&2\n")
             .Append(become is { UsesSudoScript: true } ? SudoScriptBuilder.PrintReportScript : "");
         return script.Append("exit $cavra_status\n}\n").ToString();
+    }
+
+    /// <summary>Builds a script that runs a command without files, secrets or a connection.</summary>
+    public static string BuildUnattended(StepCommand command, string workingDirectory)
+    {
+        var run = BuildRunCommand(command, new("cavra-end-of-script\n", ""), hasFiles: false, selectsShell: true);
+        return $"{{\n{BuildChangeDirectory(workingDirectory, hasFolder: false)}{run}\n}} </dev/null";
     }
 
     private static void AppendWatcher(StringBuilder script, bool hasFiles)

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.Copying;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
@@ -69,6 +70,8 @@ public sealed class SshConnector : StepConnector
             capabilities = capabilities.Add(BecomeCapability);
         if ((FileEditCommand.Parse(step.Command) ?? FileEditCommand.Parse(step.Rollback?.Command)) is not null)
             capabilities = capabilities.Add(FileEditCommand.Capability);
+        if (step.Guard is not null)
+            capabilities = capabilities.Add(PlannedGuard.Capability);
         capabilities = capabilities.AddRange(ListOptionCapabilities(step));
         if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
             capabilities = capabilities.Add(LoginProfileCapability);
@@ -136,7 +139,8 @@ public sealed class SshConnector : StepConnector
             folder: StepFolder.FindArchive(call.Step),
             loadsProfile: GetRequiredHost(call).LoginProfile,
             readsInput: call.ReadsInput,
-            adHoc: adHoc);
+            adHoc: adHoc,
+            guardEntry: call.IsGuarded ? GuardScript.BuildEntry(call.Step) : null);
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(

@@ -1,0 +1,46 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>The run's part in lockout guards (ADR 41).</summary>
+internal static class GuardRules
+{
+    /// <summary>Covers the last login attempts, and the calls that start and remove the guard.</summary>
+    private const int OverheadSeconds = 180;
+
+    /// <summary>Returns how much longer than its timeout a step or rollback can wait for a host to revert.</summary>
+    public static int GetExtraSeconds(PlannedStep step, bool isRollback) =>
+        step.Guard is { } guard ? (guard.TimeoutSeconds * 3) + OverheadSeconds + (isRollback ? step.TimeoutSeconds : 0) : 0;
+
+    /// <summary>Returns whether a host did not keep the step's change, so that no other host may get it.</summary>
+    public static bool HasIntervened(StepProgress progress) =>
+        progress.Hosts.Values.Any(host => host.Reason is StepReason.GuardReverted or StepReason.GuardFailed);
+
+    /// <summary>
+    /// Returns whether the rollback can start without an operator after the worker has gone, because the guard ends the command first. A
+    /// written rollback could also reach hosts on which the step never started.
+    /// </summary>
+    public static bool CanRollBackAfterLoss(PlannedStep step) => step.Guard is not null && (step.Rollback!.Automatic || step.Hosts.Length == 1);
+
+    /// <summary>Returns a clause to append to the message about an unknown outcome, or an empty string.</summary>
+    public static string DescribePendingRevert(PlannedStep step) =>
+        step.Guard is null ? "" : "; a host on which it was not confirmed reverts it by itself";
+
+    /// <summary>Warns that guarded changes are no longer in force, or returns null. Cavra cannot tell which of them revoked access.</summary>
+    public static string? DescribeRestoredAccess(Session session)
+    {
+        var hosts = session.Plan.Steps.Where(step => step.Guard is not null).SelectMany(step => session.Steps[step.Number - 1].Hosts.Values).ToList();
+        var reverted = hosts.FindAll(host => host is { Reason: StepReason.GuardReverted } or { State: StepState.RolledBack });
+        var uncertain = hosts.Except(reverted)
+            .Where(host => host is { Reason: StepReason.GuardFailed } or { State: StepState.Failed, Outcome: StepOutcome.Unknown }).ToList();
+        List<string> parts = [];
+        if (reverted.Count > 0)
+            parts.Add($"was reverted on {FormatNames(reverted)}");
+        if (uncertain.Count > 0)
+            parts.Add($"may be reverted on {FormatNames(uncertain)}");
+        return parts.Count == 0 ? null : $"A change to access {string.Join(", and ", parts)}. This restores any access that it revoked.";
+    }
+
+    private static string FormatNames(List<HostProgress> hosts) =>
+        PauseMessages.FormatNameList([.. hosts.Select(host => host.Host).Distinct(StringComparer.Ordinal)]);
+}

@@ -1,0 +1,70 @@
+using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Runbooks.Guards;
+
+/// <summary>Builds the shell code of a lockout guard from the plan alone, so that a login certificate covers the rollback (ADR 41).</summary>
+public static class GuardScript
+{
+    /// <summary>Tells the guard the exit code, which also starts its countdown.</summary>
+    internal const string ReportExit = "echo $cavra_status 2>/dev/null >>\"$cavra_guard\"\n";
+
+    private const string LiveDirectory = "/run/cavra-guard";
+
+    private static readonly string Functions = EmbeddedShellScript.Load("changes/guard.sh") + EmbeddedShellScript.Load("changes/guard-service.sh");
+    private static readonly string RevertFunctions = EmbeddedShellScript.Load("changes/guard-revert.sh");
+
+    /// <summary>Creates the SSH step that performs one request of <c>guard.sh</c> as root.</summary>
+    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host)
+    {
+        var program = FormatSettings(step, runKey, host) + Functions;
+        var rollback = step.Rollback!.Automatic ? HostChangeScript.BuildRevert(step, runKey, host, RevertFunctions) : BuildWrittenRollback(step);
+        var script = $"program={ShellQuoting.QuoteAlways(program)}\nrollback={ShellQuoting.QuoteAlways(rollback)}\neval \"$program\"\nmain\nsay end";
+        return HostChangeScript.CreateStep(step, runKey, host, isRollback: false) with
+        {
+            Command = new() { Argv = [script], Shell = true },
+            Become = "root",
+        };
+    }
+
+    /// <summary>Builds the code with which the command's shell has itself moved into the guard's service, or else exits.</summary>
+    internal static string BuildEntry(PlannedStep step) => $$"""
+        cavra_guard={{LiveDirectory}}/step-{{step.Number}}.$(id -u)
+        [ ! -e "$cavra_guard" ] || echo $$ >"$cavra_guard"
+        while [ -e "$cavra_guard" ] && [ ! -e "$cavra_guard.$$" ]; do sleep 0.1; done
+        [ -e "$cavra_guard.$$" ] || { echo 'the lockout guard ended before the command could start' >&2; exit 1; }
+
+        """;
+
+    private static string BuildWrittenRollback(PlannedStep step)
+    {
+        var command = FileEditCommand.Parse(step.Rollback!.Command) is { } edit ? FileEditScript.Build(edit) : step.Rollback.Command;
+        return RemoteScriptBuilder.BuildUnattended(command, step.WorkingDirectory);
+    }
+
+    private static string FormatSettings(PlannedStep step, string runKey, PlannedHost host)
+    {
+        var rollback = step.Rollback!;
+        (string Name, object? Value)[] settings =
+        [
+            ("live", LiveDirectory),
+            ("key", FormattableString.Invariant($"{runKey}-{host.Name}-{step.Number}")),
+            ("step", step.Number),
+            ("login_user", host.User),
+            ("command_user", step.Become ?? host.User),
+            ("rollback_user", rollback.Become ?? host.User),
+            ("rollback_kind", rollback.Automatic ? "auto" : "written"),
+            ("command_seconds", step.TimeoutSeconds),
+            ("confirm_seconds", step.Guard!.TimeoutSeconds),
+            ("rollback_seconds", rollback.TimeoutSeconds),
+            ("expected_code", step.Expect.ExitCode),
+            ("activation", step.Guard.Activation),
+            ("uses_ssh", step.HostChange?.Items.Any(AccessFiles.IsSshService) == true ? "yes" : ""),
+        ];
+        return string.Concat(settings.Select(each => $"{each.Name}={ShellQuoting.QuoteAlways(FormattableString.Invariant($"{each.Value}"))}\n"));
+    }
+}

@@ -1,0 +1,123 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.HostChanges;
+
+namespace Cavra.Actors.WorkerAgent.Guards;
+
+/// <summary>Runs a step's command on one host under a lockout guard, and confirms its change through a new login (ADR 41).</summary>
+internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
+{
+    private readonly GuardClient _guard = new(client, time);
+    private readonly PlannedStep _step = client.Invocation.Step.Planned!;
+
+    /// <summary>Whether nothing but the exit code decides the step's result, so that the host's record can replace a lost connection.</summary>
+    private bool NeedsOnlyExitCode =>
+        _step is { Expect.StdoutMatches: null, Outputs.IsDefaultOrEmpty: true, Keep.IsDefaultOrEmpty: true, Terminal: null };
+
+    /// <summary>Files take effect at once, but a network can take a while to settle.</summary>
+    private TimeSpan[] RetryDelays => _step.Rollback!.Automatic ? [TimeSpan.FromSeconds(1)] : [_guard.ConfirmTimeout / 12, _guard.ConfirmTimeout / 3];
+
+    internal async Task<StepExecutionResult> RunAsync(Func<Task<StepExecutionResult>> runCommand, CancellationToken cancellationToken)
+    {
+        var armed = await client.SendToGuardAsync("arm", needsNewLogin: false, cancellationToken);
+        if (armed.HasFailed)
+            return armed.Result with { Outcome = StepOutcome.NotRun, Detail = DescribeRefusal(armed.Result) };
+        var startedAt = time.GetTimestamp();
+        var result = await runCommand();
+        var endedAt = time.GetTimestamp();
+        var cause = result.Detail;
+        if (SelectConfirmation(result) is { } request)
+        {
+            var confirmation = await ConfirmAsync(request, endedAt, cancellationToken);
+            if (GuardClient.ReadVerdict(confirmation) == GuardVerdict.Confirmed)
+            {
+                await _guard.ForgetAsync();
+                return await KeepAsync(result);
+            }
+
+            cause = DescribeFailedConfirmation(confirmation.Result);
+        }
+
+        var remaining = result.Outcome == StepOutcome.Unknown ? client.Invocation.Step.Timeout - time.GetElapsedTime(startedAt, endedAt) : default;
+        var (verdict, report) = await _guard.RevertAsync(endedAt, remaining, cancellationToken);
+        return verdict switch
+        {
+            _ when result.Outcome == StepOutcome.NotRun => result,
+            GuardVerdict.Confirmed => await KeepAsync(result),
+            GuardVerdict.Reverted when report.Has("unchanged") && result.Outcome == StepOutcome.Failed =>
+                result with { IsUnchanged = _step.HostChange is not { IsPartial: true }, IsRecorded = true },
+            GuardVerdict.Reverted => Fail(result, StepReason.GuardReverted, $"the host reverted the change, and a new login works. Before that: {cause}"),
+            GuardVerdict.Failed => Fail(result, StepReason.GuardFailed, $"the host's rollback failed, but a new login works. Before that: {cause}"),
+            _ => GuardClient.CreateUnknown($"{cause}"),
+        };
+    }
+
+    private static string? DescribeFailedConfirmation(StepExecutionResult failure) => failure.Reason switch
+    {
+        null => "the deadline passed",
+        StepReason.BecomeRefused => "Cavra could no longer become root",
+        _ => failure.Detail,
+    };
+
+    private string? DescribeRefusal(StepExecutionResult failure)
+    {
+        if (failure.Reason is StepReason.Unreachable or StepReason.HostKeyChanged or StepReason.Cancelled)
+            return failure.Detail;
+        var advice = _step.Rollback!.Automatic ? ". To run it unguarded, give it a rollback command or mark it as irreversible (--no-rollback)" : "";
+        return $"nothing was changed, because the lockout guard cannot start: {failure.Detail}{advice}";
+    }
+
+    /// <summary>Returns null if the change must be reverted even if logins work.</summary>
+    private string? SelectConfirmation(StepExecutionResult result) => result switch
+    {
+        { Outcome: StepOutcome.Succeeded } => "confirm expected",
+        { Outcome: StepOutcome.Unknown, Reason: StepReason.ConnectionLost } when NeedsOnlyExitCode => "confirm expected",
+        // Without a lockout, the run decides whether a written rollback is needed.
+        _ when !_step.Rollback!.Automatic && (result.Outcome == StepOutcome.NotRun || HostChangeObserver.HasFailedByItself(result)) => "confirm any",
+        _ => null,
+    };
+
+    private async Task<HostReport> ConfirmAsync(string request, long endedAt, CancellationToken cancellationToken)
+    {
+        if (_step.Guard!.Activation is not null)
+        {
+            var activated = await client.SendToGuardAsync("activate", needsNewLogin: false, cancellationToken);
+            if (activated.HasFailed)
+                return activated;
+            await WriteStatusAsync(activated.GetValue("note") ?? $"{_step.Guard.Activation}ed sshd");
+        }
+
+        var report = await client.SendToGuardAsync(request, needsNewLogin: true, cancellationToken);
+        foreach (var delay in RetryDelays)
+        {
+            var hasAnswered = !report.HasFailed || report.Has("error");
+            if (hasAnswered || time.GetElapsedTime(endedAt) + delay > _guard.ConfirmTimeout || !await _guard.PauseAsync(delay, cancellationToken))
+                break;
+            report = await client.SendToGuardAsync(request, needsNewLogin: true, cancellationToken);
+        }
+
+        return report;
+    }
+
+    private async Task<StepExecutionResult> KeepAsync(StepExecutionResult result)
+    {
+        await WriteStatusAsync("a new login works, so the lockout guard has ended");
+        return result.Outcome == StepOutcome.Unknown
+            ? result with { Outcome = StepOutcome.Succeeded, Reason = null, Detail = null, ExitCode = _step.Expect.ExitCode }
+            : result;
+    }
+
+    private StepExecutionResult Fail(StepExecutionResult result, StepReason reason, string detail) => result with
+    {
+        Outcome = StepOutcome.Failed,
+        Reason = reason,
+        Detail = client.Invocation.Step.Redactor.MaskText(detail),
+        ExitCode = result.Outcome == StepOutcome.Failed ? result.ExitCode : null,
+        Outputs = default,
+        IsRecorded = true,
+        // An automatic rollback still has to bring back other services, and restores no file twice.
+        IsUnchanged = reason == StepReason.GuardReverted && !_step.Rollback!.Automatic,
+    };
+
+    private async Task WriteStatusAsync(string text) => await client.Invocation.Pump.WriteStatusAsync($"{client.Invocation.Host!.Name}: {text}\n");
+}

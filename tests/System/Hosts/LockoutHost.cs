@@ -1,0 +1,100 @@
+using System.Diagnostics;
+using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Ssh;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+/// <summary>
+/// A host with its own network, on which systemd runs the distribution's <c>ssh.service</c>. It is in the inventory as <c>gate</c> with a key,
+/// and as <c>gate-signed</c> with certificates. It starts on first use, and has firewall programs in the nightly run.
+/// </summary>
+public sealed class LockoutHost : IAsyncDisposable
+{
+    private const string Name = "gate";
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
+    private SshHostFixture? _hosts;
+    private Process? _systemd;
+    private string _systemdPid = "";
+
+    internal static bool IsNightly => Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") == "1";
+
+    /// <summary>The file that exists until a guard has finished, as a path on this machine.</summary>
+    internal string BootUnitPath => Path.Combine(Root, "etc/systemd/system/cavra-guard-boot.service");
+
+    private string Root => _hosts![Name].Root;
+
+    /// <summary>Starts the host if necessary, and returns its state.</summary>
+    internal async Task<string> PrepareAsync(NginxHostFixture site)
+    {
+        Assert.SkipUnless(File.Exists("/lib/systemd/system/ssh.service"), "needs Debian's ssh.service");
+        if (_hosts is null)
+            await StartAsync(site);
+        return await ReadStateAsync();
+    }
+
+    /// <summary>Lists the access files, the network rules and the traces of guards.</summary>
+    internal Task<string> ReadStateAsync() => RunAsync("/lockout state");
+
+    /// <summary>Runs a script as root, as on the host's console.</summary>
+    internal async Task<string> RunAsync(string script) =>
+        (await SetupProgramRunner.RunAsync("/", "nsenter", "-t", _systemdPid, "-m", "-p", "-n", "chroot", Root, "sh", "-c", script)).Trim();
+
+    /// <summary>Returns a command's output from a new login with the OpenSSH client, or an empty string if that fails.</summary>
+    internal async Task<string> LogInAsync(string command = "sudo -n whoami")
+    {
+        const string Script = "ssh -F \"$1\" -p 2222 -o ControlPath=none -o ConnectTimeout=5 \"$2\" \"$3\" </dev/null 2>/dev/null || true";
+        return (await SetupProgramRunner.RunAsync("/", "sh", "-c", Script, "sh", _hosts!.SshConfigPath, Name, command)).Trim();
+    }
+
+    /// <summary>Kills every process at once, and boots again. Network rules stay, like rules that a host loads when it starts.</summary>
+    internal async Task CutPowerAsync()
+    {
+        await StopAsync();
+        File.Delete(Path.Combine(Root, "started"));
+        await BootAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        await (_hosts?.DisposeAsync() ?? default);
+    }
+
+    private async Task StartAsync(NginxHostFixture site)
+    {
+        _hosts = await SshHostFixture.StartAsync(new SshHostOptions(Name) { Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" });
+        var script = Path.Combine(WorkingCopy.Root, "tests/System/Hosts/lockout-host.sh");
+        await SetupProgramRunner.RunAsync(Root, script, "install", await site.RunOnWebAsync("cat /etc/ssh/ca.pub"));
+        if (IsNightly)
+            await SetupProgramRunner.RunAsync(Root, script, "firewalls");
+        await BootAsync();
+        if (IsNightly)
+            await RunAsync("ufw default allow incoming && ufw --force enable && iptables -F ufw-track-input");
+        string[] add = ["host", "add", "--user", "deploy", "--env", "prod", "--yes", "--port", "2222"];
+        await site.RunCliAsync([.. add, $"{Name}={_hosts[Name].Address}", "--key-file", _hosts.KeyFile]);
+        await site.RunCliAsync([.. add, $"{Name}-signed={_hosts[Name].Address}", "--certificate"]);
+    }
+
+    private async Task BootAsync()
+    {
+        var script = Path.Combine(WorkingCopy.Root, "tests/WorkerAgent.Tests/Sandbox/Units/service-manager.sh");
+        _systemd = Process.Start(new ProcessStartInfo("/bin/sh", [script, Root])
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            Environment = { ["JOIN_NETWORK"] = _hosts!.GetNetworkNamespace(Name) },
+        })!;
+        _systemdPid = (await _systemd.StandardOutput.ReadLineAsync().WaitAsync(WaitTimeout))!.Trim();
+    }
+
+    private async Task StopAsync()
+    {
+        if (_systemd is null)
+            return;
+        _systemd.StandardInput.Close();
+        await _systemd.WaitForExitAsync().WaitAsync(WaitTimeout);
+        _systemd.Dispose();
+        _systemd = null;
+    }
+}
