@@ -18,9 +18,9 @@ public sealed class HostScriptVersionTests
 
     /// <summary>Update these hashes only until this version is released.</summary>
     [Theory]
-    [InlineData("inspect", "3f8649dfdf2d7ebc621c5c1f7b1f65f774fafe62d4dbb4f34947a6cf542bc0a9")]
-    [InlineData("previewed", "6d387ed3109b44e48d033cc1c678d308a589f43195cea2bf40b9ba452e3e47b6")]
-    [InlineData("observe", "442aabe9e1c2813dbdb8cdd60ac771c906fac6289a48745349de9f3aef91c3b1")]
+    [InlineData("inspect", "fe586f7e182defbaf24b261a851d8909907c7a9505e25499c7c4a63faf0e17c3")]
+    [InlineData("previewed", "f80cf145c9596876a3cde66758c48791d2842e2bd9b6f242d41be8877ed5863e")]
+    [InlineData("observe", "f7f48f50b12b145b535dabb7ebd6b212d89c3d185919113d6595f1e993ac758f")]
     public void Certificate_CurrentScript_IsThePinnedOne(string use, string hash)
     {
         var command = GetForcedCommand(use);
