@@ -18,6 +18,11 @@ public sealed class SettingRedactionTests
     [InlineData("<property name=\"connection.password\">§</property>")]
     [InlineData("<bindPassword>§</bindPassword>")]
     [InlineData("db_pw: |\n  §\n  §\nport: 1")]
+    [InlineData("db_pw: |2- # rotated\n  §\nport: 1")]
+    [InlineData("db_pw: >\n  §\n\n  §\nport: 1")]
+    [InlineData("\"db_pw\": |\n  §\nport: 1")]
+    [InlineData("<password>\n  §\n</password>")]
+    [InlineData("<password>\n  <![CDATA[§]]></password>")]
     [InlineData("define( 'DB_PASSWORD', '§' );")]
     [InlineData("define('NONCE_SALT',       '§');")]
     [InlineData("gitlab_rails['db_password'] = \"§\"")]
@@ -76,6 +81,8 @@ public sealed class SettingRedactionTests
     [InlineData("apikey=\"%(key)s\"\nOIDCPassRefreshToken [On|Off]\nAUTH <password> as usual")]
     [InlineData("user ann opened x->y\nLISTEN 0.0.0.0:587   users:((\"master\"\n[example.com] status:ok\npass: 1234")]
     [InlineData("my-secret   kubernetes.io/tls\napi-token   active\npasswd  1:4.13+dfsg1-1\nCredential cred-prod1")]
+    [InlineData("<password>\n  The password of the user")]
+    [InlineData("<secret>\n  <id>main</id>\n</secret>")]
     public void Redact_HarmlessSetting_StaysReadable(string text) => AssertMasks(text);
 
     [Theory]

@@ -37,6 +37,12 @@ internal readonly ref partial struct SettingSyntax
     /// <summary>Whether the value is a YAML block on the next lines.</summary>
     internal bool StartsBlock => BlockRegex().IsMatch(After) && IsLinePrefix(Before);
 
+    /// <summary>Whether the line has only an XML start tag, so that the value is on the next one.</summary>
+    internal bool StartsElement => Before is [.., '<'] && IsLinePrefix(Before) && After.TrimEnd() is ">";
+
+    /// <summary>The column of the name, including its opening quote or bracket.</summary>
+    internal int Column => Before is [.., '"' or '\'' or '<'] ? NameStart - 1 : NameStart;
+
     private ReadOnlySpan<char> Before => _line[..NameStart];
 
     private ReadOnlySpan<char> After => _line[NameEnd..];
@@ -155,7 +161,7 @@ internal readonly ref partial struct SettingSyntax
     [GeneratedRegex("""^["']?(\ [\w:]+="[^"]*")*>(<!\[CDATA\[)?""", SpanPatterns.Options, Timeout.Infinite)]
     private static partial Regex TagEndRegex();
 
-    [GeneratedRegex(@"^:\s+[|>][+-]?\s*$", SpanPatterns.Options, Timeout.Infinite)]
+    [GeneratedRegex("""^["']?:(?>\s+)[|>][1-9+-]{0,2}(?>\s*)($|\#)""", SpanPatterns.Options, Timeout.Infinite)]
     private static partial Regex BlockRegex();
 
     // Routers put the type of encryption before a password.

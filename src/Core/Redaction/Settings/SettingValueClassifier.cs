@@ -22,7 +22,7 @@ internal static partial class SettingValueClassifier
         !value.Contains(' ') && MixedTextRegex().IsMatch(value) && !TechnicalNameRegex().IsMatch(value) && !IsHarmless(value);
 
     [GeneratedRegex("""
-        ^( [\x00-/:-@\[-`{-~]* | -?[0-9]{1,3}(ms|[smhd])?
+        ^( [\x00-/:-@\[-`{-~]* | -?[0-9]{1,3}(ms|[smhd])? | [|>][1-9+-]{1,2}
          | ( yes | no | on | off | true | false | null | nil | none | undef(ined)? | unset | empty | auto | ask | prompt | always | never
            | required | optional | missing | invalid | expired | incorrect | ok | failed | created | configured | unchanged | changed | updated
            | (en|dis)abled? | deleted | string | str | opaque | files | compat | \((hidden|none|null)\) )[.,;]? )$
