@@ -1,4 +1,4 @@
-import { acceptCompletion, autocompletion, type CompletionContext } from '@codemirror/autocomplete'
+import { acceptCompletion, autocompletion, type CompletionContext, type CompletionResult } from '@codemirror/autocomplete'
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands'
 import { json, jsonParseLinter } from '@codemirror/lang-json'
 import { markdownLanguage } from '@codemirror/lang-markdown'
@@ -34,10 +34,12 @@ const replaceSelectionOnInput = EditorView.domEventHandlers({
 })
 
 function createView(root: ShadowRoot, props: React.RefObject<CodeEditorProps>): EditorView {
-  const complete = ({ state, pos, explicit }: CompletionContext) => {
+  const complete = ({ state, pos, explicit }: CompletionContext): CompletionResult | null => {
     const found = props.current.complete?.(state.doc.toString(), pos, explicit)
     if (!found?.suggestions.length) return null
-    return { from: found.from, filter: false, options: found.suggestions.map(({ label, text, about }) => ({ label, apply: text, detail: about })) }
+    const options = found.suggestions.map(({ label, text, about }) => ({ label, apply: text, detail: about }))
+    // Without `update`, the list stays visible after each key but briefly ignores Enter.
+    return { from: found.from, filter: false, options, update: (_current, _from, _to, context) => complete(context) }
   }
   return new EditorView({
     root,
