@@ -15,6 +15,8 @@ internal static class ApiStartup
     public static void ConfigureServices(WebApplicationBuilder builder, ApiSettings settings, Func<LoadedCertificate> getPortCertificate)
     {
         builder.WebHost.ConfigureKestrel(kestrel => ConfigureKestrelOptions(kestrel, settings, getPortCertificate));
+        // Kestrel's own I/O queues add a thread switch to every message.
+        builder.WebHost.UseSockets(sockets => sockets.IOQueueCount = 0);
         builder.Services.AddAccessControl(settings);
         builder.Services.AddSingleton(ConsoleAssetStore.Load(ConsoleAssetStore.DefaultFolder));
         builder.Services.AddConsoleSignIn(settings);

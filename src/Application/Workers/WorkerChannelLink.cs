@@ -35,7 +35,7 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
 
     /// <summary>The maximum number of acknowledgements that are held to be sent with the next frame, and how long they are held.</summary>
     private const int MaxPendingAcks = 64;
-    private static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(25);
 
     private readonly WorkerGrainClient _client;
     private readonly TimeProvider _time;

@@ -11,7 +11,7 @@ namespace Cavra.Actors.WorkerAgent.Channel;
 internal sealed class FrameOutbox : IDisposable
 {
     /// <summary>How long a non-urgent frame may wait to be batched with later frames.</summary>
-    internal static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(5);
+    internal static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(25);
 
     /// <summary>The maximum number of unacknowledged output frames per step execution.</summary>
     internal const int MaxUnackedOutputFrames = 256;

@@ -12,9 +12,11 @@ namespace Cavra.Actors.WorkerAgent.Journal;
 internal sealed class JournalFile : IDisposable
 {
     private const long GrowBytes = 2 * 1024 * 1024;
+    private static readonly ReadOnlyMemory<byte> Zeros = new byte[64 * 1024];
     private readonly SafeFileHandle _handle;
     private readonly long _maximumBytes;
     private long _allocatedBytes;
+    private long _zeroedUntil;
 
     private JournalFile(SafeFileHandle handle, long length, long maximumBytes) =>
         (_handle, Length, _allocatedBytes, _maximumBytes) = (handle, length, RandomAccess.GetLength(handle), maximumBytes);
@@ -70,9 +72,11 @@ internal sealed class JournalFile : IDisposable
     /// <summary>Appends complete lines and flushes them to disk.</summary>
     internal void AppendLines(IReadOnlyList<ReadOnlyMemory<byte>> lines)
     {
+        var end = Length + lines.Sum(line => (long)line.Length);
         try
         {
             RandomAccess.Write(_handle, lines, Length);
+            WriteZerosAhead(end);
             SyncToDisk(_handle);
         }
         catch (Exception error) when (error is IOException or Win32Exception)
@@ -81,8 +85,17 @@ internal sealed class JournalFile : IDisposable
             throw new StepJournalException($"the journal cannot be written: {error.Message}", error);
         }
 
-        Length += lines.Sum(line => (long)line.Length);
+        Length = end;
         _allocatedBytes = Math.Max(_allocatedBytes, Length);
+    }
+
+    /// <summary>The first write to a preallocated block also syncs file system metadata, so pay that cost once for many blocks.</summary>
+    private void WriteZerosAhead(long offset)
+    {
+        if (offset < _zeroedUntil || offset + Zeros.Length > _allocatedBytes)
+            return;
+        RandomAccess.Write(_handle, Zeros.Span, offset);
+        _zeroedUntil = offset + Zeros.Length;
     }
 
     /// <summary>

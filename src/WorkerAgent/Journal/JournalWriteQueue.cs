@@ -13,7 +13,7 @@ internal sealed class JournalWriteQueue
     /// <summary>The maximum number of queued lines. Callers block while the queue is full.</summary>
     internal const int Capacity = 1024;
 
-    private const int LingerMilliseconds = 5;
+    private const int LingerMilliseconds = 25;
     private readonly object _lock = new();
     private List<PendingJournalWrite> _pending = [];
     private bool _hasAwaitedEntry;
