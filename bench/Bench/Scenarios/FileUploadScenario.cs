@@ -26,8 +26,7 @@ internal sealed class FileUploadScenario : IScenario
     {
         var megabytes = int.Parse(Environment.GetEnvironmentVariable("CAVRA_BENCH_CP_MB") ?? "200", CultureInfo.InvariantCulture);
         var program = await CliLatencyScenario.GetPackagedCliAsync(cancellationToken);
-        var options = new SshHostOptions(RepeatedCommandScenario.HostName) { ExtraSshdConfig = "Subsystem sftp internal-sftp" };
-        await using var hosts = await SshHostFixture.StartAsync(options);
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(RepeatedCommandScenario.HostName));
         await using var installation = await BenchInstallation.StartAsync(noop: false, samples: false);
         await BenchInstallation.WaitForWorkersAsync(installation, 1);
         await RepeatedCommandScenario.AddHostAsync(program, installation, hosts, cancellationToken);
