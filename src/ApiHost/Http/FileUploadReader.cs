@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
@@ -32,7 +33,8 @@ internal static class FileUploadReader
 
             if (result.IsCompleted)
             {
-                var bytes = result.Buffer.ToArray();
+                var bytes = ChunkBufferPool.Rent((int)result.Buffer.Length);
+                result.Buffer.CopyTo(bytes);
                 reader.AdvanceTo(result.Buffer.End);
                 return bytes;
             }

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Workers;
@@ -84,13 +85,14 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
         context.Response.Headers.CacheControl = "no-store";
         if (action == SavedObjectAction.SaveChunk)
         {
+            ChunkBufferPool.Return(content);
             context.Response.StatusCode = StatusCodes.Status204NoContent;
             return;
         }
 
         if (action == SavedObjectAction.LoadChunk)
         {
-            await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "application/octet-stream", found!.Content);
+            await ChunkResponseWriter.WriteAsync(context, found!.Content);
             return;
         }
 

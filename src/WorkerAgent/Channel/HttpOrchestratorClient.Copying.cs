@@ -34,7 +34,7 @@ internal sealed partial class HttpOrchestratorClient
     {
         if (body.Headers.ContentLength is not ({ } length and <= FileCopy.ChunkBytes))
             throw new IOException("the reported size is missing or too large");
-        var content = GC.AllocateUninitializedArray<byte>((int)length);
+        var content = ChunkBufferPool.Rent((int)length);
         await using var stream = await body.ReadAsStreamAsync(cancellationToken);
         await stream.ReadExactlyAsync(content, cancellationToken);
         return content;

@@ -47,6 +47,12 @@ internal sealed class UploadSender(CommandInvocation invocation, UploadedFile fi
         await sending;
     }
 
+    private static async Task WriteChunkAsync(Stream input, byte[] chunk, CancellationToken cancellationToken)
+    {
+        await input.WriteAsync(chunk, cancellationToken);
+        ChunkBufferPool.Return(chunk);
+    }
+
     private async Task SendAsync(Stream input, CancellationToken cancellationToken)
     {
         var writing = Task.CompletedTask;
@@ -55,7 +61,7 @@ internal sealed class UploadSender(CommandInvocation invocation, UploadedFile fi
             await foreach (var chunk in UploadReader.ReadChunksAsync(invocation.Step.CopyChunks!, file, cancellationToken))
             {
                 await writing;
-                writing = input.WriteAsync(chunk, cancellationToken).AsTask();
+                writing = WriteChunkAsync(input, chunk, cancellationToken);
                 await _reporter.AddAsync(chunk.Length);
             }
         }

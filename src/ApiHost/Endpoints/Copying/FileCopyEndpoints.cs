@@ -55,6 +55,7 @@ internal sealed class FileCopyEndpoints(RequestSessionResolver sessions, FileCop
             || await FileUploadReader.ReadOrWriteProblemAsync(context, FileCopy.ChunkBytes, ApiError.FileTooLarge) is not { } content)
             return ApiResult<CopyReceipt>.ProblemWritten;
         var refusal = await copies.SaveUploadAsync(AuthenticatedCaller.FromContext(context).Actor, id, number, content, context.RequestAborted);
+        ChunkBufferPool.Return(content);
         return refusal is null ? new CopyReceipt(Stored: true) : refusal;
     }
 
@@ -94,7 +95,7 @@ internal sealed class FileCopyEndpoints(RequestSessionResolver sessions, FileCop
 
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.XContentTypeOptions = "nosniff";
-        await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, BinaryType, chunk.Item!);
+        await ChunkResponseWriter.WriteAsync(context, chunk.Item!);
     }
 
     private async Task<ApiResult<CopyReceipt>> RemoveDownloadAsync(HttpContext context)

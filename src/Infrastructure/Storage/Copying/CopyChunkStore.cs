@@ -1,5 +1,6 @@
 using System.Data;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Npgsql;
 
@@ -67,7 +68,10 @@ internal sealed class CopyChunkStore(DatabaseExecutor database, TimeProvider tim
         if (!await rows.ReadAsync(cancellationToken))
             return null;
         var header = await rows.GetFieldValueAsync<byte[]>(0, cancellationToken);
-        return (header, await rows.GetFieldValueAsync<byte[]>(1, cancellationToken));
+        await using var stream = await rows.GetStreamAsync(1, cancellationToken);
+        var content = ChunkBufferPool.Rent((int)stream.Length);
+        await stream.ReadExactlyAsync(content, cancellationToken);
+        return (header, content);
     }
 
     private NpgsqlBatchCommand CreateCommand(string sql, StoredCopyId id, params object[] rest) =>
