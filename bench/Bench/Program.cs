@@ -7,7 +7,7 @@ IScenario[] defaults =
 [
     new ThreeStepSessionScenario(), new SandboxOverheadScenario(), new LiveEventsScenario(), new MemoryUsageScenario(),
     new RedactionThroughputScenario(), new QuietServerScenario(), new FleetScenario(), new HostRollbackScenario(), new LargeRunScenario(),
-    new RowLockScenario(), new ResponseSizeScenario(), new EvidenceExportScenario(),
+    new RowLockScenario(), new ResponseSizeScenario(), new EvidenceExportScenario(), new MatchPreviewScenario(),
 ];
 IScenario[] peers = [new PeerComparisonScenario()];
 

@@ -35,6 +35,7 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
         if (commands.Length == 0) return ToolResultFactory.ForInvalidArgument("commands", "must have at least one command");
         var body = commands[0].ToJson();
         body["reason"] = reason;
+        if (commands.Any(command => command.Hosts is { Length: > 0 })) body["diff"] = true;
         if (!string.IsNullOrEmpty(ticket_id)) body["ticket_id"] = ticket_id;
         if (!string.IsNullOrEmpty(environment)) body["environment"] = environment;
         if (!string.IsNullOrEmpty(request_id)) body["idempotency_key"] = request_id;

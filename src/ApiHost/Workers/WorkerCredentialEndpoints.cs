@@ -90,6 +90,7 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
             (_, _, _, true, _) => CertifiedCall.Check,
             (_, _, _, _, true) => CertifiedCall.Sources,
             _ when body.Flag("guards", "Whether the SSH session controls the step's lockout guard") == true => CertifiedCall.Guard,
+            _ when body.Flag("limits", "Whether the SSH session runs the command on its approved matches only") == true => CertifiedCall.Limited,
             _ => CertifiedCall.Step,
         });
 

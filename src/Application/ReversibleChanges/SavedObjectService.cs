@@ -17,7 +17,7 @@ namespace Cavra.Actors.Application.ReversibleChanges;
 /// </summary>
 public sealed class SavedObjectService(
     IGrainFactory grains, ISavedObjectStore store, SqlResultService results, SealedValueService values, IAuditLog audit, TimeProvider time,
-    FileCopyService copies)
+    FileCopyService copies, MatchListService lists)
 {
     private readonly SavedObjectCipher _cipher = new(values, "saved-objects");
 
@@ -29,7 +29,12 @@ public sealed class SavedObjectService(
         if (view is null || view.WorkerId != worker)
             return (null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker."));
         if (request.Action is SavedObjectAction.LoadChunk or SavedObjectAction.SaveChunk)
-            return await copies.HandleWorkerRequestAsync(view, request, cancellationToken);
+        {
+            return view.Steps.FirstOrDefault(s => s.StepNumber == request.StepNumber) is { Probe: not null } preview
+                ? await lists.HandleWorkerRequestAsync(worker, view, preview, request, cancellationToken)
+                : await copies.HandleWorkerRequestAsync(view, request, cancellationToken);
+        }
+
         if (request.Action == SavedObjectAction.SaveResult)
             return (null, await results.SavePageAsync(worker, view, request));
         var current = view.State == SessionState.Executing ? view.Steps.FirstOrDefault(s => s.StepNumber == view.CurrentStep) : null;

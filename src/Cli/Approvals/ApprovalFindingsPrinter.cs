@@ -6,10 +6,11 @@ namespace Cavra.Actors.Cli.Approvals;
 /// <summary>Prints the output of the steps that ran before an approval, for <c>cavra approvals</c>.</summary>
 internal static class ApprovalFindingsPrinter
 {
-    internal static void PrintFindings(CliOutputPrinter printer, ApprovalFindings findings, DateTimeOffset now)
+    /// <param name="listSteps">The previews whose lists have been printed instead.</param>
+    internal static void PrintFindings(CliOutputPrinter printer, ApprovalFindings findings, DateTimeOffset now, List<long> listSteps)
     {
         var steps = findings.Steps;
-        foreach (var preview in steps.Where(s => s.IsPreview).Reverse())
+        foreach (var preview in steps.Where(s => s.IsPreview && !listSteps.Contains(s.StepNumber)).Reverse())
         {
             printer.PrintLine($"  {preview.Name}{(preview.HasMore ? " (truncated)" : "")}, covered by your approval:");
             PrintOutput(printer, preview);

@@ -69,9 +69,12 @@ internal static class ApprovalRequestPrinter
             printer.PrintLine($"  step {step} runs{(account.Length > 0 ? " as " + account : "")}:");
             printer.PrintIndented(command.ToCommandText());
             StepDetailsPrinter.PrintStepDetails(printer, sheet);
+            foreach (var listStep in MatchListPrinter.FindListSteps(sheet.Fields))
+                await new MatchListPrinter(call, approval.SessionId, listStep).PrintSamplesAsync();
         }
         if (approval.ReadOnlySuggestion is { Length: > 0 } suggestion) printer.PrintLine($"  if this only reads, an admin can run: {suggestion}");
-        ApprovalFindingsPrinter.PrintFindings(printer, approval.Findings, call.Context.Time.GetUtcNow());
+        var listSteps = MatchListPrinter.FindListSteps(approval.Steps.SelectMany(step => step.Fields));
+        ApprovalFindingsPrinter.PrintFindings(printer, approval.Findings, call.Context.Time.GetUtcNow(), listSteps);
         if (approval.Findings.Steps.Count == 0 || !sheets.Values.Any(sheet => sheet.Connector == "database"))
             return;
         foreach (var preview in approval.Findings.Steps.Where(step => step.IsPreview).Reverse())

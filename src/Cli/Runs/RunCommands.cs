@@ -18,6 +18,7 @@ internal static class RunCommands
         RunLogsCommand.Create(context),
         RunOutputCommand.Create(context),
         RunResultCommand.Create(context),
+        RunMatchesCommand.Create(context),
         RunFilesCommand.Create(context),
         RunWhyCommand.Create(context),
         RunCompareCommand.Create(context),

@@ -43,7 +43,7 @@ internal static class StepDetailsPrinter
     /// <summary>Prints the fields that the runbook declares for the step.</summary>
     internal static void PrintStepFields(CliOutputPrinter printer, IEnumerable<NamedValue> fields)
     {
-        foreach (var field in fields) PrintField(printer, field.Name, field.Value);
+        foreach (var field in fields.Where(field => field.Name != Sessions.PlannedProbe.Field)) PrintField(printer, field.Name, field.Value);
     }
 
     /// <summary>Returns the user that a step runs as on its hosts, or an empty string for the login user.</summary>

@@ -7,6 +7,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
@@ -55,6 +56,7 @@ internal sealed class SessionPlanner(
     IRegistryDirectory<InventoryDatabase> databases,
     SessionOptions options,
     IRunbookStore runbooks,
+    IGrantStore grants,
     IExternalPolicyEngine secondEvaluator)
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
@@ -103,9 +105,14 @@ internal sealed class SessionPlanner(
         }
 
         var policyData = policy.GetForTenant(tenant);
-        if (await threads.RunAsync(tenant, () => CommandDiffPlanner.AddPreviews(runbook, plain, policyData)) is not { } previewed) return reply;
-        var withDiff = await PlanAsync(previewed);
-        return withDiff is { Plan: { } plan, Problems.IsEmpty: true } && CommandDiffPlanner.HasSameApprovals(plain, plan) ? withDiff : reply;
+        var previewed = await threads.RunAsync(tenant, () => CommandDiffPlanner.AddPreviews(runbook, plain, policyData));
+        while (previewed is not null && await PlanAsync(previewed) is { Plan: { } plan } withDiff)
+        {
+            if (withDiff.Problems.IsEmpty && CommandDiffPlanner.HasSameApprovals(plain, plan)) return withDiff;
+            previewed = CommandDiffPlanner.RemoveCostlyPreviews(previewed, plan);
+        }
+
+        return reply;
 
         Task<PlanReply> PlanAsync(Runbook commands) =>
             PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(commands, request.Command!.Text, time.GetUtcNow())!, registryStamp);
@@ -308,6 +315,8 @@ internal sealed class SessionPlanner(
             CanGuard = format.Level >= FormatLevel.Ninth,
             InfersRollbacks = CanSaveOnHosts && (request.Command is not null || entry.IsMarkdown),
             AllowsExtendedSql = format.Level >= FormatLevel.Ninth,
+            CanProbeHosts = format.Level >= FormatLevel.Ninth,
+            ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
             OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },
             SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,
             InputsJson = request.InputsJson,

@@ -185,6 +185,7 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
             CertifiedCall.Guard => "guards",
             CertifiedCall.Files => "keeps",
             CertifiedCall.Preview => "previews",
+            CertifiedCall.Limited => "limits",
             CertifiedCall.Change => "saves",
             CertifiedCall.Check => "checks",
             CertifiedCall.Sources => "inspects",

@@ -4,6 +4,7 @@ using Cavra.Actors.WorkerAgent.Copying;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.HostChanges.Probes;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
@@ -37,6 +38,8 @@ internal sealed class StepCommandRunner
     internal Task<StepExecutionResult> RunAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
         invocation.Step.Planned?.Copy switch
         {
+            null when invocation is { Purpose: null, Step.ApprovedPreview: HostMatches { HasLimits: true } approved } =>
+                LimitedCommandRunner.RunAsync(this, invocation, approved, cancellationToken),
             null => RunProcessAsync(invocation with { Step = AddCarriedSecrets(invocation.Step, invocation.Host) }, cancellationToken),
             { Upload: { } file } => new UploadSender(invocation, file, _time).RunAsync(RunProcessAsync, cancellationToken),
             _ => new DownloadReceiver(invocation, _time).RunAsync(RunProcessAsync, cancellationToken),

@@ -4,6 +4,7 @@ using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Guards;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
+using Cavra.Actors.WorkerAgent.HostChanges.Probes;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
@@ -19,6 +20,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
 
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
+        if (invocation.Step.Planned!.HostChange!.Probe is not null)
+            return await new HostProbeRunner(commands, invocation).PreviewAsync(cancellationToken);
         var result = await CalculatePreviewAsync(invocation, cancellationToken);
         var isOptional = invocation.Step.Planned!.HostChange!.IsDiffOptional;
         if (!isOptional || result.Outcome == StepOutcome.Succeeded || cancellationToken.IsCancellationRequested)

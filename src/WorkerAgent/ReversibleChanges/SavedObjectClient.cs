@@ -21,6 +21,8 @@ internal sealed class SavedObjectClient(
 
     internal SessionId Session => session;
 
+    internal bool IsFirstAttempt => attempt <= 1;
+
     /// <summary>Returns a client for each step that this step undoes, newest first.</summary>
     internal IEnumerable<SavedObjectClient> ForUndo(PlannedUndo undo) => undo.ListSavedSteps().Select(saved => ForStep(saved.Key));
 

@@ -108,6 +108,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["PUT /api/v1/databases/{id}"] = """{"environment":"dev","url":"postgresql://db.example/shop","read_credential":"db-shop-read"}""",
         ["DELETE /api/v1/databases/{id}"] = null,
         ["POST /api/v1/databases/{id}/check"] = "{}",
+        ["GET /api/v1/executions/{id}/steps/{step}/matches"] = null,
         ["GET /api/v1/executions/{id}/steps/{step}/result"] = null,
         ["GET /api/v1/hosts"] = null,
         ["GET /api/v1/host-selection"] = null,

@@ -30,6 +30,34 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
         """;
 
     [SshHostsFact]
+    public async Task Approval_Wildcard_ShowsASampleAndDownloadsTheFullList()
+    {
+        using var admin = fixture.Installation.CreateClient("admin");
+        await ConsoleTestRunbooks.SaveRunbookAsync(admin, "rb-matches", """
+            runbook_id: rb-matches
+            hosts: host-1
+            steps:
+              - {name: Prepare, confidence_score: 1.0, command: "for n in $(seq 25); do echo old >/tmp/'<b>'$n.old; done"}
+              - {name: Clean up, critical: true, preview: auto, command: "rm /tmp/*.old"}
+            """);
+        using var operators = fixture.Installation.CreateClient("operator");
+        using var started = await operators.PostAsJsonAsync(
+            "/api/v1/executions", new { ticket_id = "CHG-7401", runbook_id = "rb-matches", environment_profile = "dev-flex" });
+        started.IsSuccessStatusCode.ShouldBeTrue(await started.Content.ReadAsStringAsync());
+        await using var person = await fixture.SignInAsync("approver");
+        await person.Page.GotoAsync($"/executions/{(await started.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("session_id")}");
+        var panel = person.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" });
+
+        await panel.GetByText("delete 25 entries, 100 bytes").WaitForAsync();
+        await panel.GetByText("/tmp/<b>1.old").WaitForAsync();
+        var download = await person.Page.RunAndWaitForDownloadAsync(() => panel.GetByText("Download the full list").ClickAsync());
+
+        (await File.ReadAllLinesAsync(await download.PathAsync())).Count(line => line.EndsWith(".old", StringComparison.Ordinal)).ShouldBe(25);
+        await panel.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
+        await person.WaitForStateAsync("Completed");
+    }
+
+    [SshHostsFact]
     public async Task Approval_StepGroupWithPreviews_ShowsChangesAndEachCommandOnce()
     {
         using var admin = fixture.Installation.CreateClient("admin");

@@ -79,7 +79,7 @@ public sealed class PresetSwitcherTests
         var change = PresetSwitcher.Switch(copy, "team");
 
         var policy = change.Policy.ShouldNotBeNull(change.Problem);
-        policy.Text.Split('\n').Length.ShouldBeLessThan(20);
+        policy.Text.Split('\n').Length.ShouldBeLessThan(18 + WrittenPresetSettings.All.Length);
         var rule = policy.Rules.Single(r => !r.IsFromPreset);
         (rule.Id, rule.Reason, string.Join(' ', rule.Programs)).ShouldBe(("own", "yes", "zfs true"));
         (policy.Requirements.Single().When.Text, policy.Requirements.Single().Reason)

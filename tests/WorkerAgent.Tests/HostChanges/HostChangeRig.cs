@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -21,6 +22,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
     private readonly string _workFolder = sandbox.CreateRequest("dev-flex", "true").WorkFolder;
     private readonly SshHost _host = hosts[hostName];
     private readonly Dictionary<string, string> _previewDigests = [];
+    private readonly Dictionary<(int Step, long Position), byte[]> _chunks = [];
 
     internal string Folder { get; } = $"/srv/t{Interlocked.Increment(ref _runCount)}";
 
@@ -36,6 +38,9 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
     internal RecordingStepObserver Observer { get; private set; } = new();
 
     internal string Output => Observer.GetText("stdout") + Observer.GetText("stderr");
+
+    /// <summary>The samples that the first step stored.</summary>
+    internal MatchPage Matches => MatchPage.Deserialize(_chunks[(1, SavedObject.GetPosition(1, MatchPage.GetChunkNumber(0, 0)))])!;
 
     internal bool IsUnchanged => Observer.Chunks.Last(chunk => chunk.Type == "hosts").Hosts[0].IsUnchanged;
 
@@ -106,9 +111,18 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
             Planned = step,
             Command = step.Command,
             ChangeScope = scope,
+            CopyChunks = new((request, _) => Task.FromResult(AccessChunk(request)), new(1), step.Number, 1, TimeProvider.System),
             EarlierSteps = Steps[..(step.Number - 1)],
             LaterSteps = Steps[step.Number..],
         };
+
+    private SavedObject? AccessChunk(SavedObjectRequest request)
+    {
+        if (request.Action == SavedObjectAction.LoadChunk)
+            return new(request.Position, _chunks[(request.StepNumber, request.Position)]);
+        _chunks[(request.StepNumber, request.Position)] = request.Content;
+        return null;
+    }
 
     private Task<StepExecutionResult> ExecuteAsync(StepExecution execution)
     {

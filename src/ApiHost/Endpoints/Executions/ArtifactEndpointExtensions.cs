@@ -9,5 +9,6 @@ internal static class ArtifactEndpointExtensions
     {
         routes.GetOrCreateEndpoints<ArtifactEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<FileCopyEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<MatchListEndpoints>().Map(routes);
     }
 }

@@ -9,6 +9,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Runbooks.StepData;
@@ -107,6 +108,9 @@ public sealed partial class LoginCertificateIssuer(
             return new(guard, guard.Command, host, request.Nonce) { Become = guard.Become };
         }
 
+        if (!isRollback && CreateProbedStep(step, request.Call) is { } probed)
+            return new(probed, probed.Command, host, request.Nonce) { Become = probed.Become };
+
         // These steps have no command of their own to run.
         var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
         if (request.Call == CertifiedCall.Check)
@@ -121,6 +125,13 @@ public sealed partial class LoginCertificateIssuer(
         };
         return request.Call == CertifiedCall.Step ? TerminalStepBinder.AddState(call, isRollback) : call;
     }
+
+    private static PlannedStep? CreateProbedStep(PlannedStep step, CertifiedCall call) => (step, call) switch
+    {
+        ({ HostChange.Probe: not null, IsDryRun: true }, CertifiedCall.Step or CertifiedCall.Preview) => ProbeScript.CreateListStep(step),
+        ({ HostChange.Probe: not null, IsDryRun: false }, CertifiedCall.Limited) => ProbeScript.CreateLimitedStep(step),
+        _ => null,
+    };
 
     private SshCertificate BuildCertificate(LoginPermit permit, CertificateRequest request, PlannedHost host, PlannedHost login)
     {

@@ -22,7 +22,9 @@ function listFields(step: ApprovalStep): NamedValue[] {
     ...(hasTarget ? [] : step.network.map((address) => `connects to ${address}`)),
     ...fileTexts(step.files),
   ]
-  const fields = (step.fields ?? []).filter((field) => !isMechanism(field) || getReversibility(step) === 'partial')
+  const fields = (step.fields ?? [])
+    .filter((field) => field.name !== 'listed_in_step')
+    .filter((field) => !isMechanism(field) || getReversibility(step) === 'partial')
   return [
     ...fields.map((field) => (field.name === 'become' ? { ...field, name: 'runs as' } : field)),
     ...(access.length > 0 ? [{ name: 'access', value: access.join(' · ') }] : []),

@@ -4,12 +4,19 @@ import type { ApprovalItem } from '../api/shapes'
 import type { StepFinding } from '../api/wire'
 import { DeferredSqlResult } from '../databases/StepRows'
 import { Command } from '../design/Command'
+import { defer } from '../design/deferred'
 import { Note } from '../design/Mark'
 import { Ago } from '../design/Time'
 import { countChanges, parsePreview, sortChanges } from '../diff/changes'
 import { Diff, DiffLines, DiffTotals } from '../diff/Diff'
 import { formatSteps } from './ApprovalSummary'
+import { findField } from './places'
 import { isRead } from './reversibility'
+
+const DeferredMatches = defer(async () => (await import('./Matches')).Matches)
+
+/** The previews whose lists of matches are stored separately. */
+const listMatchSteps = (item: ApprovalItem) => [...new Set(item.steps.flatMap((step) => findField(step, 'listed_in_step') ?? []).map(Number))]
 
 export const listPreviews = (item: ApprovalItem): StepFinding[] =>
   (item.findings?.steps ?? []).filter((step) => step.is_preview).sort((a, b) => a.step_number - b.step_number)
@@ -22,8 +29,10 @@ const hasRows = (item: ApprovalItem, preview: StepFinding) =>
 export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
   const previews = listPreviews(item)
   const { changes, allHosts } = useMemo(() => readChanges(item), [item])
-  if (previews.length === 0) return null
-  const truncated = previews.filter((step) => step.has_more).map((step) => step.step_number)
+  // A retry replaces the lists, and a decided request then has no previews.
+  const matchSteps = previews.length > 0 || item.state === 'pending' || item.state === 'notified' ? listMatchSteps(item) : []
+  if (previews.length + matchSteps.length === 0) return null
+  const truncated = previews.filter((step) => step.has_more && !matchSteps.includes(step.step_number)).map((step) => step.step_number)
   const isPartial = truncated.length > 0 || item.findings?.has_more_previews
   const unpreviewed = item.steps.filter((step) => !isRead(step) && step.effect?.preview === 'none')
   const incomplete = item.steps.filter((step) => step.effect?.preview === 'incomplete')
@@ -47,6 +56,7 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
           <DiffLines lines={lines} />
         </Diff>
       ))}
+      {matchSteps.map((step) => <DeferredMatches key={step} run={item.session_id} step={step} version={item.approval_id} isCollapsed={isDecided} />)}
       {isDecided && rowPreviews.map((step) => <Command key={step.step_number} command={step.output} />)}
       {!isDecided && rowPreviews.map(({ step_number: step, ended_at: endedAt, output }) => (
         <DeferredSqlResult key={step} run={item.session_id} step={step} version={endedAt} isProposed fallback={<Command command={output} />} />
@@ -54,7 +64,8 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
       {incomplete.length > 0 && <p className="small tone-wait">{formatSteps(incomplete)} could not be previewed completely.</p>}
       {unpreviewed.length > 0 && <p className="small tone-wait">{formatSteps(unpreviewed)} may make other changes, which were not previewed.</p>}
       <p className="small faint">
-        Previewed <Ago at={previews[0]!.ended_at} />.{!isDecided && ' A step stops if its changes no longer match.'}
+        Previewed <Ago at={previews[0]?.ended_at ?? item.requested_at} />.
+        {!isDecided && matchSteps.length === 0 && ' A step stops if its changes no longer match.'}
       </p>
     </div>
   )
@@ -64,7 +75,7 @@ function readChanges(item: ApprovalItem) {
   const hosts = new Set(item.steps.flatMap((step) => step.hosts ?? []))
   const hasUnlistedHosts = item.steps.some((step) => (step.host_count ?? 0) > (step.hosts?.length ?? 0))
   const changes = listPreviews(item)
-    .filter((step) => !hasRows(item, step))
+    .filter((step) => !hasRows(item, step) && !listMatchSteps(item).includes(step.step_number))
     .flatMap((step) => parsePreview(step.output, (name) => hasUnlistedHosts || hosts.has(name)))
   return { changes: sortChanges(changes), allHosts: [...hosts].sort().join(', ') }
 }

@@ -30,6 +30,9 @@ internal enum ShellWordPieceKind
 /// <param name="IsAssigned">For a variable, whether the script has assigned it on every path to this point.</param>
 internal readonly record struct ShellWordPiece(ShellWordPieceKind Kind, string Text = "", bool IsQuoted = true, bool IsAssigned = false)
 {
+    /// <summary>The piece as written, if it is a wildcard, a tilde or unquoted text.</summary>
+    public string? Symbol { get; init; }
+
     /// <summary>For output, the last command of the pipeline.</summary>
     public UnexpandedCommand? Command { get; init; }
 }

@@ -70,18 +70,19 @@ internal sealed partial class StrictShellParser
                 break;
             case '~' when isFirst || Peek(-2) is '=' or ':':
                 ThrowUnlessSupported(Current == '/' || IsDelimiter(Current), "a tilde prefix other than ~/");
-                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Unknown, isFirst ? "/" : ""));
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Unknown, isFirst ? "/" : "") { Symbol = "~" });
                 break;
             case '*' or '?':
             case '[' when !IsDelimiter(Current):
-                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Pattern, IsQuoted: false));
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Pattern, IsQuoted: false) { Symbol = c.ToString() });
                 break;
             default:
                 ThrowUnlessSupported(char.IsAscii(c), "an unquoted non-ASCII character");
                 var start = _position - 1;
                 while (char.IsAsciiLetterOrDigit(Current) || Current is '-' or '/' or '.' or '_')
                     _position++;
-                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Literal, _text[start.._position]));
+                var text = _text[start.._position];
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Literal, text) { Symbol = text });
                 break;
         }
     }

@@ -34,4 +34,7 @@ public enum CertifiedCall
 
     /// <summary>The script that starts, confirms or reverts the step's lockout guard.</summary>
     Guard,
+
+    /// <summary>The script that runs the step's command on its approved matches only.</summary>
+    Limited,
 }

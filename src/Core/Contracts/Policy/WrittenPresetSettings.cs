@@ -10,6 +10,7 @@ public static class WrittenPresetSettings
     public static ImmutableArray<(string Name, string Value)> All { get; } =
     [
         ("unknown_changes", "one_approval"),
+        ("privileged_previews", "automatic"),
         ("read_grants", "offer"),
     ];
 

@@ -18,6 +18,9 @@ public sealed record PlannedHostChange
     /// <summary>Whether the command may have other effects, which a rollback leaves in place.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPartial { get; init; }
 
+    /// <summary>Set if the preview lists what the command matches, instead of a diff.</summary>
+    [Id(290), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedProbe? Probe { get; init; }
+
     /// <summary>Seconds for which hosts keep the saved copies.</summary>
     [Id(3)] public int LifetimeSeconds { get; init; }
 

@@ -288,6 +288,9 @@ public sealed record StepView
     /// <summary>The file that the step transfers. Not included in API responses.</summary>
     [Id(220), JsonIgnore] public FileCopy? Copy { get; init; }
 
+    /// <inheritdoc cref="PlannedHostChange.Probe"/>
+    [Id(290), JsonIgnore] public PlannedProbe? Probe { get; init; }
+
     /// <summary>The changes of another run that the step previews or reverses. Not included in API responses.</summary>
     [Id(117), JsonIgnore] public PlannedUndo? Undo { get; init; }
 

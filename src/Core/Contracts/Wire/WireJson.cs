@@ -99,6 +99,7 @@ public static class WireJson
 [JsonSerializable(typeof(KubernetesCluster))]
 [JsonSerializable(typeof(InventoryDatabase))]
 [JsonSerializable(typeof(SqlResultPage))]
+[JsonSerializable(typeof(StepMatches))]
 [JsonSerializable(typeof(ServiceAccount))]
 [JsonSerializable(typeof(AgentStop))]
 [JsonSerializable(typeof(CredentialLease))]

@@ -8,7 +8,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Adds automatic previews to ad hoc commands. The plan without them is used unless they cost no approval and cause no refusal.</summary>
+/// <summary>Adds automatic previews to ad hoc commands. Only those that cost no approval and cause no refusal are kept.</summary>
 public static class CommandDiffPlanner
 {
     /// <summary>Returns the commands with previews, or null if no approver would see one.</summary>
@@ -26,6 +26,21 @@ public static class CommandDiffPlanner
             previewed.Contains(planned.Number) ? step with { Preview = new(step.Command, []) { IsAuto = true } } : step;
     }
 
+    /// <summary>Removes the previews that are refused, need approval or follow a change. Returns null if that is none or all.</summary>
+    /// <param name="plan">The plan of <paramref name="previewed"/>.</param>
+    public static Runbook? RemoveCostlyPreviews(Runbook previewed, SessionPlan plan)
+    {
+        var commands = plan.Steps.Where(step => !step.IsDryRun).ToList();
+        var firstApproved = commands.Find(step => step.Decision.Verdict != Verdict.Allow)?.Number;
+        var free = plan.Steps.Where(step => step is { IsDryRun: true, Decision.Verdict: Verdict.Allow } && step.Number < firstApproved)
+            .Select(step => step.StepId).ToHashSet(StringComparer.Ordinal);
+        var steps = previewed.Steps.Zip(commands, (step, planned) => IsFree(planned) ? step : step with { Preview = null }).ToImmutableArray();
+        var kept = steps.Count(step => step.Preview is not null);
+        return kept == 0 || kept == previewed.Steps.Count(step => step.Preview is not null) ? null : previewed with { Steps = steps };
+
+        bool IsFree(PlannedStep step) => step.Decision.Verdict != Verdict.Deny && free.Contains(step.Preview?.PreviewStepId);
+    }
+
     /// <summary>Returns whether both plans ask the same people equally often.</summary>
     public static bool HasSameApprovals(SessionPlan plain, SessionPlan previewed) =>
         ListManualGates(plain).Select(gate => gate.Quorum).SequenceEqual(ListManualGates(previewed).Select(gate => gate.Quorum));
@@ -38,7 +53,7 @@ public static class CommandDiffPlanner
         // The command of an edit is its diff.
         _ when FileEditCommand.Parse(step.Command) is not null => false,
         { Copy: { Upload: not null } copy } => step.Guard is not null || !HostPaths.IsProtected(new("copy", copy.Path)),
-        { Hosts.IsDefaultOrEmpty: false } => HostChangePlanner.HasStableDiff(step, policy),
+        { Hosts.IsDefaultOrEmpty: false } => HostChangePlanner.HasStableDiff(step, policy) || HostProbePlanner.CanList(step),
         // The dry run of an edit to named objects fails only if the edit would. Other commands can wait for their effect, or enter a pod.
         { Cluster: not null, Command: { Shell: false, Argv: ["kubectl", ..] } } =>
             CommandAnalyzer.Analyze(step.Command, isOnHosts: false).Commands is [var command]

@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Emergencies;
@@ -61,6 +62,12 @@ public sealed record CompileRequest
     /// <summary>Whether every server accepts <c>EXPLAIN</c> of a change as a read, and settings and queries in a preview of rows.</summary>
     public bool AllowsExtendedSql { get; init; } = true;
 
+    /// <summary>Whether every server accepts previews that list a command's matches.</summary>
+    public bool CanProbeHosts { get; init; } = true;
+
+    /// <summary>The requester's active read grants, which let a preview switch users. Plans that have any must not be cached.</summary>
+    public ImmutableArray<Grant> ReadGrants { get; init; } = [];
+
     /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
     public bool OmitsLateRowPreviews { get; init; }
 
@@ -116,7 +123,7 @@ public sealed record CompileRequest
         digest.WriteString(Runbook.RunbookId).WriteNumber(Version).WriteString(RunbookDigest).WriteBoolean(Origin is { Signed: true });
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
-        digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews);
+        digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews).WriteBoolean(CanProbeHosts);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard);
         return digest.WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();

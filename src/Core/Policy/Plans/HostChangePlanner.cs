@@ -45,6 +45,12 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         foreach (var owners in changes.Where(step => step.Preview is { IsAuto: true }).GroupBy(step => step.Preview!.PreviewStepId))
         {
             var index = steps.FindIndex(entry => entry.Planned.StepId == owners.Key);
+            if (owners.First().HostChange!.Probe is not null)
+            {
+                HostProbePlanner.CompletePreview(steps, index, [.. owners]);
+                continue;
+            }
+
             var sources = owners.SelectMany(owner => owner.Hosts.SelectMany(host => changesByHost[host.Name])
                 .Where(step => step.Number > index && step.Number <= owner.Number)).DistinctBy(step => step.Number).ToList();
             var change = owners.First().HostChange! with { Items = [.. sources.SelectMany(step => step.HostChange!.Items).Distinct()] };
@@ -77,6 +83,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             IsPartial = effects.Problem is not null,
             IsDiffOptional = step.Preview is not null && request.Runbook.RunbookId == AdHocCommand.RunbookId,
             LifetimeSeconds = (int)request.SavedCopyLifetime.TotalSeconds,
+            Probe = HostProbePlanner.CreateProbe(planned, effects, request),
         };
         if (FindDenial(planned, effects, change, hasList: !listed.IsEmpty) is { } denial)
             _denials[planned.Number] = denial;
@@ -124,7 +131,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
                 $"'rollback: auto' cannot undo this step, because {problem}. {advice} a rollback command, or mark the step as irreversible.");
         }
 
-        return step.Preview is { IsAuto: true } && (restoreProblem ?? effects.PreviewProblem) is { } previewProblem
+        return step.Preview is { IsAuto: true } && change.Probe is null && (restoreProblem ?? effects.PreviewProblem) is { } previewProblem
             ? new(PreviewRule, $"'preview: auto' cannot cover this step, because {previewProblem}. Write a preview command, or remove the preview.")
             : null;
     }

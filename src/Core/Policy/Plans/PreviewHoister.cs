@@ -1,9 +1,12 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -26,7 +29,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
             if (step.IsDryRun)
             {
                 var isIndependent = step.Undo is not null || (step.When is null && (HostChangeKind.IsOnHosts(step)
-                    ? areHostsPredictable
+                    ? CanHoistList(runbook, step, rest) ?? areHostsPredictable
                     : canHoist && FindChangedObjects(step) is { } names && (changed.Count == 0 || (names.Count > 0 && !changed.Overlaps(names)))));
                 (rest.Count == 0 || isIndependent ? start : rest).Add(step);
             }
@@ -46,6 +49,31 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
 
         return runbook with { Steps = [.. start, .. rest] };
     }
+
+    /// <summary>
+    /// Returns null unless the preview is a list of matches. An ad hoc command must not ask twice, so its list moves even if that makes it
+    /// an estimate.
+    /// </summary>
+    private bool? CanHoistList(Runbook runbook, RunbookStep preview, List<RunbookStep> earlier)
+    {
+        if (Analyze(preview) is null)
+            return null;
+        var command = SubstituteInputs(preview);
+        var probed = ProbeAnalyzer.Analyze(command);
+        if (!probed.NeedsList || !HostProbePlanner.PrefersList(HostCommandAnalyzer.Analyze(command, preview.Cwd, null, []), runbook))
+            return null;
+        return runbook.RunbookId == AdHocCommand.RunbookId || earlier.Where(step => !step.IsDryRun).All(LeavesListUnchanged);
+
+        bool LeavesListUnchanged(RunbookStep step)
+        {
+            if (Analyze(step) is null || !HostChangeKind.IsOnHosts(step))
+                return LeavesHostsPredictable(step);
+            return !ProbeAnalyzer.Analyze(SubstituteInputs(step)).Impacts.Any(impact => probed.Calls.Any(call => call.IsDisturbedBy(impact)));
+        }
+    }
+
+    private StepCommand SubstituteInputs(RunbookStep step) =>
+        StepConnectorRegistry.FindByName(step.Connector)!.SubstituteInputs(step.Command, inputs);
 
     /// <summary>Returns the names of the existing objects that a step edits, or null if it could affect any object.</summary>
     private List<string>? FindChangedObjects(RunbookStep step)
@@ -70,7 +98,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
             return false;
         if (!HostChangeKind.IsOnHosts(step))
             return step.Cluster is not null || facts.Commands.All(IsRead);
-        var command = StepConnectorRegistry.FindByName(step.Connector)!.SubstituteInputs(step.Command, inputs);
+        var command = SubstituteInputs(step);
         return HostCommandAnalyzer.Analyze(command, step.Cwd, step.Become, []) is { PreviewProblem: null } effects
             && (effects.Operations.All(operation => operation.Kind == HostOperationKind.Service)
                 || (HostChangeKind.IsUsedBy(step) && step is { When: null, Terminal: null }));

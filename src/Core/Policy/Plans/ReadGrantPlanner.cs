@@ -96,11 +96,11 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         if (step.Hosts.IsDefaultOrEmpty)
             return [];
         var accounts = ListAccounts(step);
-        return from host in step.Hosts
-               let digest = ComputeDigest(host with { Labels = request.Hosts[host.Name].Labels })
-               from account in accounts
-               select new GrantTarget(AccessTarget.HostKind, host.Name, account ?? host.User, digest);
+        return step.Hosts.SelectMany(host => accounts.Select(account => CreateTarget(request, host, account ?? host.User)));
     }
+
+    internal static GrantTarget CreateTarget(CompileRequest request, PlannedHost host, string account) =>
+        new(AccessTarget.HostKind, host.Name, account, ComputeDigest(host with { Labels = request.Hosts[host.Name].Labels }));
 
     /// <summary>Lists the accounts whose reads need approval. Null stands for the login user, when it runs a database client.</summary>
     private List<string?> ListAccounts(PlannedStep step)

@@ -306,6 +306,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
 
         decision = request.Requirements?.ApplyToDecision(decision, planned.Number) ?? decision;
         decision = ReviewedPreviewRule.ApplyToDecision(request, planned, step, builtInDecision, decision);
+        decision = PrivilegedPreviewRule.ApplyToDecision(decision, planned, request);
         var destructive = planned.Destructive || MatchesDestructiveRule(decision);
         var approveRollback = rollbackDecision is { TwoKey: true }
             || (rollbackDecision is { Verdict: Verdict.RequireApproval } && DecisionStrictnessComparer.IsUnknownOrSensitive(rollbackDecision))

@@ -10,6 +10,8 @@ public static class PolicySettingCatalog
     [
         new("reads", "approval_in_prod", "automatic", "Whether proven reads and enforced previews run without approval.",
             s => s.ShouldAutoApproveReads, (s, value) => s with { ShouldAutoApproveReads = value }),
+        new("privileged_previews", "approval", "automatic", "Whether a preview lists a command's matches as another user without approval.",
+            s => s.CanPreviewWithPrivileges, (s, value) => s with { CanPreviewWithPrivileges = value }),
         new("read_grants", "never", "offer", "Whether one approval can cover a period of reads as another user or in a database.",
             s => s.ShouldOfferReadGrants, (s, value) => s with { ShouldOfferReadGrants = value }),
         new("approvals", "per_step_in_prod", "once_per_run", "How often a run asks for approval if it requests no approval mode.",

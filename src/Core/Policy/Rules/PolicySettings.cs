@@ -9,6 +9,9 @@ public sealed record PolicySettings
     /// <summary>Whether proven reads and enforced previews run without approval, unless they can reveal credentials or database contents.</summary>
     public bool ShouldAutoApproveReads { get; init; }
 
+    /// <summary>Whether a preview can list a command's matches as another user without approval. Only servers apply this setting.</summary>
+    public bool CanPreviewWithPrivileges { get; init; }
+
     /// <summary>Whether an approver can grant a period of privileged reads. Only servers apply this setting.</summary>
     public bool ShouldOfferReadGrants { get; init; }
 

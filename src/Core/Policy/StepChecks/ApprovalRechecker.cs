@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Emergencies;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Approvals;
@@ -66,6 +67,7 @@ internal sealed class ApprovalRechecker(StepCheckRequest request, Lazy<bool> has
         var rule = isProdRead && !_policy.ShouldAutoApproveReads(_plan.EnvironmentProfile)
             ? new RuleHit("gate.prod", "Read-only steps in prod need approval.")
             : UnprovenReadDetector.FindBlockingRule(step, _plan.EnvironmentProfile, _policy);
+        rule ??= PrivilegedPreviewRule.NeedsApproval(step, _policy) ? PrivilegedPreviewRule.Approval : null;
         if (rule is not null)
             yield return new(step.Number, rule with { Reason = $"{rule.Reason} {cause}" }, QuorumExpression.OneApprover);
     }

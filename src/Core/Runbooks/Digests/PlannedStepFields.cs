@@ -20,6 +20,7 @@ public static class PlannedStepFields
     public static ImmutableArray<string> Capabilities { get; } =
     [
         .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability, FileCopy.Capability,
+        PlannedProbe.Capability,
         .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
     ];
 
@@ -49,6 +50,8 @@ public static class PlannedStepFields
 
         if (step.Copy is { } copy)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(FileCopyCommand.Describe(copy));
+        if (step is { IsDryRun: false, HostChange.Probe.PreviewStep: var listStep })
+            (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(PlannedProbe.Field, FormattableString.Invariant($"{listStep}")));
         if (HostChangeItems.Describe(step) is { IsEmpty: false } restored)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new("restores", string.Join('\n', restored)));
         if (StepConnectorRegistry.GetForStep(step).GetDisplayNotice(step) is { } note)
@@ -91,6 +94,12 @@ public static class PlannedStepFields
 
         if (step.Copy is { } copy)
             digest.WriteString("copy").WriteStrings(FileCopyCommand.FormatForDigest(copy));
+        if (step.HostChange?.Probe is { } probe)
+        {
+            digest.WriteString("probe").WriteStrings(probe.Command.Argv).WriteBoolean(probe.Command.Shell).WriteString(probe.Become);
+            digest.WriteBoolean(probe.IsPrivileged).WriteNumber(probe.PreviewStep).WriteString(string.Join(',', probe.EstimatedCalls));
+        }
+
         if (step is not { HostChange: null, Undo: null })
             digest.WriteString("restores").WriteStrings(HostChangeItems.FormatForDigest(step));
     }

@@ -52,7 +52,8 @@ public static class HostChangeScript
 
     /// <summary>Returns whether the step's command runs without saved copies. An optional diff must not add the limits of saving.</summary>
     public static bool SavesNothing(PlannedStep step) =>
-        step is { HostChange: null } or { HostChange.IsDiffOptional: true, IsDryRun: false, Rollback: not { Automatic: true } };
+        step is { HostChange: null }
+            or { HostChange: { IsDiffOptional: true } or { Probe: not null }, IsDryRun: false, Rollback: not { Automatic: true } };
 
     /// <summary>Returns whether the text can be part of a path on a host.</summary>
     public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');

@@ -196,7 +196,7 @@ internal static partial class SessionMachine
                 Reason = SessionReason.StepFailed,
                 Detail = $"{pauseReason}; step {number} {frame.Detail}",
             });
-        else if (!TryRepeatPreviewAfterUpgrade(turn, number) && !TryPauseAtPreviewMismatch(turn, number))
+        else if (!TryRepeatPreview(turn, number) && !TryPauseAtPreviewMismatch(turn, number))
             HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
     }
 

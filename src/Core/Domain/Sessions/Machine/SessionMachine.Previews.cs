@@ -5,18 +5,25 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
+    private const int MaxListAttempts = 3;
+
     private static bool HasPreviews(Session session) => session.Plan.Steps.Any(step => step.Preview is not null);
 
     /// <summary>
     /// Previews a step again and asks for a new approval if its preview differs and was made by another release, which may describe the same
-    /// change differently. The new preview is from the current release, so a second difference fails the step.
+    /// change differently. The new preview is from the current release, so a second difference fails the step. A changed list of
+    /// matches also asks again, unless it keeps changing.
     /// </summary>
-    private static bool TryRepeatPreviewAfterUpgrade(SessionTurn turn, int number)
+    private static bool TryRepeatPreview(SessionTurn turn, int number)
     {
         var session = turn.Session;
         var progress = session.Steps[number - 1];
-        if (progress is not { Reason: StepReason.DigestMismatch, MayHaveActed: false, WorkerRelease: { } release }
-            || FindPreviewStepNumber(session, number) is not { } preview || session.Steps[preview - 1].WorkerRelease == release)
+        if (progress is not { Reason: StepReason.DigestMismatch, MayHaveActed: false }
+            || FindPreviewStepNumber(session, number) is not { } preview)
+            return false;
+        var isUpgraded = progress.WorkerRelease is { } release && session.Steps[preview - 1].WorkerRelease != release;
+        var canListAgain = session.Plan.Steps[number - 1].HostChange?.Probe is not null && progress.Attempt < MaxListAttempts;
+        if (!isUpgraded && !canListAgain)
             return false;
         foreach (var repeated in new[] { number, preview })
         {

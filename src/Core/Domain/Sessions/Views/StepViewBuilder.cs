@@ -59,6 +59,7 @@ public static class StepViewBuilder
         Effect = StepEffectAnalyzer.Describe(planned, preview),
         IsPreview = PhraseFallback.IsPreviewStepName(planned.Name),
         Copy = planned.Copy,
+        Probe = planned.HostChange?.Probe,
         Undo = planned.Undo,
         Database = planned.Database,
         Fields = PlannedStepFields.GetDisplayValues(planned),

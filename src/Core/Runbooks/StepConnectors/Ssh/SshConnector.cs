@@ -72,6 +72,8 @@ public sealed class SshConnector : StepConnector
             capabilities = capabilities.Add(FileEditCommand.Capability);
         if (step.Guard is not null)
             capabilities = capabilities.Add(PlannedGuard.Capability);
+        if (step.HostChange?.Probe is not null)
+            capabilities = capabilities.Add(PlannedProbe.Capability);
         capabilities = capabilities.AddRange(ListOptionCapabilities(step));
         if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
             capabilities = capabilities.Add(LoginProfileCapability);
@@ -209,8 +211,11 @@ public sealed class SshConnector : StepConnector
     {
         { UsesShell: false } => end.ScriptStatus == EscalationScriptBuilder.StatusStopped,
         // The shell that kills the processes runs as the step's user, so it cannot kill processes that the command started with sudo.
-        _ => end.StoppedGracefully && !CommandAnalyzer.Analyze(call.Command, isOnHosts: true).Commands.Any(c => c.BecomeUser is not null),
+        _ => end.StoppedGracefully && !SwitchesUser(call.Command) && (call.IsRollback || !SwitchesUser(call.Step.HostChange?.Probe?.Command)),
     };
+
+    private static bool SwitchesUser(StepCommand? command) =>
+        command is not null && CommandAnalyzer.Analyze(command, isOnHosts: true).Commands.Any(c => c.BecomeUser is not null);
 
     /// <summary>
     /// Returns the failure for a command that never ran because the host denied the switch to another user. Returns null if the command may

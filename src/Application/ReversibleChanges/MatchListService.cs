@@ -1,0 +1,109 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.ReversibleChanges;
+
+/// <summary>Keeps the lists of what steps match on their hosts. Like SQL results, they are encrypted and are never part of a run's events.</summary>
+public sealed class MatchListService(ISqlResultStore store, IApprovalReader approvals, SealedValueService values, IAuditLog audit, TimeProvider time)
+{
+    private const int MaxSampledHosts = 20;
+    private static readonly Refusal Missing = Refusal.Create(ApiError.NoResult, "No such list was stored for this step, or it has expired.");
+    private static readonly Refusal Damaged = Refusal.Create(ApiError.DigestMismatch, "The stored list is damaged.");
+    private readonly SavedObjectCipher _cipher = new(values, "match-lists");
+
+    /// <summary>Returns a page of one host's lists or, without a host, the samples of the first hosts.</summary>
+    public async Task<EditResult<StepMatches>> ReadAsync(
+        ChangeAuthor reader, SessionView run, StepView step, string? host, int page, CancellationToken cancellationToken)
+    {
+        if (step.Probe is not { } probe || run.Steps[probe.PreviewStep - 1] is not { State: StepState.Succeeded, Hosts.IsDefault: false } preview)
+            return new(null, Missing);
+        if (probe.IsPrivileged && !await AuthorizeAsync(reader, run, preview, cancellationToken))
+            return EditResult<StepMatches>.FromRefusal(
+                ApiError.Forbidden, "This list was made as another user, so only approvers can see it before the approval.");
+        var hosts = preview.Hosts.Select(progress => progress.Host).Index().Where(entry => host is null || entry.Item == host).ToList();
+        var pages = new List<MatchPage>();
+        foreach (var (index, name) in hosts.Take(MaxSampledHosts))
+        {
+            var (found, refusal) = await LoadAsync(run, preview, MatchPage.GetChunkNumber(index, page), cancellationToken);
+            if (refusal == Missing && page == 0)
+                pages.Add(new(name, 0, [], ["no list was stored, or it has expired"]));
+            else if (found is not null && MatchPage.Deserialize(found.Content) is { } stored)
+                pages.Add(stored);
+            else
+                return new(null, refusal ?? Damaged);
+        }
+
+        var others = hosts.Skip(MaxSampledHosts).Select(entry => entry.Item);
+        return pages.Count == 0 ? new(null, Missing) : new(new StepMatches([.. pages], [.. others]));
+    }
+
+    /// <summary>Serves the worker to which the run is assigned. A preview stores its lists, and its step loads them.</summary>
+    internal async Task<(SavedObject? Found, Refusal? Refusal)> HandleWorkerRequestAsync(
+        WorkerId worker, SessionView run, StepView preview, SavedObjectRequest request, CancellationToken cancellationToken)
+    {
+        var number = (int)(request.Position % SavedObject.PositionsPerAttempt);
+        var current = run.State == SessionState.Executing ? run.Steps.FirstOrDefault(step => step.StepNumber == run.CurrentStep) : null;
+        var isCurrent = current?.Probe?.PreviewStep == preview.StepNumber && current.Attempt == SavedObject.GetAttempt(request.Position);
+        if (isCurrent && request.Action == SavedObjectAction.LoadChunk)
+            return await LoadAsync(run, preview, number, cancellationToken);
+        if (!isCurrent || run.CurrentStep != preview.StepNumber)
+            return (null, Refusal.Create(ApiError.StaleAssignment, $"This attempt of step {preview.StepNumber} is no longer running."));
+        if (request.Content.Length > FileCopy.ChunkBytes)
+            return (null, Refusal.Create(ApiError.FileTooLarge, "The page of the list is too large."));
+        try
+        {
+            var id = CreateId(run, preview, number, preview.Attempt);
+            var isSaved = await store.TrySaveAsync(id, worker, await _cipher.EncryptAsync(id, request.Content));
+            return (null, isSaved ? null : Refusal.Create(ApiError.FilesFull, $"A run can store at most {SavedObject.MaxBytesPerRun >> 20} MiB."));
+        }
+        catch (Exception error) when (error is SealedValueException or SecretMemoryException)
+        {
+            return (null, Refusal.Create(ApiError.CredentialError, error.Message));
+        }
+    }
+
+    /// <summary>A retry can leave out hosts, so the attempts of one page are stored together, and the latest one counts.</summary>
+    private static SavedObjectId CreateId(SessionView run, StepView preview, long number, int attempt) =>
+        new(run.TenantId, run.SessionId, preview.StepNumber, (number * SavedObject.PositionsPerAttempt) + attempt);
+
+    private async Task<(SavedObject? Found, Refusal? Refusal)> LoadAsync(
+        SessionView run, StepView preview, int number, CancellationToken cancellationToken)
+    {
+        var next = CreateId(run, preview, number + 1, 0);
+        if (await store.FindPreviousAsync(next, cancellationToken) is not { } found || found.Position / SavedObject.PositionsPerAttempt != number)
+            return (null, Missing);
+        try
+        {
+            return (await _cipher.DecryptAsync(next with { Position = found.Position }, found), null);
+        }
+        catch (Exception error) when (error is SealedValueException or SecretMemoryException)
+        {
+            return (null, Refusal.Create(ApiError.CredentialError, error.Message));
+        }
+        catch (AuthenticationTagMismatchException)
+        {
+            return (null, Damaged);
+        }
+    }
+
+    private async Task<bool> AuthorizeAsync(ChangeAuthor reader, SessionView run, StepView preview, CancellationToken cancellationToken)
+    {
+        var owner = run.Steps.Skip(preview.StepNumber).First(step => step.Probe?.PreviewStep == preview.StepNumber);
+        var requests = await approvals.ListBySessionAsync(run.TenantId, run.SessionId, cancellationToken);
+        var isAllowed = owner.State == StepState.Succeeded || requests
+            .Where(request => request.StepNumbers.Contains(owner.StepNumber) && request.RequestedAt >= preview.StartedAt)
+            .Any(request => request.State == ApprovalState.Approved || DatabaseAccessRules.IsApprover(reader.Actor, request));
+        var entry = reader.CreateAuditEntry(time.GetUtcNow(), "matches.read", $"session:{run.SessionId}", $"step {owner.StepNumber}");
+        await audit.WriteEntryAsync(isAllowed ? entry : entry with { Outcome = ApiError.Forbidden }, cancellationToken);
+        return isAllowed;
+    }
+}

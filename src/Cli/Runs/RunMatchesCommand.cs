@@ -1,0 +1,35 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Runs;
+
+/// <summary>Implements <c>cavra run matches</c>.</summary>
+internal static class RunMatchesCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var id = RunCommands.CreateIdArgument();
+        var step = new Option<int?>("--step", "-s") { Description = "Step number (default: every step that has a list)", HelpName = "N" };
+        var host = new Option<string?>("--host") { Description = "Show only this host", HelpName = "NAME" };
+        var command = new Command("matches", "List the files, processes or packages that a run's commands match") { id, step, host };
+        return command.WithApiHandler(context, "approver", async call =>
+        {
+            var run = await call.Client.Executions[call.GetValue(id)].GetAsync(call.CancellationToken);
+            var listed = MatchListPrinter.FindListSteps(run.Steps.SelectMany(found => found.Fields));
+            var steps = call.GetValue(step) is { } number
+                ? run.Steps.Where(found => found.StepNumber == number).ToList()
+                : run.Steps.Where(found => listed.Contains(found.StepNumber) && found.State == "succeeded").ToList();
+            if (steps.Count == 0)
+                throw CliFailureException.WithCode(ApiError.NoResult, $"Run {run.SessionId} has no such list of matches.");
+            foreach (var selected in steps)
+            {
+                call.Printer.PrintStatus($"--- step {selected.StepNumber}: {selected.Name}");
+                await new MatchListPrinter(call, run.SessionId, selected.StepNumber).PrintAllAsync(call.GetValue(host));
+            }
+
+            return ExitCodes.Ok;
+        });
+    }
+}

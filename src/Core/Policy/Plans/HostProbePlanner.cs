@@ -1,0 +1,70 @@
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Plans the automatic previews that list what a command matches, where no diff can be calculated.</summary>
+internal static class HostProbePlanner
+{
+    /// <summary>What policy and approvers see as the command of such a preview.</summary>
+    private static readonly StepCommand DisplayedCommand = new() { Argv = ["ls"] };
+
+    public static bool CanList(PlannedStep step) =>
+        step is { Terminal: null, Copy: null } && StepConnectorRegistry.GetForStep(step).SupportsScripts
+        && ProbeAnalyzer.Analyze(step.Command).NeedsList;
+
+    /// <summary>Returns whether a list takes the place of a diff. The diff of an ad hoc command must also look the same after the approval.</summary>
+    public static bool PrefersList(HostCommandEffects effects, Runbook runbook) => effects.PreviewProblem is not null
+        || (runbook.RunbookId == AdHocCommand.RunbookId && !InstalledSourceFinder.ChangesOnlyStableFiles(effects.Operations));
+
+    public static PlannedProbe? CreateProbe(PlannedStep step, HostCommandEffects effects, CompileRequest request)
+    {
+        if (!request.CanProbeHosts || step.Preview is not { IsAuto: true } || !PrefersList(effects, request.Runbook) || !CanList(step))
+            return null;
+        var isPrivileged = step.Become is not null || ProbeAnalyzer.Analyze(step.Command).SwitchesUser;
+        return new() { Command = step.Command, Become = step.Become, IsPrivileged = isPrivileged };
+    }
+
+    /// <summary>Gives a preview step and its steps the same probe. A rolling update has one such step for each wave.</summary>
+    public static void CompletePreview(List<(PlannedStep Planned, RunbookStep Step)> steps, int index, List<PlannedStep> owners)
+    {
+        var change = owners[0].HostChange!;
+        var impacts = owners.SelectMany(owner => ListEarlierChanges(steps, index, owner)).DistinctBy(step => step.Command)
+            .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts).ToList();
+        var estimated = ProbeAnalyzer.Analyze(change.Probe!.Command).Calls.Index().Where(call => IsEstimate(call.Item, owners[0], impacts));
+        var probe = change.Probe with { PreviewStep = index + 1, EstimatedCalls = [.. estimated.Select(call => call.Index)] };
+        foreach (var owner in owners)
+        {
+            var repeated = owner.Preview! with { Command = DisplayedCommand };
+            var completed = owner with { HostChange = owner.HostChange! with { Probe = probe }, Preview = repeated };
+            steps[owner.Number - 1] = (completed, steps[owner.Number - 1].Step);
+        }
+
+        var preview = steps[index].Planned with { HostChange = change with { Probe = probe }, Command = DisplayedCommand, Files = owners[0].Files };
+        steps[index] = (probe.IsPrivileged ? AddBecomeSettings(preview, owners) : preview, steps[index].Step);
+    }
+
+    // A guard must run the command unchanged. A long list in the environment would keep the host from removing the step's input files.
+    private static bool IsEstimate(ProbeCall call, PlannedStep owner, List<HostImpact> impacts) => impacts.Exists(call.IsDisturbedBy)
+        || (owner.Guard is not null && call.Enforcement == MatchEnforcement.Limited)
+        || (!owner.Files.IsDefaultOrEmpty && call.Impacts.Any(impact => impact.Kind == HostImpacts.Deletion));
+
+    private static IEnumerable<PlannedStep> ListEarlierChanges(List<(PlannedStep Planned, RunbookStep Step)> steps, int index, PlannedStep owner)
+    {
+        var hosts = owner.Hosts.Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
+        return steps.Take(index..(owner.Number - 1)).Select(entry => entry.Planned)
+            .Where(step => step is { IsProvenReadOnly: false, Hosts.IsDefault: false } && step.Hosts.Any(host => hosts.Contains(host.Name)));
+    }
+
+    private static PlannedStep AddBecomeSettings(PlannedStep preview, List<PlannedStep> owners)
+    {
+        var hosts = owners.SelectMany(owner => owner.Hosts).DistinctBy(host => host.Name).ToImmutableArray();
+        var passwords = hosts.Select(host => host.BecomeCredential).OfType<string>()
+            .Select(id => new CredentialUse(id, null, (int)StepCredential.MaxTtl.TotalSeconds));
+        return preview with { Hosts = hosts, Credentials = [.. preview.Credentials.UnionBy(passwords, use => use.Id)] };
+    }
+}

@@ -1,0 +1,83 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.HostChanges.Probes;
+
+/// <summary>The ways in which one command can change what a later one matches.</summary>
+[Flags]
+internal enum HostImpacts
+{
+    None = 0,
+    Content = 1,
+    Deletion = 2,
+    Metadata = 4,
+    Service = 8,
+    Signal = 16,
+    Unknown = 32,
+}
+
+/// <param name="PathStart">The text with which every affected path starts.</param>
+internal sealed record HostImpact(HostImpacts Kind, string PathStart = "");
+
+/// <summary>One call of a program whose matches a host can list. <c>probe.sh</c> describes the functions.</summary>
+/// <param name="Action">What happens to the matches, such as <c>delete</c>.</param>
+/// <param name="Unit">What the matches are, as a plural noun.</param>
+/// <param name="Script">The name of the script that defines the functions.</param>
+public sealed record ProbeCall(
+    string Action, string Unit, string Script, string Function, ImmutableArray<ProbeWord> Arguments, MatchEnforcement Enforcement)
+{
+    /// <summary>Whether a limited call also needs a new approval if its list has changed.</summary>
+    public bool IsAlsoCompared { get; init; }
+
+    /// <summary>Whether the list is enforced whatever runs before the call.</summary>
+    internal bool IsIndependent { get; init; }
+
+    /// <summary>Whether the call names everything that it affects, so that it needs no list on its own.</summary>
+    internal bool IsObvious { get; init; }
+
+    /// <summary>Whether the arguments are expanded after switching users. They then appear neither in sudo's log nor in the process list.</summary>
+    internal bool IsExpandedAsAccount { get; init; }
+
+    internal ImmutableArray<HostImpact> Impacts { get; init; } = [new(HostImpacts.Unknown)];
+
+    /// <summary>The known kinds of change that can alter the list.</summary>
+    internal HostImpacts DependsOn { get; init; }
+
+    /// <summary>The texts with which the listed paths start.</summary>
+    internal ImmutableArray<string> PathStarts { get; init; } = [""];
+
+    internal ProbeSite Site { get; init; } = new();
+
+    internal bool IsDisturbedBy(HostImpact impact) =>
+        !IsIndependent && (DependsOn | HostImpacts.Unknown).HasFlag(impact.Kind) && PathStarts.Any(
+            start => start.StartsWith(impact.PathStart, StringComparison.Ordinal) || impact.PathStart.StartsWith(start, StringComparison.Ordinal));
+}
+
+/// <summary>Where a call is in its script, and how it gets its directory and user.</summary>
+internal sealed record ProbeSite
+{
+    /// <summary>The offset of the call's first word, or null if it cannot be replaced.</summary>
+    public int? Start { get; init; }
+
+    /// <summary>The <c>cd</c> commands before the call, each followed by <c>&amp;&amp;</c>.</summary>
+    public string EnterDirectory { get; init; } = "";
+
+    /// <summary>The same for the commands inside <c>sh -c</c>.</summary>
+    public string EnterInnerDirectory { get; init; } = "";
+
+    /// <summary><c>sudo</c>, <c>doas</c> or null.</summary>
+    public string? BecomeProgram { get; init; }
+
+    public string? Account { get; init; }
+}
+
+/// <summary>The calls in a command that have a list.</summary>
+/// <param name="Text">The command as a script.</param>
+/// <param name="HasOtherChanges">Whether another part of the command may change more than the state of a service.</param>
+public sealed record ProbedCommand(string Text, ImmutableArray<ProbeCall> Calls, bool HasOtherChanges)
+{
+    public bool SwitchesUser => Calls.Any(call => call.Site.Account is not null);
+
+    internal ImmutableArray<HostImpact> Impacts { get; init; } = [new(HostImpacts.Unknown)];
+
+    internal bool NeedsList => Calls.Any(call => !call.IsObvious);
+}

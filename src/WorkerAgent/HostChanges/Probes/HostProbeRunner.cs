@@ -1,0 +1,120 @@
+using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;
+
+/// <summary>Lists what a step matches on one host. When the preview is repeated before the step, it returns the approved lists.</summary>
+internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocation invocation)
+{
+    private const int MaxOutputBytes = 32 * 1024 * 1024;
+    private const string PrivateText = "Listed as another user, so only approvers see the matches before the approval (cavra run matches).\n";
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromMinutes(2);
+    private static readonly HostMatches Unstored = new([], ["no list is available, because the server could not store it"]);
+    private static readonly StepExecutionResult Success = new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
+    private readonly StepExecution _step = invocation.Step;
+    private readonly PlannedProbe _probe = invocation.Step.Planned!.HostChange!.Probe!;
+    private readonly MatchListClient _store = new(invocation.Step, invocation.Host!.Name);
+
+    internal async Task<StepExecutionResult> PreviewAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await (_step.IsPreview ? RepeatAsync(cancellationToken) : ListAndStoreAsync(cancellationToken));
+        }
+        catch (OrchestratorClientException error)
+        {
+            return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, $"cannot access the list on the server: {error.Message}");
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            return StepExecutionResult.CreateNotRun(StepReason.Cancelled, "the step was stopped");
+        }
+    }
+
+    private async Task<StepExecutionResult> ListAndStoreAsync(CancellationToken cancellationToken)
+    {
+        var result = await ListAsync(cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
+        var matches = result.Preview as HostMatches ?? new([], [$"no list is available: {result.Detail}".ReplaceLineEndings(" ")]);
+        if (_probe.IsPrivileged)
+            matches = matches with { Salt = await _store.GetSaltAsync(cancellationToken) };
+        try
+        {
+            await _store.SaveAsync(matches, cancellationToken);
+        }
+        // In a later attempt, approvers would see the list of an earlier one.
+        catch (OrchestratorClientException error) when (_step.CopyChunks!.IsFirstAttempt
+            && ApiError.IsAnyOf(error.Code, ApiError.FilesFull, ApiError.FileTooLarge, ApiError.CredentialError))
+        {
+            matches = Unstored;
+        }
+
+        return await CompleteAsync(result with { Outcome = StepOutcome.Succeeded, Reason = null, Detail = null, ExitCode = 0 }, matches);
+    }
+
+    /// <summary>The caller compares the result's digest with the approved one, which also verifies the stored lists.</summary>
+    private async Task<StepExecutionResult> RepeatAsync(CancellationToken cancellationToken)
+    {
+        HostMatches approved;
+        try
+        {
+            approved = await _store.LoadAsync(cancellationToken);
+        }
+        catch (OrchestratorClientException error) when (error.Code == ApiError.NoResult)
+        {
+            approved = Unstored;
+        }
+
+        if (approved.Lists.All(list => list.Fingerprint is null))
+            return await CompleteAsync(Success, approved);
+        var result = await ListAsync(cancellationToken);
+        if (result.Preview is not HostMatches current)
+            return result;
+        return await CompleteAsync(result, approved.IsUnchangedIn(current) ? approved : current);
+    }
+
+    /// <summary>Returns a result whose preview is set if the probe ran.</summary>
+    /// <exception cref="StepStartException">The probe found that the command must not run.</exception>
+    private async Task<StepExecutionResult> ListAsync(CancellationToken cancellationToken)
+    {
+        using var output = new MemoryStream();
+        var call = invocation with
+        {
+            Step = HostScriptClient.ReplaceStep(_step, ProbeScript.CreateListStep(_step.Planned!)) with
+            {
+                Files = _step.Files,
+                SecretEnvironment = [new SecretVariable(ProbeScript.ApprovedVariable, "-"u8.ToArray())],
+                Timeout = _step.Timeout < ListTimeout ? _step.Timeout : ListTimeout,
+            },
+            CaptureOutput = source => source.CopyWithLimitAsync(output, MaxOutputBytes),
+            KeepsConnection = true,
+        };
+        var result = await commands.RunAsync(call, cancellationToken);
+        if (result.Outcome != StepOutcome.Succeeded)
+            return result;
+        var command = ProbeAnalyzer.Analyze(_probe.Command);
+        var outputs = ProbeOutputReader.Read(output.GetBuffer().AsSpan(0, (int)output.Length), command.Calls.Length);
+        if (outputs.SelectMany(found => found.GetMessages("refuse")).FirstOrDefault() is { } refusal)
+            throw new StepStartException(StepReason.ExpectationFailed, refusal);
+        return result with { Preview = new MatchListBuilder(_probe, command, _step.Redactor).Build(outputs) };
+    }
+
+    /// <summary>The digest omits the sample, which the step may mask differently than its preview, because it has more credentials.</summary>
+    private async Task<StepExecutionResult> CompleteAsync(StepExecutionResult result, HostMatches matches)
+    {
+        var shown = await invocation.WriteOutputAsync(_probe.IsPrivileged && matches != Unstored ? PrivateText : matches.FormatSample());
+        return result with
+        {
+            Preview = matches,
+            HasPreviewGap = matches.HasGap,
+            Outputs = StepOutputExtractor.ExtractOutputs(_step, matches.ComputeDigest, out _),
+            StdoutTail = shown[^Math.Min(shown.Length, SandboxStepExecutor.ResultTailCharacters)..],
+        };
+    }
+}

@@ -1,0 +1,22 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;
+
+/// <summary>Runs a step's command so that its limited calls affect only their approved matches.</summary>
+internal static class LimitedCommandRunner
+{
+    internal static Task<StepExecutionResult> RunAsync(
+        StepCommandRunner commands, CommandInvocation invocation, HostMatches approved, CancellationToken cancellationToken)
+    {
+        var step = invocation.Step;
+        var limited = ProbeScript.CreateLimitedStep(step.Planned!);
+        var keys = new SecretVariable(ProbeScript.ApprovedVariable, approved.FormatApprovedKeys());
+        var execution = step with { Planned = limited, Command = limited.Command, SecretEnvironment = step.SecretEnvironment.Add(keys) };
+        return commands.RunAsync(invocation with { Step = execution, Purpose = CertifiedCall.Limited }, cancellationToken);
+    }
+}

@@ -1,0 +1,152 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Ssh;
+using Cavra.Actors.WorkerAgent.Tests.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;
+
+/// <summary>Tests lists of matches on a real host, which changes between the preview and the step.</summary>
+[Trait("Tier", "Slow")]
+public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fixture)
+    : IClassFixture<SandboxFixture>, IClassFixture<ChangeHostsFixture>, IAsyncDisposable
+{
+    private const string ListFiles = "find . -mindepth 1 -printf '%P\\0' | LC_ALL=C sort -z | tr '\\0' ' ' | cat -v";
+
+    private const string OddTree = """
+        mkdir -p d/sub/deep d/empty "d/it's a dir" other; echo 12345 > d/a.gz; touch d/b.log d/.hidden d/sub/deep/c.gz other/keep.gz
+        ln -s ../other d/link; ln -s gone d/dangling.gz; ln d/a.gz d/hard.gz; mkfifo d/pipe; cd "d/it's a dir"
+        for name in 'x\ny' 'tab\there' '\377\033[2J' '$(touch ran)' "q'; touch ran; '" 'back\\n' '*' ' ' 'größe'; do touch "$(printf "$name").gz"; done
+        touch ./-delete; cd ../..; touch -d 2020-01-01 d/a.gz d/b.log
+        """;
+
+    private readonly List<HostChangeRig> _rigs = [];
+
+    /// <summary>.NET cannot delete a file whose name is not UTF-8.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var rig in _rigs)
+            await rig.ShellAsync("find . -delete");
+    }
+
+    [SshHostsTheory]
+    [InlineData("rm -rf @/d")]
+    [InlineData("cd @/d && rm -r ./* 2>/dev/null; rm -f nothing*")]
+    [InlineData("rm @/d/*")]
+    [InlineData("rm @/d/[!b].* @/d/missing*")]
+    [InlineData("cd @/d/sub; rm -rf . .. deep/")]
+    [InlineData("#!/bin/bash -e\ndir=@/d; sudo rm -f \"$dir\"/*/*.gz")]
+    [InlineData("sudo sh -c 'cd @/d && rm -f *.gz'")]
+    [InlineData("cd @/d; find . -delete")]
+    [InlineData("sudo find @/d -name '*.gz' -o -mtime +7 -delete")]
+    [InlineData("find @/d -name sub -delete")]
+    [InlineData("find @/d -type f -name '*.gz' -exec rm -f {} \\;")]
+    [InlineData("find @/d -mindepth 1 -type d -exec rm -rf {} +")]
+    public async Task Deletion_NothingChanges_HasTheEffectOfTheRealCommand(string command)
+    {
+        await using var plain = await StartAsync(OddTree, command, fields: "");
+        var expected = await plain.RunAsync(1);
+        await using var rig = await PreviewAsync(OddTree, command);
+        rig.Matches.Lists[0].Enforcement.ShouldBe(MatchEnforcement.Limited);
+
+        var result = await rig.RunAsync(2);
+
+        (await rig.ShellAsync(ListFiles)).ShouldBe(await plain.ShellAsync(ListFiles), rig.Output);
+        result.Outcome.ShouldBe(expected.Outcome, rig.Output);
+    }
+
+    [SshHostsTheory]
+    [InlineData("echo 1 >l.1; echo 2 >l.2; echo 3 >l.3", "rm @/l.[2-9]", "mv l.3 l.4; mv l.2 l.3; mv l.1 l.2", "l.2", true)]
+    [InlineData("touch -d 2020-01-01 a b", "find @ -mtime +7 -delete", "touch b; touch -d 2020-01-01 c", "b c", true)]
+    [InlineData("mkdir d safe; touch d/a safe/a", "sudo rm -f @/d/*", "mv d e; ln -s safe d", "d e e/a safe safe/a", true)]
+    [InlineData("mkdir d; touch d/a", "rm -rf @/d && touch @/next", "touch d/new", "d d/new", false)]
+    public async Task Deletion_HostChanges_KeepsAndReportsTheRest(string setup, string command, string change, string left, bool succeeds)
+    {
+        await using var rig = await PreviewAsync(setup, command);
+        await rig.ShellAsync(change);
+
+        var result = await rig.RunAsync(2);
+
+        (await rig.ShellAsync(ListFiles)).Trim().ShouldBe(left, rig.Output);
+        rig.Output.ShouldContain("kept: ");
+        (result.Outcome == StepOutcome.Succeeded).ShouldBe(succeeds, rig.Output);
+    }
+
+    [SshHostsTheory]
+    [InlineData("chmod -R go-r @/d", 3, "echo grown >>d/a", false)]
+    [InlineData("chmod -R go-r @/d", 3, "touch d/c", true)]
+    [InlineData("sudo truncate -s 0 @/d/*", 2, "ln -sf ../a.tgz d/a", true)]
+    [InlineData("find @/d -type f -exec chmod 600 {} +", 2, "mv d/a d/a.1; touch d/a", true)]
+    [InlineData("cd @; mv d/* out/", 2, "rmdir out; ln -s /tmp out", true)]
+    [InlineData("tar xzf @/a.tgz -C @/out", 3, "true", false)]
+    [InlineData("tar xzf @/a.tgz -C @/out", 3, "echo other >d/a; tar czf a.tgz d", true)]
+    public async Task OtherCommand_StartsOnlyIfItsListIsUnchanged(string command, int count, string change, bool isRefused)
+    {
+        await using var rig = await PreviewAsync("mkdir d out; touch d/a d/b; tar czf a.tgz d", command);
+        rig.Matches.Lists.ShouldHaveSingleItem().Count.ShouldBe(count);
+        await rig.ShellAsync(change);
+
+        (await rig.RunAsync(2)).Reason.ShouldBe(isRefused ? StepReason.DigestMismatch : null, rig.Output);
+    }
+
+    [SshHostsFact]
+    public async Task Preview_OddNames_StayText()
+    {
+        await using var rig = await PreviewAsync(OddTree, "find @/d/it* -type f -delete");
+
+        rig.Matches.Lists[0].Entries.Select(entry => Path.GetFileName(entry.Name).Replace(".gz", "", StringComparison.Ordinal)).ShouldBe(
+            [@"x\ny", @"tab\x09here", @"\xff\x1b[2J", "$(touch ran)", "q'; touch ran; '", @"back\\n", "*", " ", "größe", "-delete"],
+            ignoreOrder: true);
+    }
+
+    [SshHostsTheory]
+    [InlineData("sudo rm -f @/private/*", 0)]
+    [InlineData("sudo sh -c 'rm -f @/private/*'", 1)]
+    public async Task Preview_WithSudo_ExpandsAsTheShellAndPrintsNothing(string command, int count)
+    {
+        await using var rig = await PreviewAsync("mkdir private; touch private/payroll; chmod 0 private", command);
+
+        rig.Matches.Lists[0].Count.ShouldBe(count);
+        rig.Output.ShouldNotContain("payroll");
+    }
+
+    [SshHostsFact]
+    public async Task Deletion_WithoutGnuTools_RunsWithoutList()
+    {
+        await using var rig = await PreviewAsync("touch a b", "rm @/*", "busybox");
+        rig.Matches.Lists.ShouldBeEmpty();
+
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+
+        (await rig.ShellAsync(ListFiles)).ShouldBeEmpty();
+    }
+
+    [SshHostsFact]
+    public async Task Deletion_LongList_PassesThroughSeveralPages()
+    {
+        await using var rig = await PreviewAsync("seq -f %0200g 4000 | xargs touch", "sudo find @ -type f -delete");
+        rig.Matches.LastPage.ShouldBeGreaterThan(1);
+        await rig.ShellAsync("touch new");
+
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+
+        (await rig.ShellAsync(ListFiles)).Trim().ShouldBe("new");
+    }
+
+    private async Task<HostChangeRig> PreviewAsync(string setup, string command, string host = "gnu")
+    {
+        var rig = await StartAsync(setup, command, "preview: auto", host);
+        var before = await rig.ShellAsync(ListFiles);
+        (await rig.RunAsync(1)).Detail.ShouldBeNull();
+        TestContext.Current.TestOutputHelper!.WriteLine(rig.Output);
+        (await rig.ShellAsync(ListFiles)).ShouldBe(before);
+        return rig;
+    }
+
+    private async Task<HostChangeRig> StartAsync(string setup, string command, string fields, string host = "gnu")
+    {
+        var rig = new HostChangeRig(sandbox, await fixture.GetHostsAsync(), host);
+        _rigs.Add(rig);
+        await rig.ShellAsync($"{setup}\nchown -R {ChangeHostsFixture.DeployId} .");
+        rig.Plan(null, $"{{command: {JsonSerializer.Serialize(command)}, irreversible: true, {fields}}}");
+        return rig;
+    }
+}
