@@ -33,6 +33,8 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
 
     internal string RunKey { get; private set; } = "";
 
+    internal CancellationToken StopToken { get; set; } = TestContext.Current.CancellationToken;
+
     internal ImmutableArray<PlannedStep> Steps { get; private set; }
 
     internal RecordingStepObserver Observer { get; private set; } = new();
@@ -127,6 +129,6 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
     private Task<StepExecutionResult> ExecuteAsync(StepExecution execution)
     {
         Observer = new();
-        return _executor.RunStepAsync(execution, Observer, TestContext.Current.CancellationToken);
+        return _executor.RunStepAsync(execution, Observer, StopToken);
     }
 }

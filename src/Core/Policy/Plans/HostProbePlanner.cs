@@ -49,7 +49,8 @@ internal static class HostProbePlanner
     }
 
     // A guard must run the command unchanged. A long list in the environment would keep the host from removing the step's input files.
-    private static bool IsEstimate(ProbeCall call, PlannedStep owner, List<HostImpact> impacts) => impacts.Exists(call.IsDisturbedBy)
+    private static bool IsEstimate(ProbeCall call, PlannedStep owner, List<HostImpact> impacts) =>
+        (!call.IsAlsoCompared && impacts.Exists(call.IsDisturbedBy))
         || (owner.Guard is not null && call.Enforcement == MatchEnforcement.Limited)
         || (!owner.Files.IsDefaultOrEmpty && call.Impacts.Any(impact => impact.Kind == HostImpacts.Deletion));
 

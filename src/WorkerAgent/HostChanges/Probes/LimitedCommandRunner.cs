@@ -10,13 +10,22 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;
 /// <summary>Runs a step's command so that its limited calls affect only their approved matches.</summary>
 internal static class LimitedCommandRunner
 {
-    internal static Task<StepExecutionResult> RunAsync(
+    internal static async Task<StepExecutionResult> RunAsync(
         StepCommandRunner commands, CommandInvocation invocation, HostMatches approved, CancellationToken cancellationToken)
     {
         var step = invocation.Step;
         var limited = ProbeScript.CreateLimitedStep(step.Planned!);
         var keys = new SecretVariable(ProbeScript.ApprovedVariable, approved.FormatApprovedKeys());
         var execution = step with { Planned = limited, Command = limited.Command, SecretEnvironment = step.SecretEnvironment.Add(keys) };
-        return commands.RunAsync(invocation with { Step = execution, Purpose = CertifiedCall.Limited }, cancellationToken);
+        var result = await commands.RunAsync(invocation with { Step = execution, Purpose = CertifiedCall.Limited }, cancellationToken);
+        return result is { Outcome: StepOutcome.Failed, Reason: StepReason.Timeout or StepReason.Cancelled } && SurvivesStop(step, approved)
+            ? result with { Outcome = StepOutcome.Unknown, Detail = "the step was stopped, but the host finishes any package change that had begun" }
+            : result;
+    }
+
+    private static bool SurvivesStop(StepExecution step, HostMatches approved)
+    {
+        var calls = ProbeAnalyzer.Analyze(step.Planned!.HostChange!.Probe!.Command).Calls;
+        return approved.Lists.Any(list => list.Enforcement == MatchEnforcement.Limited && calls[list.Call].SurvivesStop);
     }
 }

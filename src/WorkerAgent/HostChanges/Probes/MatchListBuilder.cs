@@ -46,6 +46,8 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
         var bytes = long.CreateSaturating(output.Entries.Sum(entry => (double)entry.Bytes) + output.OmittedBytes);
         var summary = $"{call.Action} {FormatCount(count, call.Unit)}{FormatSize(bytes)} ({Describe(enforcement)})";
         var notes = doubts.Concat(output.GetMessages("state")).Concat(output.GetMessages("note")).Take(MaxNotes).Select(redactor.MaskText);
+        if (enforcement == MatchEnforcement.Limited && call.LimitNote is { } limitNote)
+            notes = notes.Append(limitNote);
         // The largest entries make the most useful sample.
         var entries = output.Entries.OrderByDescending(entry => entry.Bytes).Chunk(MaskBatchSize).SelectMany(MaskNames);
         return new(index, summary, enforcement, count, bytes, [.. notes], [.. entries])

@@ -19,6 +19,7 @@ public sealed class ProbeAnalyzer
         FindCallReader.Read,
         ArchiveCallReader.Read,
         SignalCallReader.Read,
+        AptCallReader.Read,
     ];
 
     private static readonly ProbedCommand Unknown = new("", [], HasOtherChanges: true);
@@ -105,6 +106,8 @@ public sealed class ProbeAnalyzer
         var isRepeated = statement.IsNested && _script.HasLoop;
         if (typed is not null && _enterDirectory is not null && !isRepeated && TryAddCalls(command, typed))
             return;
+        if (AptCallReader.ReadIndirect(command.Words.Select(word => word.Literal)) is { } indirect)
+            Add(indirect);
         AddUnlisted(typed is { Program: not "set" } && typed.Arguments.All(word => word.Literal is not null)
             ? [.. ListImpacts(new() { Argv = [typed.Program, .. typed.Arguments.Select(word => word.Literal!)] })]
             : Unknown.Impacts);

@@ -25,8 +25,14 @@ internal sealed record HostImpact(HostImpacts Kind, string PathStart = "");
 public sealed record ProbeCall(
     string Action, string Unit, string Script, string Function, ImmutableArray<ProbeWord> Arguments, MatchEnforcement Enforcement)
 {
-    /// <summary>Whether a limited call also needs a new approval if its list has changed.</summary>
+    /// <summary>Whether a limited call also needs a new approval if its list has changed, even if an earlier step changed it.</summary>
     public bool IsAlsoCompared { get; init; }
+
+    /// <summary>Whether a limited call may continue on the host after its step was stopped.</summary>
+    public bool SurvivesStop { get; init; }
+
+    /// <summary>Tells approvers how the limited call differs from the typed one.</summary>
+    public string? LimitNote { get; init; }
 
     /// <summary>Whether the list is enforced whatever runs before the call.</summary>
     internal bool IsIndependent { get; init; }
