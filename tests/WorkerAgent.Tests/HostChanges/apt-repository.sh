@@ -9,8 +9,8 @@ build() {
   root=$(mktemp -d)
   chmod 755 "$root"
   mkdir "$root/DEBIAN" "$root/etc"
-  printf '%s\n' "Package: $1" "Version: $2" "Architecture: ${architecture:-all}" 'Maintainer: Test <test@example.com>' 'Description: test' ${3:+"$3"} \
-    >"$root/DEBIAN/control"
+  printf '%s\n' "Package: $1" "Version: $2" "Architecture: ${architecture:-all}" 'Maintainer: Test <test@example.com>' 'Description: test' \
+    ${3:+"$3"} >"$root/DEBIAN/control"
   echo "version $2" >"$root/etc/$1.conf"
   echo "/etc/$1.conf" >"$root/DEBIAN/conffiles"
   printf '#!/bin/sh\n[ ! -e /srv/postinst ] || . /srv/postinst\n' >"$root/DEBIAN/postinst"
