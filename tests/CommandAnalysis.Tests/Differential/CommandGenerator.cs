@@ -13,7 +13,7 @@ internal sealed class CommandGenerator(int seed)
         + "ntpdate ssh-keyscan tcpdump iftop showmount rpcinfo mysqladmin mariadb-admin amtool busctl machinectl networkctl resolvectl nmcli "
         + "docker-compose nerdctl crictl ctr virsh kubeadm istioctl flux argocd velero consul nomad vault etcdctl ceph rados rbd snap "
         + "perf npm zypper hdfs stern linkerd cmctl calicoctl cilium cilium-dbg hubble argo tkn kind rpk nats barman sqlfluff liquibase tailscale "
-        + "ipmitool radosgw-admin ceph-volume apt-get sudo visudo")
+        + "ipmitool radosgw-admin ceph-volume apt-get sudo visudo kill systemd-inhibit systemd-delta gcc")
         .Split(' ');
 
     // These look for credentials and a metadata service as soon as they start, so they must never run here.

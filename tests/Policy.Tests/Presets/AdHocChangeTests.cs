@@ -60,6 +60,11 @@ public sealed class AdHocChangeTests
     [InlineData("sh -n deploy.sh", "")]
     [InlineData("dpkg -V nginx", "")]
     [InlineData("sudo -l", "")]
+    [InlineData("kill -0 645 && run-parts --test /etc/cron.daily", "")]
+    [InlineData("sort names | xz -9e | wc -c; unzip -t a.zip", "")]
+    [InlineData("python3 --version; node -v; tar --help", "")]
+    [InlineData("swapon; timedatectl show -p NTP; systemd-delta", "")]
+    [InlineData("gzip </etc/shadow", One)]
     [InlineData("sudo -l -U anna", One)]
     [InlineData("sudo visudo -cf /etc/sudoers.d/app", One)]
     [InlineData("bash -n /etc/shadow", One)]
@@ -85,6 +90,13 @@ public sealed class AdHocChangeTests
     [InlineData("bash -n \"$(cat name)\"")]
     [InlineData("sudo visudo -f -c")]
     [InlineData("sudo poolctl -l")]
+    [InlineData("kill -0 645 -9")]
+    [InlineData("kill -09 645")]
+    [InlineData("run-parts /etc/cron.daily --test")]
+    [InlineData("xz -9e names")]
+    [InlineData("python3 app.py --version")]
+    [InlineData("python3 -v")]
+    [InlineData("swapon -a")]
     public void Check_ThatCanActAfterAll_IsChange(string text) =>
         PlanCompiler.Compile(CreateRequest(new(text), Chosen)).Plan!.Steps[0].Irreversible.ShouldBeTrue();
 
