@@ -1,5 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Databases;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Runbooks.Databases;
 
 namespace Cavra.Actors.Cli.Shell;
 
@@ -29,6 +31,12 @@ internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : S
         return ExitCodes.Ok;
     }
 
+    private void RefuseOtherDatabase(string name)
+    {
+        if (name != Settings.Target)
+            throw new CliFailureException($"this shell stays in {Settings.Target}. For another database: {CliExecutable.Name} shell {name}");
+    }
+
     private bool TryHandleLocally(ApiCommandContext call, string text)
     {
         var state = SqlInputReader.GetState(text, isPostgres);
@@ -36,6 +44,10 @@ internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : S
             call.Printer.WriteLines(SqlBackslashTranslator.Help);
         else if (SqlBackslashTranslator.ReadExpanded(text, _isExpanded) is { } isExpanded)
             _isExpanded = isExpanded;
+        else if (text.TrimEnd(';').Split(' ') is [@"\c" or @"\connect", var name])
+            RefuseOtherDatabase(name);
+        else if (text.StartsWith('\\') && SqlClientCommands.Translate(text, isPostgres)?.Trim() is "")
+            call.Printer.PrintStatus("this setting has no effect here; to time a query, use EXPLAIN ANALYZE");
         else if (state == SqlInputState.RolledBack)
             call.Printer.PrintStatus("the transaction was discarded; nothing was sent");
         else

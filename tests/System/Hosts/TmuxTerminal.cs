@@ -9,6 +9,8 @@ internal sealed class TmuxTerminal : IAsyncDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-tmux-").FullName;
 
+    internal string FirstPrompt { get; init; } = "$";
+
     internal string Screen { get; private set; } = "";
 
     internal string History => File.ReadAllText(Path.Combine(_folder, "cavra", "shell-history"));
@@ -25,13 +27,14 @@ internal sealed class TmuxTerminal : IAsyncDisposable
         var cli = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
         string[] variables = [$"CAVRA_DATA={installation.Data.Root}", $"XDG_CONFIG_HOME={_folder}", $"XDG_STATE_HOME={_folder}", $"VISUAL={editor}"];
         await RunAsync(["new-session", "-d", "-x", "200", "-y", "300", "env", "-u", "CI", .. variables, "dotnet", cli, .. arguments]);
-        await WaitForAsync("$");
+        await WaitForAsync(FirstPrompt);
     }
 
     /// <summary>Enters a line, and returns what appears until the last line of the screen contains the text.</summary>
     internal async Task<string> EnterAsync(string line, string expected)
     {
-        await RunAsync("send-keys", "-l", line);
+        // tmux takes a final semicolon for its own separator.
+        await RunAsync("send-keys", "-l", line.EndsWith(';') ? line[..^1] + @"\;" : line);
         return await PressAsync(expected, "Enter");
     }
 

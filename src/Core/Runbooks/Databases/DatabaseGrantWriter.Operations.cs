@@ -75,6 +75,7 @@ public static partial class DatabaseGrantWriter
             -- schema: create, alter, truncate and drop tables and indexes.
             GRANT CREATE ON SCHEMA public TO :"writer";
             ALTER DEFAULT PRIVILEGES FOR ROLE :"writer" IN SCHEMA public GRANT SELECT ON TABLES TO :"reader";
+            ALTER DEFAULT PRIVILEGES FOR ROLE :"writer" IN SCHEMA public GRANT SELECT ON SEQUENCES TO :"reader";
             {OwnershipScript}
             """,
         DatabaseOperation.Settings => """

@@ -32,10 +32,12 @@ public static partial class DatabaseGrantWriter
         GRANT USAGE ON SCHEMA public TO {reader}, {writer};
         GRANT SELECT ON ALL TABLES IN SCHEMA public TO {reader};
         GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {writer};
+        GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO {reader}, {writer};
         GRANT USAGE ON ALL SEQUENCES IN SCHEMA public TO {writer};
         ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO {reader};
         ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO {writer};
         ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT USAGE ON SEQUENCES TO {writer};
+        ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON SEQUENCES TO {reader}, {writer};
         -- Shows other sessions' queries in pg_stat_activity, including the values in them.
         SELECT rolsuper OR pg_has_role('pg_monitor', 'USAGE WITH ADMIN OPTION') OR current_setting('server_version_num')::int < 160000
             AS can_grant_monitor FROM pg_roles WHERE rolname = current_user \gset
