@@ -25,6 +25,7 @@ internal static class ApiErrorTranslator
         {
             text.Append("\n  rule ").Append(rule.Id);
             if (!detail.Contains(rule.Reason, StringComparison.Ordinal)) text.Append(": ").Append(rule.Reason);
+            if (rule.Id == "privilege.escalation") text.Append(" (on a host, use: sudo -u USER COMMAND)");
         }
         // If a submitted document has only one problem, `detail` already contains it, so append only its code.
         if (problem.Problems is [var only] && detail.EndsWith(FormatDiagnostic(only), StringComparison.Ordinal)) text.Append(FormatCode(only));

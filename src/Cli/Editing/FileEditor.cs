@@ -22,10 +22,15 @@ internal sealed class FileEditor(string? ticket, string? environment)
         var editor = LocalEditor.Find(call.Context);
         var earlier = queued.Where(other => other.Host == host).ToList();
         var edit = earlier.Find(other => other.Target == target);
-        if (edit is null)
+        if (edit is null or { MayBeOutdated: true })
         {
             var file = await new RemoteFileOpener(call, _submitter, Reason).OpenAsync(host, target);
             edit = earlier.Find(other => other.Label == file.Edit.Label) ?? new(host, target, file, await PrepareDraftAsync(call, host, file));
+            if (edit.MayBeOutdated)
+            {
+                await PrepareDraftAsync(call, host, file);
+                edit.Rebase(file);
+            }
         }
 
         await RunEditorAsync(call, editor, edit);

@@ -9,6 +9,7 @@ namespace Cavra.Actors.Cli.Editing;
 /// <param name="file">The opened file. Its writer is null only for the login user.</param>
 internal sealed class PendingEdit(string host, EditTarget target, OpenedFile file, EditDraft draft)
 {
+    private OpenedFile _file = file;
     private FileEditCommand _edit = file.Edit;
     private string? _text;
 
@@ -26,6 +27,16 @@ internal sealed class PendingEdit(string host, EditTarget target, OpenedFile fil
 
     internal string DraftPath => draft.FilePath;
 
+    /// <summary>Whether a host has refused an edit of the same run, so that the file must be read again.</summary>
+    internal bool MayBeOutdated { get; set; }
+
+    /// <summary>Compares later drafts with a newer version of the same file.</summary>
+    internal void Rebase(OpenedFile current)
+    {
+        _file = current;
+        MayBeOutdated = false;
+    }
+
     /// <summary>Deletes the draft, unless someone has continued it since.</summary>
     internal void DiscardDraft()
     {
@@ -38,7 +49,7 @@ internal sealed class PendingEdit(string host, EditTarget target, OpenedFile fil
     {
         if (draft.Read() is not { } text)
             return "the draft is missing or is not UTF-8 text. Save it as UTF-8, and Cavra keeps the encoding on the host";
-        var edit = file.CreateEdit(text);
+        var edit = _file.CreateEdit(text);
         if (edit.Patch.Length > 0 && (edit.FindProblem() ?? FindSecretProblem(edit)) is { } problem)
             return problem;
         _edit = edit;
@@ -49,7 +60,7 @@ internal sealed class PendingEdit(string host, EditTarget target, OpenedFile fil
     internal CommandOfHandRequest ToRequest() => new()
     {
         Hosts = [host],
-        Become = file.Writer,
+        Become = _file.Writer,
         Edit = new()
         {
             Kind = _edit.Kind.ToWireName(),
@@ -58,7 +69,7 @@ internal sealed class PendingEdit(string host, EditTarget target, OpenedFile fil
             Patch = _edit.Patch,
             Source = _edit.Source,
             Encoding = _edit.IsLatin1 ? "latin1" : null,
-            Undo = file.ShouldUndoWithPatch ? "patch" : null,
+            Undo = _file.ShouldUndoWithPatch ? "patch" : null,
         },
     };
 

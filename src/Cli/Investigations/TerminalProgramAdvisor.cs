@@ -10,6 +10,8 @@ internal static class TerminalProgramAdvisor
     /// <summary>Returns what the line opens in an editor, if it does nothing else.</summary>
     internal static EditTarget? FindEdit(string line, string? user, string? directory)
     {
+        if (line.Split(' ', 2) is [var assignment, var rest] && assignment.Split('=') is ["EDITOR" or "VISUAL" or "SYSTEMD_EDITOR", _])
+            line = rest;
         if (PlainCommandParser.Parse(line.Replace(" ~/", " ./", StringComparison.Ordinal)) is not { } words)
             return null;
         if (words is ["sudo", "-e", var path])

@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Wire;
 
@@ -15,7 +16,7 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
     internal override string FormatPrompt(string queueStatus)
     {
         var user = State.Become is null ? "" : State.Become + "@";
-        var directory = State.Directory == State.Home ? "~" : State.Directory;
+        var directory = State.Directory == State.Home && (State.Become is null || State.Home is not null) ? "~" : State.Directory;
         return $"{user}{Settings.Target}:{directory}{queueStatus}{(State.Become == "root" ? '#' : '$')} ";
     }
 
@@ -23,8 +24,7 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
 
     internal override QueuedChange CreateChange(string text)
     {
-        TerminalProgramAdvisor.RefuseIfInteractive(text);
-        var line = LineRewriter.AddBatchOptions(State.ExpandHome(text));
+        var line = Adapt(State.ExpandHome(text));
         return new(line, State.CreateRequest(line));
     }
 
@@ -33,14 +33,25 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
         text = State.ExpandHome(text);
         var (first, others) = TypedLine.SplitFirst(text);
         // Queued commands may create the directory, or change what a substitution prints.
-        var dependsOnQueue = queue.Items.Count > 0 && others.Length > 0;
+        var dependsOnQueue = queue.Items.Count > 0 && others.Length > 0 && !StartsWithEdit(others);
         if (!dependsOnQueue && await TryApplyStateAsync(call, first, canQueue: others.Length > 0))
             return others.Length == 0 ? ExitCodes.Ok : await EnterAsync(call, others, queue);
-        if (TerminalProgramAdvisor.FindEdit(State.ExpandVariables(text), State.Become, State.Directory) is { } file)
-            return await EditAsync(call, file, queue);
+        if (FindEdit(await ExpandEditedPathAsync(call, first)) is { } file)
+        {
+            await EditAsync(call, file, queue);
+            if (StartsWithEdit(others))
+                return await EnterAsync(call, others, queue);
+            // Even a read is queued here, because it is meant to check the edited file.
+            return others.Length == 0 ? ExitCodes.Ok : await EnqueueAsync(call, others, queue);
+        }
+
+        if (await TryEnterAsOtherUserAsync(call, text, queue) is { } exitCode)
+            return exitCode;
         if (new TypedLine(text).Calls.Any(command => command.Program == "cd"))
             call.Printer.PrintStatus("this cd applies only to its own line");
-        return await TryReadAsync(call, text, queue) ?? await EnqueueAsync(call, text, queue);
+        var unpaged = LineRewriter.RemovePager(text);
+        return await TryReadAsync(call, CreateChange(unpaged ?? text).Request, isPaged: unpaged is not null, queue)
+            ?? await EnqueueAsync(call, text, queue);
     }
 
     /// <summary>Implements <c>:put</c> and <c>:get</c>.</summary>
@@ -66,6 +77,12 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
         return ExitCodes.Ok;
     }
 
+    private static string Adapt(string line)
+    {
+        TerminalProgramAdvisor.RefuseIfInteractive(line);
+        return LineRewriter.AddBatchOptions(LineRewriter.ExpandAlias(line));
+    }
+
     private static string ToLocalPath(ApiCommandContext call, string path) =>
         path is ['~', '/', ..] ? call.Context.GetVariable("HOME") + path[1..] : path;
 
@@ -76,6 +93,40 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
         Environment = Settings.Environment,
         Reason = Settings.Reason,
     };
+
+    private EditTarget? FindEdit(string line) => TerminalProgramAdvisor.FindEdit(State.ExpandVariables(line), State.Become, State.Directory);
+
+    private bool StartsWithEdit(string line) => FindEdit(TypedLine.SplitFirst(line).First) is not null;
+
+    /// <summary>Lets the host expand an editor's last word, as in <c>vim /etc/postgresql/*/main/pg_hba.conf</c>.</summary>
+    private async Task<string> ExpandEditedPathAsync(ApiCommandContext call, string line)
+    {
+        if (new TypedLine(line).Calls is not [{ Words: [_, .., { IsLiteral: false } path] }] || path.End != line.Length)
+            return line;
+        var editor = line[..path.Start];
+        if (FindEdit(line) is not null || FindEdit(editor + "/file") is not { Path: "/file" })
+            return line;
+        var outputs = await new OutputReader(call, Submitter).ReadAsync(State.CreateRequest("ls -d -- " + line[path.Start..]));
+        var names = outputs[0].Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return editor + string.Join(' ', names.Select(ShellQuoting.Quote));
+    }
+
+    /// <summary>Handles lines such as <c>sudo su - USER -c SCRIPT</c>. Returns null if the line is to be sent as typed.</summary>
+    private async Task<int?> TryEnterAsOtherUserAsync(ApiCommandContext call, string text, ChangeQueue queue)
+    {
+        if (UserSwitch.Parse(text, State.Become) is not { Script: { } script } other)
+            return null;
+        if (await State.CreateRequestAsync(call, other, Adapt(script)) is not { } request)
+            return null;
+        var exitCode = await TryReadAsync(call, request, isPaged: false, queue);
+        if (exitCode is null && other.IsSudoOnly)
+            return null;
+        if (other.IsLogin)
+            call.Printer.PrintStatus($"(as {other.User} in {request.Cwd}, without the login profile)");
+        if (exitCode is null)
+            await queue.AddAsync(call, new($"as {other.User}: {request.Command}", request));
+        return exitCode ?? ExitCodes.Ok;
+    }
 
     private async Task<bool> TryApplyStateAsync(ApiCommandContext call, string command, bool canQueue)
     {
@@ -91,18 +142,18 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
     }
 
     /// <summary>Returns null if the line is not a proven read.</summary>
-    private async Task<int?> TryReadAsync(ApiCommandContext call, string text, ChangeQueue queue)
+    private async Task<int?> TryReadAsync(ApiCommandContext call, CommandOfHandRequest typed, bool isPaged, ChangeQueue queue)
     {
-        var unpaged = LineRewriter.RemovePager(text);
-        var request = CreateChange(unpaged ?? text).Request;
+        var request = new CommandOfHandRequest();
+        typed.CopyTo(request);
         request.ReadOnly = true;
         // As in a terminal, reads go on after one of them has failed.
-        if (PlainCommandParser.Parse(request.Command!) is null && text.AsSpan().ContainsAny(";\n$"))
+        if (PlainCommandParser.Parse(request.Command!) is null && request.Command.AsSpan().ContainsAny(";\n$"))
             request.Command = "set +eu\n" + request.Command;
         request.Command = LineRewriter.MarkAsInspection(request.Command!);
         try
         {
-            var exitCode = unpaged is not null && call.IsInteractive
+            var exitCode = isPaged && call.IsInteractive
                 ? await LocalPager.ShowAsync(call, captured => Runner.ReadAsync(captured, request))
                 : await Runner.ReadAsync(call, request);
             if (queue.Items.Count > 0)
@@ -115,11 +166,12 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
         }
     }
 
-    private async Task<int> EditAsync(ApiCommandContext call, EditTarget file, ChangeQueue queue)
+    private async Task EditAsync(ApiCommandContext call, EditTarget file, ChangeQueue queue)
     {
         if (hosts is not [var host])
             throw new CliFailureException($"an editor opens the file of one host, but {Settings.Target} has {hosts.Count}. Use sed -i or :put.");
-        var operations = queue.Items.SelectMany(item => RollbackChecker.Analyze(item.Request).Operations);
+        var earlier = queue.Items.TakeWhile(item => item.Edit?.Path != file.Path);
+        var operations = earlier.SelectMany(item => RollbackChecker.Analyze(item.Request).Operations);
         if (operations.Any(operation => operation.Target == file.Path))
             throw new CliFailureException($"a queued command changes {file.Path}, so you would edit an outdated file. Use :submit or :drop first.");
         var editor = new FileEditor(Settings.Ticket, Settings.Environment) { Reason = Settings.Reason };
@@ -139,7 +191,5 @@ internal sealed class HostShell(ShellSettings settings, IReadOnlyList<string> ho
             queued.Request = edit.ToRequest();
             queue.Print(call, queued, "queued ");
         }
-
-        return ExitCodes.Ok;
     }
 }

@@ -12,17 +12,21 @@ internal sealed partial class HostShellState(ShellSettings settings, CommandSubm
 {
     private const int MaxValueLength = 4096;
 
+    // Editors and pagers run locally. Exporting these would only make every later read unproven.
+    private static readonly string[] TerminalVariables = ["EDITOR", "VISUAL", "SYSTEMD_EDITOR", "PAGER", "SYSTEMD_PAGER"];
+
     private readonly SortedDictionary<string, string> _variables = new(StringComparer.Ordinal);
     private readonly HashSet<string> _exported = new(StringComparer.Ordinal);
+    private readonly Stack<(string? User, string? Home, string? Directory, string? Previous)> _outerShells = new();
     private string? _previousDirectory;
 
-    /// <summary>The login directory, or null if it is unknown or differs between the hosts.</summary>
+    /// <summary>The current user's home directory, or null if it is unknown or differs between the hosts.</summary>
     internal string? Home { get; private set; }
 
     /// <summary>The working directory, or null for an unknown login directory.</summary>
     internal string? Directory { get; private set; }
 
-    internal string? Become { get; set; }
+    internal string? Become { get; private set; }
 
     internal async Task ConnectAsync(ApiCommandContext call)
     {
@@ -40,7 +44,7 @@ internal sealed partial class HostShellState(ShellSettings settings, CommandSubm
         Timeout = settings.Timeout,
     };
 
-    internal string ExpandHome(string line) => Home is null || Become is not null ? line : LineRewriter.ExpandHome(line, Home);
+    internal string ExpandHome(string line) => Home is null ? line : LineRewriter.ExpandHome(line, Home);
 
     /// <summary>Fills in the variables whose values need no quotes.</summary>
     internal string ExpandVariables(string line) => VariableRegex().Replace(line, match =>
@@ -50,8 +54,10 @@ internal sealed partial class HostShellState(ShellSettings settings, CommandSubm
     internal async Task<bool> TryApplyAsync(ApiCommandContext call, string command)
     {
         var words = PlainCommandParser.SplitArguments(command)?.ToArray() ?? [];
-        if (FindShellUser(words) is { } user)
-            Become = user;
+        if (UserSwitch.Parse(command, Become) is { Script: null } other)
+            await SwitchUserAsync(call, other);
+        else if (words is ["cd"] && Become is not null && Home is null)
+            Enter(await ResolveDirectoryAsync(call, command));
         else if (words is ["cd"] or ["cd", "-"])
             Enter(words.Length == 1 ? Home : _previousDirectory);
         else if (words is ["unset", .. var names])
@@ -65,13 +71,26 @@ internal sealed partial class HostShellState(ShellSettings settings, CommandSubm
         return true;
     }
 
-    private static string? FindShellUser(string[] words) => words switch
+    /// <summary>Returns to the previous user and directory. Returns false for the login user.</summary>
+    internal bool TryLeaveUser()
     {
-        ["sudo", "-i" or "-s" or "su" or "bash"] or ["sudo", "su", "-" or "-l"] => "root",
-        ["sudo", "su" or "-iu" or "-su", _] or ["sudo", "su", "-" or "-l", _] or ["sudo", "-i" or "-s", "-u", _] => words[^1],
-        ["sudo", "-u", var user, "-i" or "-s" or "bash"] => user,
-        _ => null,
-    };
+        if (!_outerShells.TryPop(out var outer))
+            return false;
+        (Become, Home, Directory, _previousDirectory) = outer;
+        return true;
+    }
+
+    /// <summary>Returns null if the script starts in a home directory that is not known. As with sudo, it inherits no variables.</summary>
+    internal async Task<CommandOfHandRequest?> CreateRequestAsync(ApiCommandContext call, UserSwitch other, string script)
+    {
+        var request = CreateRequest("");
+        request.Command = script;
+        request.Become = other.User;
+        if (!other.IsLogin)
+            return request;
+        request.Cwd = await FindHomeAsync(call, other.User);
+        return request.Cwd is null ? null : request;
+    }
 
     private static string GetCommonValue(List<string> outputs) => outputs.Distinct(StringComparer.Ordinal).ToList() switch
     {
@@ -86,6 +105,26 @@ internal sealed partial class HostShellState(ShellSettings settings, CommandSubm
     [GeneratedRegex(@"\w+", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex NameRegex();
 
+    private async Task SwitchUserAsync(ApiCommandContext call, UserSwitch other)
+    {
+        var home = await FindHomeAsync(call, other.User);
+        _outerShells.Push((Become, Home, Directory, _previousDirectory));
+        Become = other.User;
+        Home = home;
+        if (other.IsLogin && home is null)
+            call.Printer.PrintStatus($"the home directory of {other.User} is not known, so the working directory is unchanged");
+        else if (other.IsLogin)
+            Enter(home);
+    }
+
+    /// <summary>Returns null if finding out would cost an approval, or if the hosts differ.</summary>
+    private async Task<string?> FindHomeAsync(ApiCommandContext call, string user)
+    {
+        var request = new CommandOfHandRequest { Command = $"getent passwd {ShellQuoting.Quote(user)} | cut -d: -f6", Hosts = [settings.Target] };
+        var homes = await new OutputReader(call, submitter).TryReadUnaskedAsync(request);
+        return homes?.Distinct(StringComparer.Ordinal).ToList() is [['/', ..] home] ? home.TrimEnd('\n') : null;
+    }
+
     private void Enter(string? directory)
     {
         _previousDirectory = Directory;
@@ -95,7 +134,7 @@ internal sealed partial class HostShellState(ShellSettings settings, CommandSubm
     private string AddVariables(string line)
     {
         var named = NameRegex().Matches(line.Contains('$', StringComparison.Ordinal) ? line : "").Select(match => match.Value);
-        var used = named.Concat(_exported).Distinct(StringComparer.Ordinal).Where(_variables.ContainsKey);
+        var used = named.Concat(_exported.Except(TerminalVariables)).Distinct(StringComparer.Ordinal).Where(_variables.ContainsKey);
         return string.Concat(used.Select(name => $"{(_exported.Contains(name) ? "export " : "")}{name}={ShellQuoting.Quote(_variables[name])}\n")) + line;
     }
 

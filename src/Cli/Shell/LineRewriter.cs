@@ -19,7 +19,10 @@ internal static class LineRewriter
         return line;
     }
 
-    /// <summary>Adds the options with which programs ask no questions and draw no progress.</summary>
+    /// <summary>Writes out the alias that most distributions define for interactive shells.</summary>
+    internal static string ExpandAlias(string line) => line is "ll" or ['l', 'l', ' ', ..] ? "ls -al" + line[2..] : line;
+
+    /// <summary>Adds the options with which programs end, ask no questions and draw no progress.</summary>
     internal static string AddBatchOptions(string line)
     {
         foreach (var call in new TypedLine(line).Calls.OrderByDescending(call => call.Words[0].Start))
@@ -57,6 +60,8 @@ internal static class LineRewriter
     {
         if (call.Program == "curl")
             return TerminalProgramAdvisor.HasOption(call, 's', "--silent", "--version") ? null : (call.Words[0], "-sS");
+        if (call.Program is "ping" or "ping6")
+            return TerminalProgramAdvisor.HasOption(call, 'c') || TerminalProgramAdvisor.HasOption(call, 'w') ? null : (call.Words[0], "-c 4");
         if (call.Program is not ("apt" or "apt-get" or "dnf" or "yum") || call.HasInput)
             return null;
         if (TerminalProgramAdvisor.HasOption(call, 'y', "--yes", "--assume") || TerminalProgramAdvisor.HasOption(call, 's', "--simulate", "--dry-run"))

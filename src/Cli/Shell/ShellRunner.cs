@@ -1,11 +1,13 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Databases;
+using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.FileEdits;
 
 namespace Cavra.Actors.Cli.Shell;
 
@@ -41,6 +43,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
             var exitCode = await WatchAsync(call, run);
             run = await SettleAsync(call, run.SessionId);
             kept = UnappliedChangeFinder.Find(changes, run);
+            MarkRefusedEdit(call, kept, run);
             foreach (var change in run.State == "completed" ? changes : [])
                 await queue.DiscardAsync(call, change);
             if (run.State == "completed")
@@ -82,6 +85,15 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
             new WatchedSession(run, run.LastEventSeq).PrintSummary(call.Printer.PrintStatus);
         return run;
     });
+
+    private static void MarkRefusedEdit(ApiCommandContext call, List<QueuedChange> kept, SessionView run)
+    {
+        var edits = kept.Select(change => change.Edit).OfType<PendingEdit>().ToList();
+        if (edits.Count == 0 || run.Steps.All(step => step.ExitCode != FileEditScript.UnchangedExitCode))
+            return;
+        edits.ForEach(edit => edit.MayBeOutdated = true);
+        call.Printer.PrintStatus("open the file again to apply your edit to its current content, then use :submit");
+    }
 
     private static bool IsSql(SessionView run) => run.Steps.All(step => step.Connector == "database");
 

@@ -28,6 +28,7 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
     private readonly ChangeQueue _queue = new(target.Submitter);
     private bool _hasWarned;
     private int _exitCode;
+    private string? _previousLine;
 
     internal async Task<int> RunAsync(ApiCommandContext call)
     {
@@ -55,18 +56,15 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
     private static (string Name, string Argument) SplitCommand(string text) =>
         text.Split([' ', '\t'], 2, StringSplitOptions.TrimEntries) is [var name, var argument] ? (name, argument) : (text, "");
 
-    private static bool IsOwnCommand(string text) => text is [':', >= 'a' and <= 'z', ..] or "exit" or "quit" or "help" or "clear" or @"\q";
+    private static bool IsOwnCommand(string text) =>
+        text is [':', >= 'a' and <= 'z', ..] or "history" or "exit" or "quit" or "help" or "clear" or @"\q";
 
     private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
 
     private bool CanLeave(ApiCommandContext call, string? text)
     {
-        if (text is not [':', ..] && target is HostShell { State: { Become: not null } state })
-        {
-            state.Become = null;
+        if (text is not [':', ..] && target is HostShell hosts && hosts.State.TryLeaveUser())
             return false;
-        }
-
         if (_queue.Items.Count == 0 || _hasWarned || !call.Context.CanPrompt)
             return true;
         call.Printer.PrintStatus("the queue has not run. Use :submit, or leave again to drop it. Drafts of edits are kept");
@@ -130,7 +128,11 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
     private async Task<int> ExecuteAsync(ApiCommandContext call, string text)
     {
         if (!IsOwnCommand(text))
-            return await target.EnterAsync(call, text == "echo $?" ? $"echo {_exitCode}" : text, _queue);
+        {
+            _previousLine = ExpandPrevious(text);
+            return await target.EnterAsync(call, _previousLine, _queue);
+        }
+
         var (name, argument) = SplitCommand(text);
         return name switch
         {
@@ -141,6 +143,13 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
             _ => await ManageQueueAsync(call, name, argument),
         };
     }
+
+    private string ExpandPrevious(string text) => text switch
+    {
+        "echo $?" => $"echo {_exitCode}",
+        "!!" or "sudo !!" => text[..^2] + (_previousLine ?? throw new CliFailureException("there is no previous command.", ExitCodes.Usage)),
+        _ => text,
+    };
 
     private async Task<int> ManageQueueAsync(ApiCommandContext call, string name, string argument)
     {
@@ -165,6 +174,9 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
                 break;
             case ":help" or "help":
                 call.Printer.WriteLines(Help);
+                break;
+            case "history":
+                call.Printer.WriteLines(string.Join('\n', reader.History.Entries));
                 break;
             case "clear":
                 await call.Context.Out.WriteAsync(call.Context.IsTerminal ? "\e[H\e[2J" : "");

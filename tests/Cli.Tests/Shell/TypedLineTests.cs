@@ -35,9 +35,37 @@ public class TypedLineTests
     [InlineData("sudo apt install jq && apt-get -s install jq", "sudo apt install -y jq && apt-get -s install jq")]
     [InlineData("echo curl $(curl a); curl -fs b", "echo curl $(curl -sS a); curl -fs b")]
     [InlineData("sudo less -N 'a b'", "sudo cat 'a b'")]
+    [InlineData("ping db; ping -c1 db", "ping -c 4 db; ping -c1 db")]
     [InlineData("grep less f | more", "grep less f | cat")]
     public void Line_IsAdaptedToARunWithoutATerminal(string typed, string sent) =>
         LineRewriter.AddBatchOptions(LineRewriter.ExpandHome(LineRewriter.RemovePager(typed) ?? typed, "/home/me")).ShouldBe(sent);
+
+    [Theory]
+    [InlineData("sudo su - postgres -c \"psql -c '\\l'\"", "postgres", true, @"psql -c '\l'")]
+    [InlineData("sudo su -s /bin/sh -c id www-data", "www-data", false, "id")]
+    [InlineData("sudo -iu postgres psql -c 'select 1'", "postgres", true, "psql -c 'select 1'")]
+    [InlineData("sudo runuser -u app -- ls -l", "app", false, "ls -l")]
+    [InlineData("sudo sh -c 'du -s /var/*'", "root", false, "du -s /var/*")]
+    [InlineData("sudo -u app -i", "app", true, null)]
+    [InlineData("sudo su", "root", false, null)]
+    public void UserSwitch_WholeLine_HasItsUserAndScript(string line, string user, bool isLogin, string? script)
+    {
+        var found = UserSwitch.Parse(line, null).ShouldNotBeNull();
+
+        (found.User, found.IsLogin, found.Script).ShouldBe((user, isLogin, script));
+    }
+
+    [Theory]
+    [InlineData("sudo su app -c id >out")]
+    [InlineData("sudo su app -c id; ls")]
+    [InlineData("sudo su app <in -c cat")]
+    [InlineData("sudo su app -c \"rm -r /srv/$name\"")]
+    [InlineData("sudo -i ls *")]
+    [InlineData("sudo -i echo '$HOME'")]
+    [InlineData("sudo sh -c 'ls $0' /srv")]
+    [InlineData("sudo -u app id")]
+    [InlineData("su app")]
+    public void UserSwitch_WouldChangeTheMeaning_IsLeftAsTyped(string line) => UserSwitch.Parse(line, null).ShouldBeNull();
 
     [Theory]
     [InlineData("sudo top", "top -bn1")]

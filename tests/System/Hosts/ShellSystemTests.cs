@@ -84,6 +84,41 @@ public sealed class ShellSystemTests : IClassFixture<NginxHostFixture>
         terminal.History.ShouldBe("echo one two\necho one three\n");
     }
 
+    [Fact]
+    public async Task QueuedEdit_FileChangedMeanwhile_IsMergedWhenOpenedAgain()
+    {
+        await _site.RunOnWebAsync("seq 20 >/etc/merged.conf");
+        await using var terminal = await OpenAsync("sed -i s/^1$/mine/");
+        await terminal.EnterAsync("export EDITOR=nano", Idle);
+        await terminal.EnterAsync("vim /etc/merg*.conf && grep mine /etc/merged.conf", "[2 queued]");
+        await _site.RunOnWebAsync("echo theirs >>/etc/merged.conf");
+        await _site.RunCliAsync("approve", $"{ReadRun(await terminal.EnterAsync(":submit", Waiting))}");
+        await terminal.WaitForAsync("[2 queued]");
+
+        await terminal.EnterAsync("cd /etc && EDITOR=nano vim merged.conf", "[Y/n]");
+        await terminal.EnterAsync("y", "[2 queued]");
+        await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":submit", Waiting)), "completed");
+
+        (await _site.RunOnWebAsync("grep '[a-z]' /etc/merged.conf")).ShouldBe("mine\ntheirs");
+    }
+
+    [Fact]
+    public async Task LoginShell_OfAnotherUser_WorksInThatUsersHome()
+    {
+        await _site.RunOnWebAsync("mkdir -p /root");
+        await using var terminal = await OpenAsync();
+        await terminal.EnterAsync("cd /etc", "/etc$");
+        await terminal.EnterAsync("sudo -i", "root@web-1:~#");
+        await terminal.EnterAsync("touch login-a", "[1 queued]");
+        await terminal.EnterAsync("exit", "web-1:/etc [1 queued]$");
+        (await terminal.EnterAsync("su - root -c 'touch login-b'", "[1 queued]")).ShouldContain("sudo -u");
+        await terminal.EnterAsync("sudo !!", "[2 queued]");
+
+        await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":submit", Waiting)), "completed");
+
+        (await _site.RunOnWebAsync("ls /root/login-*")).ShouldBe("/root/login-a\n/root/login-b");
+    }
+
     private static long ReadRun(string screen) => long.Parse(screen.Split(' ')[^1], CultureInfo.InvariantCulture);
 
     // A reload is asynchronous.
