@@ -35,6 +35,9 @@ public static class ApplicationServiceExtensions
         .AddSingleton<RunbookProposalService>()
         .AddSingleton<SampleRunbookLoader>()
         .AddSingleton<TargetProposalService>()
+        .AddSingleton<GrantOfferBuilder>()
+        .AddSingleton<GrantRequestService>()
+        .AddSingleton<GrantVariantPlanner>()
         .AddSingleton<GrantService>()
         .AddSingleton<VoteAuthorizer>();
 }

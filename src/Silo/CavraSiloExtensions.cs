@@ -15,6 +15,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Silo.Accounts;
+using Cavra.Actors.Silo.Approvals;
 using Cavra.Actors.Silo.Assurance;
 using Cavra.Actors.Silo.ChangeRecords;
 using Cavra.Actors.Silo.Demo;
@@ -95,7 +96,7 @@ public static class CavraSiloExtensions
         services.AddGrains(settings);
         services.AddNotifications(settings.Notifications).AddAssurance(settings);
         services.AddServiceAccounts(settings).AddSchedules(settings).AddHooks(settings).AddRetention(settings).AddRunbookSources(settings);
-        services.AddTransient<SessionStarter>();
+        services.AddStandingApprovals(settings).AddTransient<SessionStarter>();
         // A cluster client leaves recovery, host imports and notifications to the silos.
         if (settings.Cluster.Role == ClusterRole.Client) return services;
         services.AddHostedService<StartupRecoveryService>();

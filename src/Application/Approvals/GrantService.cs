@@ -11,7 +11,8 @@ namespace Cavra.Actors.Application.Approvals;
 
 /// <summary>Lists and revokes grants. Access to a grant follows access to the run that asked for it.</summary>
 public sealed class GrantService(
-    IGrantStore store, RunAuthorizer runs, ServiceAccountAuthorizer accounts, PolicyDataProvider policy, TimeProvider time)
+    IGrantStore store, RunAuthorizer runs, ServiceAccountAuthorizer accounts, PolicyDataProvider policy, TimeProvider time,
+    GrantUpdater updater, StandingGrantReviewer reviewer)
 {
     public Task<Page<Grant>> ListAsync(Actor actor, bool includesEnded, int limit, string? cursor, CancellationToken cancellationToken) =>
         ListVisibleAsync(actor, new() { OpenAt = includesEnded ? null : time.GetUtcNow() }, limit, cursor, cancellationToken);
@@ -31,9 +32,7 @@ public sealed class GrantService(
         if (found.Item is not { State: GrantState.Active or GrantState.Suspended } grant) return found;
         var permissions = await runs.LoadAsync(actor.Tenant, [grant.SessionId], cancellationToken);
         if (permissions.CheckApproval(actor, grant.SessionId) is { } refusal) return new(null, refusal);
-        var now = time.GetUtcNow();
-        var revoked = grant with { State = null, RevokedBy = actor.Subject, RevokedAt = now };
-        await store.SaveRevocationAsync(actor.Tenant, revoked, author.CreateAuditEntry(now, "grant.revoke", id, grant.Scope.Summary));
+        await updater.RevokeAsync(author.CreateAuditEntry(time.GetUtcNow(), "grant.revoke", id, grant.Scope.Summary));
         return await GetAsync(actor, id, cancellationToken);
     }
 
@@ -41,8 +40,22 @@ public sealed class GrantService(
     {
         filter = filter with { VisibleScopes = await runs.ListVisibleScopesAsync(actor, cancellationToken) };
         var page = await store.ListAsync(actor.Tenant, filter, limit, cursor, cancellationToken);
-        var revision = policy.GetForTenant(actor.Tenant).DecisionRevision;
-        var visible = page.Items.Where(grant => accounts.CanViewEnvironment(actor, grant.Scope.Environment));
-        return page with { Items = [.. visible.Select(grant => grant with { State = grant.GetState(time.GetUtcNow(), revision) })] };
+        List<Grant> visible = [];
+        foreach (var grant in page.Items.Where(grant => accounts.CanViewEnvironment(actor, grant.Scope.Environment)))
+            visible.Add(AddState(await reviewer.ReviewAsync(actor.Tenant, grant, 1, cancellationToken), policy.GetForTenant(actor.Tenant)));
+        return page with { Items = [.. visible] };
+    }
+
+    private Grant AddState(Grant grant, PolicyData active)
+    {
+        var now = time.GetUtcNow();
+        if (grant.Scope.Runs is not null)
+        {
+            grant = grant with { Uses = grant.GetUses(now) };
+            if (grant.IsInForce(now) && !active.Settings.AllowsStandingApprovals)
+                grant = grant with { Stop = new(GrantState.Suspended, "The policy no longer allows standing approvals.", now) };
+        }
+
+        return grant with { State = grant.GetState(now, active.DecisionRevision) };
     }
 }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -26,6 +27,7 @@ public static class HookRequestFactory
     {
         Actor = CreateActor(hook, ip),
         HookName = hook.Name,
+        TriggerDigest = GrantBinding.ComputeTriggerDigest(hook),
         Alerts = alerts,
         StartsPerMinute = hook.StartsPerMinute,
         LiveRuns = hook.LiveRuns,

@@ -17,6 +17,12 @@ public sealed record SessionStartRequest(PlanRequest Request)
     /// <summary>The investigation or paused session that this session belongs to.</summary>
     public SessionId? ParentId { get; init; }
 
+    /// <summary>The plan of a request for a standing approval. Other runs are planned when they start.</summary>
+    public PlanReply? Planned { get; init; }
+
+    /// <summary>Identifies the definition of the schedule or webhook that starts the run by itself.</summary>
+    public string? TriggerDigest { get; init; }
+
     /// <summary>Opens the parent investigation once the plan, and with it the environment, is known and can start.</summary>
     public Func<SessionPlan, Task<EditResult<Investigation>>>? OpenInvestigation { get; init; }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
@@ -17,13 +18,14 @@ namespace Cavra.Actors.Application.Sessions;
 /// service accounts, schedules and webhooks all start sessions here, so the same policy applies to all of them.
 /// </summary>
 public sealed class SessionStarter(
-    IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts, IClusterFormat format)
+    IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts, IClusterFormat format,
+    StandingGrantMatcher? grants = null)
 {
     /// <summary>Starts a session or returns a refusal. No session is created if the request is refused.</summary>
     public async Task<SessionStartResult> StartSessionAsync(SessionStartRequest startRequest, CancellationToken cancellationToken = default)
     {
         var request = accounts.LimitInference(startRequest.Request with { Origin = startRequest.Origin });
-        var planned = await grains.PlanSessionAsync(request, format);
+        var planned = startRequest.Planned ?? await grains.PlanSessionAsync(request, format);
         if (planned.Plan is not null) request = request.WithTicketFor(planned.Plan.Environment);
         var scopeRefusal = accounts.CheckScope(request, planned.Plan);
         if (scopeRefusal is not null) return new() { Refusal = scopeRefusal };
@@ -36,6 +38,7 @@ public sealed class SessionStarter(
         var parent = startRequest.OpenInvestigation is { } open ? await open(planned.Plan) : null;
         if (parent?.Refusal is { } parentRefusal) return new() { Refusal = parentRefusal };
         startRequest = startRequest with { Request = request, ParentId = parent?.Item!.InvestigationId ?? startRequest.ParentId };
+        if (grants is not null) planned = await grants.AttachAsync(startRequest, planned, cancellationToken);
         return await CreateSessionAsync(startRequest, planned, breakGlassId, cancellationToken);
     }
 

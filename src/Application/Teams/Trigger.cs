@@ -28,9 +28,9 @@ public sealed record Trigger(Actor Requester, ImmutableArray<PlanRequest> Reques
         return new(requester, [.. known.Select(rule => CreateRequest(requester, rule))], hasOpenInputs || known.Count < hook.Rules.Length);
     }
 
-    private static bool HasPlaceholder(string text) => text.Contains("{{", StringComparison.Ordinal);
+    internal static bool HasPlaceholder(string text) => text.Contains("{{", StringComparison.Ordinal);
 
-    private static PlanRequest CreateRequest(Actor requester, HookRule rule)
+    internal static PlanRequest CreateRequest(Actor requester, HookRule rule)
     {
         var hasProfile = WireNames<EnvironmentProfile>.TryParse(rule.EnvironmentProfile ?? "", out var profile);
         return new()

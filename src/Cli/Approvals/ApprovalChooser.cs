@@ -9,7 +9,7 @@ internal static class ApprovalChooser
 {
     /// <summary>Returns a decision that is bound to the request as it was shown, or null if the user did not decide.</summary>
     /// <param name="approve">True for <c>cavra approve</c>, which also offers to reject, and false for <c>cavra reject</c>.</param>
-    internal static async Task<ApprovalDecision?> ChooseAsync(ApiCommandContext call, bool approve, int? grantSeconds)
+    internal static async Task<ApprovalDecision?> ChooseAsync(ApiCommandContext call, bool approve, GrantOptions? grant)
     {
         var page = await call.Client.Approvals.GetAllAsync(new() { State = "open" }, call.CancellationToken);
         var requests = page.Items.Where(item => item.Eligible).ToList();
@@ -23,7 +23,7 @@ internal static class ApprovalChooser
         var request = requests.Count == 1 ? requests[0] : await SelectRequestAsync(call, requests);
         await ApprovalRequestPrinter.PrintAsync(call, request);
         call.Printer.PrintLine("");
-        if (!request.GrantScope.Exists) grantSeconds = null;
+        var grantSeconds = grant?.ReadSeconds(call, request.GrantScope);
         var answer = await AskForDecisionAsync(call, request, approve, grantSeconds);
         if (answer is "q" or "quit" or "")
         {
@@ -41,7 +41,7 @@ internal static class ApprovalChooser
     private static async Task<string> AskForDecisionAsync(ApiCommandContext call, ApprovalItem request, bool approve, int? grantSeconds)
     {
         List<(string Word, string Label)> choices = [];
-        if (grantSeconds is { } seconds)
+        if (grantSeconds is { } seconds && !request.GrantScope.Runs.Exists)
         {
             choices.Add(("approve", $"[a]pprove reads for {RelativeTimeFormatter.FormatDuration(TimeSpan.FromSeconds(seconds))}"));
             choices.Add(("only", "[o]nly this command"));

@@ -62,14 +62,14 @@ internal static class ApprovalCommands
             if (runId is null
                 && (!call.IsInteractive || call.GetValue(step) is not null || (call.GetValue(approval) ?? call.GetValue(digest)) is not null))
                 throw new CliFailureException($"specify a run ID or ticket. To see pending approvals: {CliExecutable.Name} approvals", ExitCodes.Usage);
-            var grantSeconds = grant?.ReadSeconds(call);
+            grant?.Validate(call);
             var vote = runId is { } run
-                ? await CreateDecisionAsync(call, run, call.GetValue(step), approved, grantSeconds) with
+                ? await CreateDecisionAsync(call, run, call.GetValue(step), approved, grant) with
                 {
                     ApprovalId = call.GetValue(approval),
                     Digest = call.GetValue(digest),
                 }
-                : await ApprovalChooser.ChooseAsync(call, approved, grantSeconds);
+                : await ApprovalChooser.ChooseAsync(call, approved, grant);
             return vote is null ? ExitCodes.Ok : await SendVoteAsync(call, vote, call.GetValue(notes), call.GetValue(role));
         });
     }
@@ -103,17 +103,18 @@ internal static class ApprovalCommands
 
     private static string FormatGrant(SessionView run, ApprovalDecision vote)
     {
-        if (vote.GrantSeconds is not { } seconds || run.Approvals.LastOrDefault(a => a.GrantId.Length > 0) is not { } approval) return "";
-        return $". Also granted {RelativeTimeFormatter.FormatDuration(TimeSpan.FromSeconds(seconds))} of {approval.GrantScope.Summary}. "
+        if (vote.GrantSeconds is not { } given || run.Approvals.LastOrDefault(a => a.GrantId.Length > 0) is not { } approval) return "";
+        var seconds = approval.Votes.Min(cast => cast.GrantSeconds) ?? given;
+        return $". Granted {Grants.GrantedRuns.FormatPeriod((int)seconds)} of {approval.GrantScope.Summary}. "
             + $"To end that: {CliExecutable.Name} grant revoke {approval.GrantId}";
     }
 
-    private static async Task<ApprovalDecision> CreateDecisionAsync(ApiCommandContext call, long runId, int? step, bool approved, int? grantSeconds)
+    private static async Task<ApprovalDecision> CreateDecisionAsync(ApiCommandContext call, long runId, int? step, bool approved, GrantOptions? grant)
     {
-        if (step is not null && grantSeconds is null) return new(runId, step.Value, approved);
+        if (step is not null && grant is null) return new(runId, step.Value, approved);
         var run = await BriefResponseReader.GetRunAsync(call, runId);
-        var asksForGrant = run.Approvals.Any(a => IsPending(a.State) && a.GrantScope.Exists);
-        return new(runId, step ?? GetSinglePendingStep(run, runId), approved) { GrantSeconds = asksForGrant ? grantSeconds : null };
+        var scope = run.Approvals.LastOrDefault(a => IsPending(a.State))?.GrantScope ?? GrantScope.Empty;
+        return new(runId, step ?? GetSinglePendingStep(run, runId), approved) { GrantSeconds = grant?.ReadSeconds(call, scope) };
     }
 
     private static long GetSinglePendingStep(SessionView run, long session)

@@ -16,6 +16,7 @@ internal static class ApprovalRequestPrinter
         var count = approval.Covers.Exists ? approval.Covers.Count : commands.Count;
         var introduction = count > 1 ? $"{count} commands, starting with " : "";
         var firstCommand = commands.Count > 0 ? commands[0].ToCommandSummary() : "";
+        if (approval.GrantScope.Runs.Exists) return $"[future runs] {introduction}{firstCommand}";
         var period = approval.GrantScope.Exists ? "[1h of reads] " : null;
         return (period ?? FormatEffects(approval)) + introduction + firstCommand;
     }
@@ -37,7 +38,9 @@ internal static class ApprovalRequestPrinter
 
     internal static void PrintGrantRequest(CliOutputPrinter printer, GrantScope scope)
     {
-        if (scope.Exists) printer.PrintWrapped($"also asks for one hour of {scope.Summary}. To approve without that, use --only-command.", "  ");
+        if (scope.Runs is { Exists: true } runs)
+            printer.PrintWrapped($"asks for {Grants.GrantedRuns.FormatPeriod((int)runs.Seconds)} of {scope.Summary}. This covers commands, not a diff.", "  ");
+        else if (scope.Exists) printer.PrintWrapped($"also asks for one hour of {scope.Summary}. To approve without that, use --only-command.", "  ");
     }
 
     /// <summary>Prints the request in full, never truncated, because this is what the approver agrees to.</summary>
@@ -57,7 +60,7 @@ internal static class ApprovalRequestPrinter
         if (approval.RequesterProblem is { Length: > 0 } problem) printer.PrintLine($"  warning: {problem}");
         foreach (var rule in approval.Rules)
             printer.PrintWrapped($"approval required: {rule.Reason} [{rule.Id}]", "  ");
-        PrintGrantRequest(printer, approval.GrantScope);
+        if (!approval.GrantScope.Runs.Exists) PrintGrantRequest(printer, approval.GrantScope);
         // A step that is repeated for other hosts has one detail sheet that covers all of them. Approvals from older releases have no
         // sheets. A sheet has a subset of the fields of a previewed step.
         var sheets = approval.Steps.ToDictionary(s => s.StepNumber, s => new PreviewStep(s.Json));

@@ -13,6 +13,7 @@ internal static class GrantCommands
         CreateListCommand(context),
         CreateShowCommand(context),
         CreateRevokeCommand(context),
+        GrantRequestCommand.Create(context),
     };
 
     private static Command CreateListCommand(CliContext context)

@@ -5,13 +5,13 @@ using Cavra.Actors.Grants;
 
 namespace Cavra.Actors.Cli.Approvals;
 
-/// <summary>The options with which <c>cavra approve</c> answers a request for a period of reads.</summary>
+/// <summary>The options with which <c>cavra approve</c> answers a request for a grant.</summary>
 internal sealed class GrantOptions
 {
     private readonly Option<bool> _onlyCommand = new("--only-command") { Description = "Approve only this command, not a period of reads" };
 
     private readonly Option<TimeSpan?> _period =
-        LifetimeOptionHelper.CreateDurationOption("--for", "Period of reads to grant, if the request asks for one (default: 1h, at most 4h)");
+        LifetimeOptionHelper.CreateDurationOption("--for", "Period to grant: up to 4h of reads (default: 1h), or less time for future runs than requested");
 
     internal void AddTo(Command command)
     {
@@ -19,12 +19,20 @@ internal sealed class GrantOptions
         command.Add(_period);
     }
 
-    /// <summary>Returns the period to grant if a request asks for one, or null to approve only its command.</summary>
-    internal int? ReadSeconds(ApiCommandContext call)
+    internal void Validate(ApiCommandContext call)
     {
-        if (call.GetValue(_period) is not { } period) return call.GetValue(_onlyCommand) ? null : Grant.DefaultSeconds;
+        if (call.GetValue(_period) is not { } period) return;
         if (call.GetValue(_onlyCommand)) throw new CliFailureException("use either --for or --only-command.", ExitCodes.Usage);
-        if (period.TotalSeconds is < 1 or > Grant.MaxSeconds) throw new CliFailureException("--for must be from 1s to 4h.", ExitCodes.Usage);
-        return (int)period.TotalSeconds;
+        if (period.TotalSeconds is < 1 or > GrantedRuns.MaxSeconds) throw new CliFailureException("--for must be from 1s to 90d.", ExitCodes.Usage);
+    }
+
+    /// <summary>Returns the period to grant for a request, or null to approve only its commands.</summary>
+    internal int? ReadSeconds(ApiCommandContext call, Client.Models.GrantScope scope)
+    {
+        var seconds = (int?)call.GetValue(_period)?.TotalSeconds;
+        if (!scope.Runs.Exists) return scope.Kind == "reads" && !call.GetValue(_onlyCommand) ? seconds ?? Grant.DefaultSeconds : null;
+        if (call.GetValue(_onlyCommand))
+            throw new CliFailureException("this request is only for future runs. Approve it without --only-command, or reject it.", ExitCodes.Usage);
+        return seconds ?? (int)scope.Runs.Seconds;
     }
 }

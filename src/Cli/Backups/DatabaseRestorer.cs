@@ -52,6 +52,7 @@ internal sealed class DatabaseRestorer(DatabaseClient owner, DatabaseClient admi
         if (IsLoadedInPlace)
         {
             await owner.LoadAsync(dump);
+            await SuspendGrantsAsync(owner with { Runner = AdminPrograms.Uninterruptible });
             await SkipUsedRunIdsAsync(owner with { Runner = AdminPrograms.Uninterruptible }, now - manifest.CreatedAt);
             commitFiles();
             return null;
@@ -64,6 +65,7 @@ internal sealed class DatabaseRestorer(DatabaseClient owner, DatabaseClient admi
         try
         {
             await owner.WithDatabase(staged).LoadAsync(dump);
+            await SuspendGrantsAsync(owner.WithDatabase(staged));
             await SkipUsedRunIdsAsync(owner.WithDatabase(staged), now - manifest.CreatedAt);
             commitFiles();
             // PostgreSQL refuses to rename a database that a server still uses.
@@ -90,6 +92,16 @@ internal sealed class DatabaseRestorer(DatabaseClient owner, DatabaseClient admi
             SELECT setval(format('%I.%I', schemaname, sequencename), greatest(coalesce(last_value, 0) + {skipped}, {lastUsed + MinSkippedRunIds}))
             FROM pg_sequences WHERE sequencename = 'session_ids'
             """));
+    }
+
+    /// <summary>A backup lacks later revocations, failures and uses. One from an earlier release has no grants.</summary>
+    private static async Task SuspendGrantsAsync(DatabaseClient restored)
+    {
+        var statements = await restored.QueryAsync("""
+            SELECT format('UPDATE %I.grants SET restored_at = now() WHERE restored_at IS NULL;', table_schema)
+            FROM information_schema.columns WHERE table_name = 'grants' AND column_name = 'restored_at'
+            """);
+        if (statements.Length > 0) await restored.QueryAsync(statements);
     }
 
     private async Task<long> ReadLastRunIdAsync() => long.Parse(

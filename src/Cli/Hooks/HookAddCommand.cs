@@ -89,7 +89,7 @@ internal sealed class HookAddCommand(CliContext context)
         var hook = call.GetValue(_file) is { } path ? await ReadHookFromFileAsync(call, path) : BuildHookFromOptions(call);
         if (!call.GetValue(_replace)) hook.Version = 0;
         var saved = await call.Client.Hooks[call.GetValue(_name)].PutAsync(hook, call.CancellationToken);
-        if (!call.Printer.TryPrintJson(saved)) HookCommands.PrintHook(call, saved.Hook);
+        if (!call.Printer.TryPrintJson(saved)) HookCommands.PrintSavedHook(call, saved);
         HookSecretCommand.PrintNewSecret(call, saved);
         return ExitCodes.Ok;
     }

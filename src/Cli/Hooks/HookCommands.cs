@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
@@ -89,6 +90,12 @@ internal static class HookCommands
             call.Printer.PrintLine(
                 $"  ticket {rule.Ticket}, runbook {(rule.Runbook is { Length: > 0 } id ? id : "matched by ticket")}");
         }
+    }
+
+    internal static void PrintSavedHook(ApiCommandContext call, SavedHook saved)
+    {
+        PrintHook(call, saved.Hook);
+        foreach (var offer in saved.GrantOffers) call.Printer.PrintLine($"runs of rule {offer.Rule}: {GrantRequestCommand.FormatOffer(offer)}");
     }
 
     private static string FormatCondition(HookCondition condition)

@@ -64,7 +64,7 @@ internal sealed class HookEditCommand() : ResourceEditCommand<Hook>(HookCommands
     };
 
     protected override Task<int> CompleteAsync(ApiCommandContext call, Hook saved, Hook former) =>
-        Task.FromResult(call.Printer.PrintResponse(saved, () => HookCommands.PrintHook(call, new SavedHook(saved.Json).Hook)));
+        Task.FromResult(call.Printer.PrintResponse(saved, () => HookCommands.PrintSavedHook(call, new(saved.Json))));
 
     private static Action<ResourceSettings> SetFields(List<KeyValuePair<string, ApiValue>> fields) => body =>
     {

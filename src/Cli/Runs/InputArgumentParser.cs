@@ -48,7 +48,7 @@ internal static class InputArgumentParser
         return [.. saved.Runbook["inputs"].Items.Select(input => new InputDeclaration(input.Json))];
     }
 
-    private static (string Name, ApiValue Value, string? Path) ParseArgument(string text)
+    internal static (string Name, ApiValue Value, string? Path) ParseArgument(string text)
     {
         var equalsIndex = text.IndexOf('=', StringComparison.Ordinal);
         if (equalsIndex < 1) throw new CliFailureException($"input '{text}' must have the format NAME=VALUE.", ExitCodes.Usage);

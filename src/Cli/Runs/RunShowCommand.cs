@@ -202,6 +202,7 @@ internal static class RunShowCommand
             $"approval {approval.ApprovalId} of step {steps}: {(isPending ? "pending" : approval.State)}, "
                 + $"requires {approval.Quorum}{(votes.Length > 0 ? "; " + votes : "")}"
         );
+        if (approval.GrantProblem.Length > 0) printer.PrintWrapped(approval.GrantProblem, "  ");
         if (isPending) ApprovalRequestPrinter.PrintGrantRequest(printer, approval.GrantScope);
         if (isPending)
             printer.PrintLine(

@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 
@@ -17,6 +18,7 @@ internal static class ScheduleOutlookFormatter
             ("environment", outlook.Environment),
             ("warning", problem.Length > 0 ? $"a run cannot start now: {problem}" : ""),
             ("approval", FormatApprovals(outlook, canStart: problem.Length == 0)),
+            ("unattended", outlook.GrantOffer.GrantId.Length > 0 ? "" : GrantRequestCommand.FormatOffer(outlook.GrantOffer)),
             ("on failure", FormatRecipients(outlook.FailureChannels)),
             ("to fix", nextCommand.Split(' ', 2) is [_, var arguments] ? $"as an admin, run: {commandName} {arguments}" : ""),
         ];
@@ -24,6 +26,7 @@ internal static class ScheduleOutlookFormatter
 
     private static string FormatApprovals(ScheduleOutlook outlook, bool canStart)
     {
+        if (outlook.GrantOffer.GrantId.Length > 0) return GrantRequestCommand.FormatOffer(outlook.GrantOffer);
         var quorums = outlook.Approvals;
         if (quorums.Count == 0) return canStart ? "not needed" : "";
         var count = quorums.Count == 1 ? "approval" : FormattableString.Invariant($"{quorums.Count} approvals");

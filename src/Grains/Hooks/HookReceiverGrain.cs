@@ -132,6 +132,7 @@ internal sealed partial class HookReceiverGrain(
             {
                 Alert = received.System is { } system ? new(system, alert.Fingerprint) : null,
             },
+            TriggerDigest = received.TriggerDigest,
             Idempotency = mark,
             TraceId = received.TraceId,
             Traceparent = received.Traceparent,

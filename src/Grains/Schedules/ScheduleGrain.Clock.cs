@@ -1,6 +1,7 @@
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
@@ -118,6 +119,7 @@ internal sealed partial class ScheduleGrain
             result = await starter.StartSessionAsync(new(ScheduleRecordFactory.CreatePlanRequest(Key.Tenant, schedule))
             {
                 Origin = new(SessionSource.Schedule, schedule.Name, schedule.Reason),
+                TriggerDigest = GrantBinding.ComputeTriggerDigest(schedule),
                 Idempotency = new(FormatIdempotencyKey(due), Route, Route),
             });
         }

@@ -21,7 +21,9 @@ internal sealed class SessionSecondOpinionService(StoredSession stored, IExterna
             ? null
             : await GetStrictestDecisionAsync(secondEvaluator, session, session.Plan.Steps[progress.Number - 1]);
         var input = new SessionInput.ExternalPolicyEvaluated(progress.Number, progress.Attempt, opinion);
-        return await stored.TryCommitDecisionAsync(SessionMachine.HandleInput(session, input, stored.CreateDecisionContext("system")));
+        var context = stored.CreateDecisionContext("system");
+        context = await stored.TryAddGrantsAsync(context) ?? context;
+        return await stored.TryCommitDecisionAsync(SessionMachine.HandleInput(session, input, context));
     }
 
     /// <summary>

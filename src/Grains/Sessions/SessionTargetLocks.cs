@@ -95,8 +95,8 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     /// </summary>
     public async ValueTask<bool> TryAcquireAndContinueAsync(Session session) =>
         await RequestLocksAsync(session) is { Taken: true } reply
-        && await stored.TryCommitDecisionAsync(SessionMachine.HandleInput(
-            session, new SessionInput.TargetLocksChecked(), stored.CreateDecisionContext("system") with { Targets = reply }));
+        && await stored.TryCommitDecisionAsync(await DecideWithLocksAsync(
+            new SessionInput.TargetLocksChecked(), stored.CreateDecisionContext("system") with { Targets = reply }));
 
     /// <summary>
     /// Records the attempt against the targets' action budget before its command is sent. Returns false if it could not be stored.

@@ -1,7 +1,9 @@
+using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
@@ -42,7 +44,7 @@ internal sealed partial class StoredSession
         }
 
         var before = Current;
-        if (await TryEncryptAsync(after, events) is not var (encryptedEvents, plan))
+        if (await TryEncryptAsync(after, events) is not var (encryptedEvents, plan) || !await TryUpdateGrantAsync(before, after, events))
         {
             extras.Result = new(AppendOutcome.Overloaded);
             context.IsRetryDue = true;
@@ -109,6 +111,28 @@ internal sealed partial class StoredSession
         {
             SessionLog.LogLoadFailed(context.Log, e, context.Id);
             return null;
+        }
+    }
+
+    /// <summary>
+    /// Takes a standing approval's use, or suspends it, before the events that rely on that are written. A crash in between can only make
+    /// the grant cover less. Returns false if the turn must be decided again.
+    /// </summary>
+    private async ValueTask<bool> TryUpdateGrantAsync(Session? before, Session after, IReadOnlyList<SessionEvent> events)
+    {
+        if (before is null || after.Grant is not { Scope.Runs: not null } grant) return true;
+        var updater = new GrantUpdater(grants);
+        try
+        {
+            if (before.Grant is null && !await updater.TryTakeUseAsync(after.Tenant, grant.GrantId, after.Id, after.LastAt)) return false;
+            if (StandingGrantRules.FindSuspension(before, after, events) is { } reason)
+                await updater.StopAsync(after.Tenant, grant.GrantId, new(GrantState.Suspended, reason, after.LastAt));
+            return true;
+        }
+        catch (StoreUnavailableException e)
+        {
+            SessionLog.LogLoadFailed(context.Log, e, context.Id);
+            return false;
         }
     }
 

@@ -118,8 +118,10 @@ internal sealed partial class StoredSession(
     /// </summary>
     public async ValueTask<DecisionContext?> TryAddGrantsAsync(DecisionContext decisionContext)
     {
-        if (Current is not { Ended: false, Plan.GrantScope: not null } session) return decisionContext;
-        var filter = new GrantFilter { Holder = session.RequestedBy, OpenAt = decisionContext.Now };
+        if (Current is not { Ended: false } session || session.Plan is { GrantScope: null, GrantMatch: null }) return decisionContext;
+        var filter = session.Plan.GrantMatch is { } match
+            ? new GrantFilter { GrantId = match.GrantId }
+            : new GrantFilter { Holder = session.RequestedBy, OpenAt = decisionContext.Now };
         try
         {
             var page = await grants.ListAsync(session.Tenant, filter, MaxGrantsPerHolder, null, CancellationToken.None);
@@ -134,7 +136,7 @@ internal sealed partial class StoredSession(
     /// <summary>Refuses to start a step whose grant ended while the step was waiting on its worker.</summary>
     public async ValueTask<Refusal?> RefuseIfGrantEndedAsync()
     {
-        if (Current is not { Grant: not null, Run: { Started: false } attempt } session) return null;
+        if (Current is not { Grant: not null, Run: { Started: false, Key.IsRollback: false } attempt } session) return null;
         if (await TryAddGrantsAsync(CreateDecisionContext("system")) is not { } current) return SessionCommandHandler.StoreUnavailableRefusal;
         return GrantRules.HasLostGrant(session, attempt.Key.Step, current) ? Refusal.Create(ApiError.ApprovalExpired, GrantRules.Ended.Reason) : null;
     }

@@ -31,7 +31,7 @@ public sealed class ReadGrantTests(ApiFixture fixture)
         await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant());
         var run = await site.StartAsync();
 
-        (await site.VoteAsync(run, 14401)).ShouldHaveFieldError("grant_seconds");
+        (await site.VoteAsync(run, 14401)).ShouldBeProblem(409, "grant_not_offered");
         await TwoTeams.Expect(site.VoteAsync(run, null));
         await site.CompleteAsync(run);
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing.Processes;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 

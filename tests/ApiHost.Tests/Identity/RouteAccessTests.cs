@@ -205,6 +205,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/evidence"] = null,
         ["GET /api/v1/evidence/archive"] = null,
         ["GET /api/v1/on-call"] = null,
+        ["POST /api/v1/grants"] = """{"schedule":"nightly","seconds":60}""",
         ["GET /api/v1/grants"] = null,
         ["GET /api/v1/grants/{id}"] = null,
         ["POST /api/v1/grants/{id}/revoke"] = "{}",

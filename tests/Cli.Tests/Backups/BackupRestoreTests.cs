@@ -33,12 +33,13 @@ public sealed class BackupRestoreTests
     }
 
     [Fact]
-    public async Task Restore_OnAnotherMachine_OmitsExtensionsAndSilosAndLeftovers()
+    public async Task Restore_OnAnotherMachine_OmitsExtensionsAndSilosAndLeftovers_AndSuspendsGrants()
     {
         await using var source = await TestDatabase.CreateAsync();
         await using var target = await TestDatabase.CreateAsync(migrated: false);
         await source.ExecuteAsync("""
             CREATE EXTENSION pg_stat_statements;
+            INSERT INTO grants (tenant_id, grant_id, session_id, holder, expires_at, item) VALUES ('demo', 'grant-1-1', 1, 'ada', now(), '{}');
             INSERT INTO orleans.orleansmembershipversiontable (deploymentid) VALUES ('cavra');
             INSERT INTO orleans.orleansmembershiptable (deploymentid, address, port, generation, siloname, hostname, status, starttime, iamalivetime)
             VALUES ('cavra', '127.0.0.1', 11111, 1, 'silo', 'original', 3, now(), now());
@@ -50,6 +51,7 @@ public sealed class BackupRestoreTests
         (await cli.RunAsync("restore", "backup", "--settings", "etc")).ShouldBe(0, cli.Error);
 
         (await target.ReadFirstColumnAsync("SELECT extname::text FROM pg_extension")).ShouldBe(["plpgsql"]);
+        (await target.ReadFirstColumnAsync("SELECT grant_id FROM grants WHERE restored_at IS NOT NULL")).ShouldBe(["grant-1-1"]);
         (await target.ReadFirstColumnAsync("SELECT hostname FROM orleans.orleansmembershiptable")).ShouldBeEmpty();
         Directory.GetDirectories(Path.Combine(cli.Folder, "data"), ".restore-*").ShouldBeEmpty();
     }

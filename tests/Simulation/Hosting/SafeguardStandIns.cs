@@ -40,7 +40,10 @@ internal static class SafeguardStandIns
         public Task<Page<Grant>> ListAsync(TenantId tenant, GrantFilter filter, int limit, string? cursor, CancellationToken cancellationToken) =>
             Task.FromResult(new Page<Grant>([], null));
 
-        public Task SaveRevocationAsync(TenantId tenant, Grant revoked, AuditEntry audit) => throw new NotSupportedException();
+        public Task<bool> TrySaveAsync(Grant grant, AuditEntry audit, string? notification) => throw new NotSupportedException();
+
+        public Task<IReadOnlyList<TenantId>> ListTenantsAsync(DateTimeOffset now, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
     }
 
     private sealed class NoChangeRecords : IChangeRecordReader

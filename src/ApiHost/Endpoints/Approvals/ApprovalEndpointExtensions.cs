@@ -8,5 +8,6 @@ internal static class ApprovalEndpointExtensions
     {
         routes.GetOrCreateEndpoints<ApprovalEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<GrantEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<GrantRequestEndpoints>().Map(routes);
     }
 }

@@ -40,7 +40,8 @@ internal sealed class SessionCommandRequestHandler(
             : null,
         Digest = body.ReadName("digest", "The digest (hash) of the steps that you reviewed, as shown in the approval", MaxNameLength),
         GrantSeconds = body.ReadInt32("grant_seconds",
-            "Also approves the request's 'grant_scope' for this period, usually 3600. Without it, only this request is approved", 1, Grant.MaxSeconds),
+            "Approves the request's 'grant_scope' for this period. Without it, later reads are not approved, and future runs get the requested period",
+            1, GrantedRuns.MaxSeconds),
     };
 
     public static GiveDirective ReadDirectiveCommand(JsonBody body, Actor actor) =>

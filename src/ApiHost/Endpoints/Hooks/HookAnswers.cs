@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Hooks.Rules;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -10,6 +11,9 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 /// <param name="Secret">The new secret, which is returned only once. Null if the secret is unchanged.</param>
 internal sealed record SavedHook(Hook Hook, string? Secret) : IVersioned
 {
+    /// <summary>For each rule whose runs would wait for approval, its standing approval or how to request one.</summary>
+    public ImmutableArray<GrantOffer> GrantOffers { get; init; } = [];
+
     long IVersioned.Version => Hook.Version;
 }
 

@@ -3,10 +3,12 @@ using Cavra.Actors.ApiHost.Endpoints.Credentials;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Hooks;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Hooks;
+using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
@@ -24,6 +26,7 @@ internal sealed class HookEndpoints(
     HookTestHandler testHandler,
     EnvironmentAuthorizer environmentAuthorizer,
     TriggerAuthorizer triggers,
+    GrantOfferBuilder offers,
     IGrainFactory grains
 )
 {
@@ -199,6 +202,11 @@ internal sealed class HookEndpoints(
             .GetValueOrDefault(NamedResourceHelper.GetResourceName(context))?.Hook.Version;
     }
 
-    private static Task WriteSavedHookAsync(HttpContext context, EditResult<StoredHook> edit) =>
-        NamedResourceHelper.WriteEditResultAsync(context, edit, h => new SavedHook(h.Hook, edit.Secret));
+    private async Task WriteSavedHookAsync(HttpContext context, EditResult<StoredHook> edit)
+    {
+        var offered = edit.Item?.Hook is { } hook
+            ? await offers.BuildAsync(hook.Tenant, GrantCoverage.HookPrefix + hook.Name, context.RequestAborted)
+            : [];
+        await NamedResourceHelper.WriteEditResultAsync(context, edit, h => new SavedHook(h.Hook, edit.Secret) { GrantOffers = offered });
+    }
 }

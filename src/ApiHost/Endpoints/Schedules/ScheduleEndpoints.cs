@@ -4,12 +4,14 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
@@ -23,7 +25,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 /// </summary>
 internal sealed class ScheduleEndpoints(
     IGrainFactory grains, IScheduleReader reader, IdempotentRequestExecutor requests, IClusterFormat format, EnvironmentAuthorizer scope,
-    WallClock clock, INotificationChannelDirectory channels, TriggerAuthorizer triggers)
+    WallClock clock, INotificationChannelDirectory channels, TriggerAuthorizer triggers, GrantOfferBuilder offers)
 {
     private const int UpcomingRunCount = 10;
     private const int MaxReasonLength = 1000;
@@ -268,6 +270,9 @@ internal sealed class ScheduleEndpoints(
     {
         var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
         var outlook = HttpMethods.IsDelete(context.Request.Method) ? null : await _outlooks.BuildAsync(tenant, schedule);
+        var offered = await offers.BuildAsync(tenant, GrantCoverage.SchedulePrefix + schedule.Name, context.RequestAborted);
+        if (offered is [var offer] && outlook is not null)
+            outlook = outlook with { GrantOffer = offer };
         return WithNextRunTimes(tenant, schedule, UpcomingRunCount) with { Outlook = outlook };
     }
 

@@ -59,6 +59,9 @@ public record ApprovalView
     /// <summary>The grant that this approval gave (additive).</summary>
     [Id(72), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? GrantId { get; init; }
 
+    /// <summary>Why a standing approval does not cover these steps (additive).</summary>
+    [Id(330), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? GrantProblem { get; init; }
+
     public ApprovalView() { }
 
     [SetsRequiredMembers]
@@ -77,6 +80,7 @@ public record ApprovalView
         EscalatedFrom = request.EscalatedFrom;
         GrantScope = request.GrantScope;
         GrantId = Grant.FromApproval(approval)?.GrantId;
+        if (!request.Rules.IsDefault) GrantProblem = request.Rules.FirstOrDefault(rule => rule.Id == Grant.NotCoveredRuleId)?.Reason;
     }
 }
 

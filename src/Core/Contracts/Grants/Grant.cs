@@ -16,6 +16,12 @@ public sealed record Grant
     /// <summary>The ID of the rule that approves a step under a grant.</summary>
     public const string RuleId = "auto.grant";
 
+    /// <summary>The ID of the rule that says why a standing approval does not cover a run.</summary>
+    public const string NotCoveredRuleId = "grant.not-covered";
+
+    /// <summary>The ID of the rule that tells approvers what a standing approval covers.</summary>
+    public const string RequestRuleId = "grant.request";
+
     /// <summary>The grant's ID.</summary>
     [Id(0)] public required string GrantId { get; init; }
 
@@ -43,12 +49,24 @@ public sealed record Grant
     /// <summary>The current state. Absent in a run's record of the grant.</summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantState? State { get; init; }
 
+    /// <summary>The uses of a standing approval. Absent in a run's record of the grant.</summary>
+    [Id(330), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantUses? Uses { get; init; }
+
+    /// <summary>Why the grant stopped by itself.</summary>
+    [Id(331), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantStop? Stop { get; init; }
+
+    /// <summary>When the notification about its expiry was sent.</summary>
+    [Id(332), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? RemindedAt { get; init; }
+
+    /// <summary>The number of changes to the stored grant.</summary>
+    [JsonIgnore] public int Version { get; init; }
+
     /// <summary>Returns the grant that an approval gives, or null unless every voter agreed to one. The shortest period applies.</summary>
     public static Grant? FromApproval(Approval approval)
     {
         if (approval is not { State: ApprovalState.Approved, Request.GrantScope: { } scope, ResolvedAt: { } approvedAt, Votes: [_, ..] })
             return null;
-        var seconds = approval.Votes.Min(vote => vote.GrantSeconds ?? 0);
+        var seconds = approval.Votes.Min(vote => vote.GrantSeconds ?? scope.Runs?.Seconds ?? 0);
         if (seconds == 0) return null;
         return new()
         {
@@ -65,7 +83,18 @@ public sealed record Grant
     {
         if (RevokedAt is not null) return GrantState.Revoked;
         if (ExpiresAt <= now) return GrantState.Expired;
-        return Scope.PolicyRevision == policyRevision ? GrantState.Active : GrantState.Suspended;
+        if (Stop is not null) return Stop.State;
+        return Scope.Runs is not null || Scope.PolicyRevision == policyRevision ? GrantState.Active : GrantState.Suspended;
+    }
+
+    /// <summary>Returns whether the grant has neither expired, stopped nor been revoked.</summary>
+    public bool IsInForce(DateTimeOffset now) => GetState(now, Scope.PolicyRevision) == GrantState.Active;
+
+    /// <summary>Returns a standing approval's uses, without those that have left the period of its rate limit.</summary>
+    public GrantUses GetUses(DateTimeOffset now)
+    {
+        var since = now.AddSeconds(-Scope.Runs!.PerSeconds);
+        return Uses is null ? new(0, []) : Uses with { Recent = Uses.Recent.RemoveAll(use => use.At <= since) };
     }
 
     public string Describe() =>
@@ -80,7 +109,7 @@ public enum GrantState
     /// <summary>The grant approves the runs that it covers.</summary>
     Active,
 
-    /// <summary>The policy has changed since the grant was requested.</summary>
+    /// <summary>A run failed or was rolled back, a backup was restored, or the policy changed.</summary>
     Suspended,
 
     /// <summary>The grant's time is over.</summary>
@@ -88,4 +117,7 @@ public enum GrantState
 
     /// <summary>An approver ended the grant.</summary>
     Revoked,
+
+    /// <summary>Something that the grant binds has changed, or a newer grant replaced it.</summary>
+    Ended,
 }

@@ -11,10 +11,13 @@ public enum GrantKind
 {
     /// <summary>Ad hoc commands and queries that are proven to only read, except those that can reveal credentials.</summary>
     Reads,
+
+    /// <summary>Future runs of one runbook: a standing approval.</summary>
+    Runs,
 }
 
-/// <summary>An account on a host or database.</summary>
-/// <param name="Kind"><c>host</c> or <c>database</c>.</param>
+/// <summary>An account on a host, database or cluster.</summary>
+/// <param name="Kind"><c>host</c>, <c>database</c> or <c>cluster</c>.</param>
 /// <param name="Name">The target's name in the inventory.</param>
 /// <param name="Account">The user that commands run as.</param>
 /// <param name="Digest">Identifies the target's address, login and labels.</param>
@@ -30,7 +33,7 @@ public sealed record GrantScope
     /// <summary>The kind of steps.</summary>
     [Id(0)] public required GrantKind Kind { get; init; }
 
-    /// <summary>The user who starts the runs.</summary>
+    /// <summary>Who starts the runs: a user, a service account, <c>schedule:NAME</c>, <c>hook:NAME</c> or <c>group:NAME</c>.</summary>
     [Id(1)] public required string Holder { get; init; }
 
     /// <summary>The environment of the runs.</summary>
@@ -39,15 +42,23 @@ public sealed record GrantScope
     /// <summary>The accounts that the runs use.</summary>
     [Id(3)] public required ImmutableArray<GrantTarget> Targets { get; init; }
 
-    /// <summary>The revision of the built-in policy. The grant applies under no other.</summary>
+    /// <summary>The revision of the built-in policy. A grant of reads applies under no other.</summary>
     [Id(4)] public required string PolicyRevision { get; init; }
 
+    /// <summary>What a standing approval binds; absent for reads.</summary>
+    [Id(330), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantedRuns? Runs { get; init; }
+
     /// <summary>The scope in words, such as <c>reads by ada as root on web-1</c>.</summary>
-    public string Summary => $"reads by {Holder} " + string.Join(" and ", Targets.GroupBy(target => target.Account).Select(DescribeAccount));
+    public string Summary => Runs is null
+        ? $"reads by {Holder} {DescribeTargets()}"
+        : $"runs of {Runs.RunbookId} by {Holder} {DescribeTargets()} (at most {Runs.FormatLimit()})";
 
     public bool Covers(GrantScope needed) =>
         (Kind, Holder, Environment, PolicyRevision) == (needed.Kind, needed.Holder, needed.Environment, needed.PolicyRevision)
         && !needed.Targets.Except(Targets).Any();
+
+    private string DescribeTargets() =>
+        Targets.IsEmpty ? "on a worker" : string.Join(" and ", Targets.GroupBy(target => target.Account).Select(DescribeAccount));
 
     private static string DescribeAccount(IGrouping<string, GrantTarget> targets)
     {

@@ -3,14 +3,18 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Grants;
 
-/// <summary>Reads and revokes grants. A grant is created in the transaction that saves its approval.</summary>
+/// <summary>Reads and updates grants. A grant is created in the transaction that saves its approval.</summary>
 public interface IGrantStore
 {
     /// <summary>Returns a page of grants, newest first.</summary>
     Task<Page<Grant>> ListAsync(TenantId tenant, GrantFilter filter, int limit, string? cursor, CancellationToken cancellationToken);
 
-    /// <summary>Saves a revoked grant, unless it has been revoked already.</summary>
-    Task SaveRevocationAsync(TenantId tenant, Grant revoked, AuditEntry audit);
+    /// <summary>Saves a grant. Returns false if it has changed since its <see cref="Grant.Version"/> was read.</summary>
+    /// <param name="notification">The type of the notification to send about it, or null.</param>
+    Task<bool> TrySaveAsync(Grant grant, AuditEntry audit, string? notification);
+
+    /// <summary>Returns the tenants that have a standing approval that is neither expired nor revoked.</summary>
+    Task<IReadOnlyList<TenantId>> ListTenantsAsync(DateTimeOffset now, CancellationToken cancellationToken);
 }
 
 /// <summary>Filters a list of grants. A null property matches every grant.</summary>
@@ -19,6 +23,9 @@ public sealed record GrantFilter
     public string? GrantId { get; init; }
 
     public string? Holder { get; init; }
+
+    /// <summary>The runbook of a standing approval.</summary>
+    public string? RunbookId { get; init; }
 
     /// <summary>A time at which the grant is neither expired nor revoked.</summary>
     public DateTimeOffset? OpenAt { get; init; }

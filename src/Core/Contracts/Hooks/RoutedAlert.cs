@@ -99,4 +99,7 @@ public sealed record ReceivedAlerts
 
     /// <summary>Whether the provider keeps resending an alert while it fires, which makes the absence of deliveries significant.</summary>
     [Id(10)] public bool Repeats { get; init; }
+
+    /// <summary>Identifies the definition of the webhook that routed the alerts.</summary>
+    [Id(330)] public string? TriggerDigest { get; init; }
 }

@@ -12,6 +12,7 @@ public static class WrittenPresetSettings
         ("unknown_changes", "one_approval"),
         ("privileged_previews", "automatic"),
         ("read_grants", "offer"),
+        ("standing_approvals", "offer"),
     ];
 
     /// <summary>The policy that choosing <c>team</c> gives a new tenant.</summary>

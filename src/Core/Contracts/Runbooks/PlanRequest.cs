@@ -107,4 +107,7 @@ public sealed record PlanReply
 
     /// <summary>The scope of the plan, if the access list withholds the plan from the requester.</summary>
     [Id(20)] public AccessScope? DeniedScope { get; init; }
+
+    /// <summary>Identifies the values of all inputs, including defaults.</summary>
+    [Id(330)] public string? InputsDigest { get; init; }
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Grants;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Schedules;
@@ -23,4 +24,7 @@ public sealed record ScheduleOutlook
 
     /// <summary>The command with which an admin adds a channel; null unless a failure or an approval request would reach nobody.</summary>
     [Id(5)] public string? NextCommand { get; init; }
+
+    /// <summary>The standing approval that covers the runs, or how to request one. Null if none is needed or the policy allows none.</summary>
+    [Id(330)] public GrantOffer? GrantOffer { get; init; }
 }

@@ -86,6 +86,12 @@ public sealed record SessionPlan
     /// <summary>The requester, if only that user, approvers and auditors may see the run.</summary>
     [Id(18), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? PrivateTo { get; init; }
 
+    /// <summary>The standing approval that the run asks for. Such a run only shows its steps to approvers, and runs none of them.</summary>
+    [Id(330), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantScope? RequestedGrant { get; init; }
+
+    /// <summary>The standing approval that was found for the run.</summary>
+    [Id(331), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantMatch? GrantMatch { get; init; }
+
     /// <summary>Returns whether a plan has so many steps and hosts that its JSON is likely to exceed 100 KB.</summary>
     public static bool IsLarge(ImmutableArray<PlannedStep> steps)
     {

@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Wire;
@@ -121,12 +122,24 @@ internal static class ApprovalMachine
             return Refusal.Create(ApiError.DigestMismatch, "The steps have changed since you viewed this approval. Reload it and review them again.");
         if (ballot.GrantSeconds is not null && (request.GrantScope is null || !ballot.Approved))
             return Refusal.Create(ApiError.GrantNotOffered, "You can grant a period only when you approve a request that asks for one.");
+        if (ValidateGrantPeriod(request.GrantScope?.Runs, ballot) is { } refusal)
+            return refusal;
         if (ApprovalEligibilityEvaluator.HasVoted(approval, actor))
             return Refusal.Create(ApiError.AlreadyVoted, "You have already voted on this approval.");
         return IsBreakGlassVote(ballot) || ApprovalEligibilityEvaluator.WouldVoteCount(approval, actor, ballot.Approved)
             ? null
             : Refusal.Create(ApiError.NotEligible,
                 $"You are not an eligible approver. This approval requires {request.Quorum}; {ApprovalEligibilityEvaluator.DescribeQuorumProgress(approval)}.");
+    }
+
+    private static Refusal? ValidateGrantPeriod(GrantedRuns? runs, ApprovalBallot ballot)
+    {
+        if (runs is not null && ballot.Approved && IsBreakGlassVote(ballot))
+            return Refusal.Create(ApiError.GrantNotOffered, "Break-glass access cannot approve future runs.");
+        var longest = runs?.Seconds ?? Grant.MaxSeconds;
+        return ballot.GrantSeconds > longest
+            ? Refusal.Create(ApiError.GrantNotOffered, $"You can grant this request for at most {GrantedRuns.FormatPeriod(longest)}.")
+            : null;
     }
 
     private static ApprovalDecision TallyVote(Approval approval, ApprovalCommand.Vote command)

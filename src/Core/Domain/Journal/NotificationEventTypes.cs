@@ -60,6 +60,12 @@ public static class NotificationEventTypes
     /// <summary>A schedule skipped several consecutive runs, because its previous run is still active or they could not start on time.</summary>
     public const string ScheduleSkipping = "schedule.skipping";
 
+    /// <summary>A standing approval expires soon.</summary>
+    public const string GrantExpiring = "grant.expiring";
+
+    /// <summary>A failure or a change stopped a standing approval, so its runs wait for people again.</summary>
+    public const string GrantStopped = "grant.stopped";
+
     /// <summary>A runbook or policy proposal is waiting for an admin's review.</summary>
     public const string ProposalOpened = "proposal.opened";
 
@@ -79,6 +85,6 @@ public static class NotificationEventTypes
     [
         ApprovalRequested, ApprovalReminder, ApprovalExpired, SessionFailed, SessionCompleted, SessionCancelled, WorkerLost,
         BreakGlassRequested, BreakGlassActivated, BreakGlassExpired, BreakGlassReviewDue, EmergencyDeclared, ScheduleRefused, SchedulePaused,
-        SourceRefused, QuestionAsked, QuestionReminder, SessionPaused, SessionQueued, ScheduleSkipping, ProposalOpened,
+        SourceRefused, QuestionAsked, QuestionReminder, SessionPaused, SessionQueued, ScheduleSkipping, ProposalOpened, GrantExpiring, GrantStopped,
     ];
 }

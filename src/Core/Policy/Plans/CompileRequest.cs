@@ -141,4 +141,7 @@ public sealed record CompiledPlan(SessionPlan? Plan, ImmutableArray<Refusal> Pro
 
     /// <summary>The runbook's settings that the plan does not follow.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
+
+    /// <summary>Identifies the values of all inputs, including defaults.</summary>
+    public string? InputsDigest { get; init; }
 }

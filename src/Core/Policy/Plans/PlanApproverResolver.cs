@@ -34,6 +34,7 @@ public static class PlanApproverResolver
                     : compiled.Problems.Add(CreateUnmetQuorumRefusal(unmetGates[0].Gate, unmetGates[0].Quorum, requester, directory, suppliers)),
             EligiblePerGate = [.. quorums.Select(q => QuorumEvaluator.GetEligibleApprovers(q, directory, requester))],
             Controls = EnvironmentProfileCatalog.GetRules(plan.EnvironmentProfile).Controls,
+            InputsDigest = compiled.InputsDigest,
             Hosts = compiled.Hosts,
             Warnings = compiled.Warnings,
         };

@@ -1,5 +1,6 @@
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Inputs;
@@ -62,6 +63,7 @@ public static class PlanCompiler
         var plan = AssemblePlan(request, profile, mode, steps, problems, interner);
         return new CompiledPlan(plan, [.. problems])
         {
+            InputsDigest = GrantBinding.ComputeInputsDigest(inputs),
             Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, request.Hosts),
             Warnings = [.. StepFailureRules.DescribeReplacedActions(steps, profile), .. HostRollbackAdvisor.ListWarnings(plan, request)],
         };

@@ -4,13 +4,12 @@ using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -90,7 +89,7 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         {
             var connection = database with { MaxRows = null, Suppliers = default };
             var user = SqlExplainScript.SelectLogin(step.Command, database).User;
-            return [new(AccessTarget.DatabaseKind, database.Name, user, ComputeDigest(connection))];
+            return [new(AccessTarget.DatabaseKind, database.Name, user, GrantBinding.ComputeDigest(connection))];
         }
 
         if (step.Hosts.IsDefaultOrEmpty)
@@ -100,7 +99,7 @@ public sealed class ReadGrantPlanner(CompileRequest request)
     }
 
     internal static GrantTarget CreateTarget(CompileRequest request, PlannedHost host, string account) =>
-        new(AccessTarget.HostKind, host.Name, account, ComputeDigest(host with { Labels = request.Hosts[host.Name].Labels }));
+        new(AccessTarget.HostKind, host.Name, account, GrantBinding.ComputeDigest(host with { Labels = request.Hosts[host.Name].Labels }));
 
     /// <summary>Lists the accounts whose reads need approval. Null stands for the login user, when it runs a database client.</summary>
     private List<string?> ListAccounts(PlannedStep step)
@@ -108,11 +107,5 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         var commands = PolicyQuestion.ForStep(step, request.Profile).AnalyzeCommand(request.Policy).Commands;
         var privileged = commands.Where(command => command.BecomeUser is not null || SensitiveReadRule.DatabaseClients.Contains(command.Program));
         return [.. privileged.Select(command => command.BecomeUser).Distinct(StringComparer.Ordinal)];
-    }
-
-    private static string ComputeDigest<T>(T target)
-    {
-        using var digest = new DigestWriter("cavra.grant-target.v1");
-        return digest.WriteString(JsonSerializer.Serialize(target, WireJson.Options)).ComputeDigest();
     }
 }

@@ -14,6 +14,8 @@ public static class PolicySettingCatalog
             s => s.CanPreviewWithPrivileges, (s, value) => s with { CanPreviewWithPrivileges = value }),
         new("read_grants", "never", "offer", "Whether one approval can cover a period of reads as another user or in a database.",
             s => s.ShouldOfferReadGrants, (s, value) => s with { ShouldOfferReadGrants = value }),
+        new("standing_approvals", "never", "offer", "Whether one approval can cover future runs of a runbook.",
+            s => s.AllowsStandingApprovals, (s, value) => s with { AllowsStandingApprovals = value }),
         new("approvals", "per_step_in_prod", "once_per_run", "How often a run asks for approval if it requests no approval mode.",
             s => s.ShouldApproveOnce, (s, value) => s with { ShouldApproveOnce = value }),
         new("unknown_programs", "deny", "one_approval", "What happens to a command that is not on the allow-list.",

@@ -15,6 +15,9 @@ public sealed record PolicySettings
     /// <summary>Whether an approver can grant a period of privileged reads. Only servers apply this setting.</summary>
     public bool ShouldOfferReadGrants { get; init; }
 
+    /// <summary>Whether approvers can approve future runs of a runbook. Only servers apply this setting.</summary>
+    public bool AllowsStandingApprovals { get; init; }
+
     /// <summary>Whether a run that requests no approval mode has one approval for all of its steps.</summary>
     public bool ShouldApproveOnce { get; init; }
 

@@ -45,7 +45,7 @@ internal sealed class ApprovalRechecker(StepCheckRequest request, Lazy<bool> has
     private bool IsPlanned(StepCheckFinding finding, PlannedStep step) =>
         finding.Quorum is { } quorum
         // A grant can open the gate without asking anyone.
-        && _plan.GrantScope is null
+        && _plan is { GrantScope: null, GrantMatch: null }
         && ((step.ApprovalPolicy != "automatic" && GatesByStep[step.Number].Any(gate => !gate.Automatic)) || IsEmergencyStep(step))
         && QuorumExpression.Parse(step.Quorum).Implies(quorum);
 

@@ -91,6 +91,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                 "schedule.skipping" => $"Schedule {GetFieldText("schedule")}: {GetFieldText("skipped_in_a_row")} consecutive runs were skipped ({GetFieldText("reason")})",
                 "proposal.opened" => $"Review requested: {GetFieldText("proposed_by")} proposes a change to {ProposalSubject}",
                 "schedule.paused" => $"Schedule {GetFieldText("schedule")} (owner: {GetFieldText("owner")}) is paused: {GetFieldText("reason")}",
+                "grant.expiring" => $"Standing approval of {GetFieldText("owner")} expires at {GetFieldText("expires_at")}: {GetFieldText("grant_summary")}",
+                "grant.stopped" => $"Standing approval of {GetFieldText("owner")} has stopped: {GetFieldText("grant_summary")}",
                 "source.refused" => $"Repository {GetFieldText("source")}: commit {GetFieldText("commit")} by {GetFieldText("author")} was rejected: {GetFieldText("problems")}",
                 _ => GetFieldText("title") is { Length: > 0 } title ? title : EventType,
             };

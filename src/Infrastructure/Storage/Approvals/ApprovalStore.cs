@@ -28,7 +28,8 @@ internal sealed class ApprovalStore(DatabaseExecutor database) : IApprovalStore
 
     private const string InsertGrantCte = """
         , granted AS (
-            INSERT INTO grants (tenant_id, session_id, grant_id, holder, expires_at, item) SELECT $2, $3, $14, $15, $16, $17::json FROM won
+            INSERT INTO grants (tenant_id, session_id, grant_id, holder, expires_at, item, runbook_id)
+            SELECT $2, $3, $14, $15, $16, $17::json, $18::text FROM won
         )
         """;
 
@@ -42,9 +43,7 @@ internal sealed class ApprovalStore(DatabaseExecutor database) : IApprovalStore
     public ValueTask<AppendOutcome> SaveApprovalAsync(Approval approval, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox)
     {
         var request = approval.Request;
-        object[] grantValues = Grant.FromApproval(approval) is { } grant
-            ? [grant.GrantId, grant.Scope.Holder, grant.ExpiresAt.UtcDateTime, JsonSerializer.Serialize(grant, WireJson.Options)]
-            : [];
+        var grantValues = Grant.FromApproval(approval) is { } grant ? ToGrantValues(grant) : [];
         return _write.ExecuteWriteAsync(
             request.Tenant.Value, approval.Version == 1 ? InsertSql : UpdateSql,
             [
@@ -55,6 +54,12 @@ internal sealed class ApprovalStore(DatabaseExecutor database) : IApprovalStore
             ],
             audit, outbox, extraCtes: grantValues is [] ? "" : InsertGrantCte);
     }
+
+    private static object?[] ToGrantValues(Grant grant) =>
+    [
+        grant.GrantId, grant.Scope.Holder, grant.ExpiresAt.UtcDateTime, JsonSerializer.Serialize(grant, WireJson.Options),
+        grant.Scope.Runs?.RunbookId,
+    ];
 
     // Approval IDs have the format `appr-SESSION-ORDINAL`.
     private static int ParseOrdinal(ApprovalId id)

@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -12,13 +13,17 @@ namespace Cavra.Actors.Storage.Approvals;
 /// <inheritdoc cref="IGrantStore"/>
 internal sealed class GrantStore(DatabaseExecutor database) : IGrantStore
 {
-    private const string RevokeSql =
-        "UPDATE grants SET revoked = true, item = $3::json WHERE tenant_id = $1 AND grant_id = $2 AND NOT revoked RETURNING 1";
+    private const string UpdateSql = """
+        UPDATE grants SET item = $4::json, revoked = $5, version = version + 1 WHERE tenant_id = $1 AND grant_id = $2 AND version = $3 RETURNING 1
+        """;
+
+    private const string TenantsSql = "SELECT DISTINCT tenant_id FROM grants WHERE runbook_id IS NOT NULL AND expires_at > $1 AND NOT revoked";
 
     private static readonly string SelectSql = $"""
-        SELECT g.grant_seq, g.item::text FROM grants g
+        SELECT g.grant_seq, g.item::text, g.version, g.restored_at FROM grants g
         WHERE g.tenant_id = $1 AND g.grant_seq < $2 AND ($3::text IS NULL OR g.grant_id = $3) AND ($4::text IS NULL OR g.holder = $4)
             AND g.expires_at > coalesce($5::timestamptz, '-infinity') AND ($5 IS NULL OR NOT g.revoked)
+            AND ($8::text IS NULL OR g.runbook_id = $8)
             AND {AccessScopeSql.BuildCondition("$6", "(SELECT r.scope_id FROM execution_sessions r WHERE r.session_id = g.session_id)")}
         ORDER BY g.grant_seq DESC LIMIT $7
         """;
@@ -30,14 +35,30 @@ internal sealed class GrantStore(DatabaseExecutor database) : IGrantStore
         var before = PageCursorCodec.DecodeCursor(cursor, 1) is { } key ? PageCursorCodec.ParseNumber(key[0]) : long.MaxValue;
         var openAt = new NpgsqlParameter<DateTime?> { TypedValue = filter.OpenAt?.UtcDateTime };
         var command = DatabaseExecutor.CreateCommand(
-            SelectSql, tenant.Value, before, filter.GrantId, filter.Holder, openAt, AccessScopeSql.CreateParameter(filter.VisibleScopes), limit + 1);
-        var read = DatabaseExecutor.CreateListReader(row =>
-            (Position: row.GetInt64(0), Grant: JsonSerializer.Deserialize<Grant>(row.GetString(1), WireJson.Options)!));
+            SelectSql, tenant.Value, before, filter.GrantId, filter.Holder, openAt, AccessScopeSql.CreateParameter(filter.VisibleScopes), limit + 1,
+            filter.RunbookId);
+        var read = DatabaseExecutor.CreateListReader(row => (Position: row.GetInt64(0), Grant: ReadGrant(row)));
         var rows = await database.QueryAsTenantAsync(tenant, command, read, cancellationToken);
         var next = rows.Count > limit ? PageCursorCodec.EncodeCursor(rows[limit - 1].Position) : null;
         return new([.. rows.Take(limit).Select(row => row.Grant)], next);
     }
 
-    public Task SaveRevocationAsync(TenantId tenant, Grant revoked, AuditEntry audit) =>
-        _write.TrySaveAsync(tenant.Value, RevokeSql, [tenant.Value, revoked.GrantId, JsonSerializer.Serialize(revoked, WireJson.Options)], [audit]);
+    public Task<bool> TrySaveAsync(Grant grant, AuditEntry audit, string? notification) => _write.TrySaveAsync(
+        audit.Tenant.Value,
+        UpdateSql,
+        [audit.Tenant.Value, grant.GrantId, grant.Version, JsonSerializer.Serialize(grant, WireJson.Options), grant.RevokedAt is not null],
+        [audit],
+        outbox: notification is null ? [] : [GrantNotificationBuilder.CreateRow(notification, audit.Tenant, grant, audit.At)]);
+
+    public Task<IReadOnlyList<TenantId>> ListTenantsAsync(DateTimeOffset now, CancellationToken cancellationToken) => database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand(TenantsSql, now.UtcDateTime),
+        DatabaseExecutor.CreateListReader(row => new TenantId(row.GetString(0))),
+        cancellationToken);
+
+    private static Grant ReadGrant(NpgsqlDataReader row)
+    {
+        var grant = JsonSerializer.Deserialize<Grant>(row.GetString(1), WireJson.Options)! with { Version = row.GetInt32(2) };
+        if (grant.Stop is not null || row.IsDBNull(3)) return grant;
+        return grant with { Stop = new(GrantState.Suspended, "A backup was restored.", row.GetFieldValue<DateTimeOffset>(3)) };
+    }
 }

@@ -13,6 +13,8 @@ internal static class AnswerDependencyAnalyzer
     /// <summary>Returns why a person cannot approve <paramref name="steps"/> that they have influenced, or null.</summary>
     public static string? DescribeConflict(Session session, string person, ImmutableArray<int> steps)
     {
+        if (session.Plan.RequestedGrant is { } requested && requested.Runs!.Owner == person)
+            return $"you own {requested.Holder}, so another person must approve its runs";
         if (steps.FirstOrDefault(number => session.Steps[number - 1].RevivedBy == person) is > 0 and var revived)
             return $"you revived step {revived} after it was rejected, so another person must approve it";
         if (FindDependentStep(session, person, steps) is var (derived, question))
@@ -35,6 +37,7 @@ internal static class AnswerDependencyAnalyzer
     /// <summary>Returns the people who have influenced any of <paramref name="steps"/>, or a default array if there are none.</summary>
     public static ImmutableArray<string> FindRespondents(Session session, ImmutableArray<int> steps)
     {
+        if (session.Plan.RequestedGrant?.Runs!.Owner is { } owner) return [owner];
         ImmutableArray<string> people =
         [
             .. session.Steps.SelectMany(s => s.AnsweredBy).Distinct(StringComparer.Ordinal)

@@ -19,6 +19,7 @@ internal static class GrantRules
     /// <summary>Returns whether only a grant has approved the step, and that grant no longer applies.</summary>
     public static bool HasLostGrant(Session session, int step, DecisionContext context)
     {
+        if (session.Plan.GrantMatch is not null) return StandingGrantRules.FindLoss(session, step, context) is not null;
         if (session.Grant is not { } used || session.Plan.Steps[step - 1].Decision.Verdict == Verdict.Allow) return false;
         var covering = ApprovalGateEvaluator.GetCoveringApprovals(session, step, session.Steps[step - 1].Attempt);
         if (session.Approvals.Any(approval => !approval.Request.Automatic && covering.Contains(approval.Id))) return false;
@@ -26,7 +27,9 @@ internal static class GrantRules
     }
 
     public static PlannedGate CreateGate(PlannedStep step, Grant grant) =>
-        ApprovalGateEvaluator.CreateSingleStepGate(step, [new(Grant.RuleId, $"Approved under {grant.Describe()}.")]) with { Automatic = true };
+        ApprovalGateEvaluator.CreateSingleStepGate(step, [CreateRule(grant)]) with { Automatic = true };
+
+    public static RuleHit CreateRule(Grant grant) => new(Grant.RuleId, $"Approved under {grant.Describe()}.");
 
     private static IEnumerable<Grant> ListUsableGrants(Session session, int step, DecisionContext context)
     {

@@ -20,7 +20,7 @@ internal static partial class SessionFold
             ExpiresAt = e.ExpiresAt,
             EscalatedFrom = e.EscalatedFrom,
             Worker = e.AssignedWorker,
-            GrantScope = session.Plan.GrantScope,
+            GrantScope = session.Plan.RequestedGrant ?? session.Plan.GrantScope,
         };
         return SetGateStepsState(AddApproval(session, new() { Request = request, State = ApprovalState.Pending }), e, StepState.AwaitingApproval);
     }

@@ -100,6 +100,10 @@ internal static partial class SessionMachine
                 turn.EmitEvent(CreateApprovalResolvedEvent(open, approval, SessionState.Executing), approval.DecidedBy);
                 AdvanceSession(turn);
                 break;
+            case ApprovalState.Rejected when turn.Session.Plan.RequestedGrant is not null:
+                turn.EmitEvent(CreateApprovalResolvedEvent(open, approval, null), approval.DecidedBy);
+                turn.EmitEvent(new SessionCancelled { To = SessionState.Cancelled, Reason = SessionReason.Rejected }, approval.DecidedBy);
+                break;
             case ApprovalState.Rejected:
                 turn.EmitEvent(CreateApprovalResolvedEvent(open, approval, null), approval.DecidedBy);
                 turn.EmitEvent(

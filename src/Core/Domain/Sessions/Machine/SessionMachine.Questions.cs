@@ -155,7 +155,7 @@ internal static partial class SessionMachine
     {
         var next = GetNextStepNumber(turn.Session);
         var needsWorker = next <= turn.Session.Steps.Length && turn.Session.Plan.Steps[next - 1].Ask is null;
-        if (turn.Session.Placement.Kind == PlacementKind.None && needsWorker) QueueForWorker(turn);
+        if (turn.Session.Placement.Kind == PlacementKind.None && needsWorker && turn.Session.Plan.RequestedGrant is null) QueueForWorker(turn);
         else AdvanceSession(turn, ignoreRetryDelay: true);
     }
 }

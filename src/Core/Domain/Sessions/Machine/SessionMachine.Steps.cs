@@ -72,13 +72,20 @@ internal static partial class SessionMachine
         if (!gate.Gate.Automatic && check is not StepCheckResult.NeedsApproval
             && GrantRules.FindGrant(turn.Session, next, turn.DecisionContext) is { } grant)
             return TryPassGate(turn, (gate.At, GrantRules.CreateGate(turn.Session.Plan.Steps[next - 1], grant)), grant);
+        if (!gate.Gate.Automatic && turn.Session.Plan.GrantMatch is not null) return TryPassGateUnderGrant(turn, gate, check);
         return TryPassGate(
             turn, check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
     }
 
-    /// <summary>Handles a failure in a finished wave group or batch of reads, or a requested pause. Returns true to halt.</summary>
+    /// <summary>Handles a request for a grant, a failure in a finished wave group or batch of reads, or a pause. Returns true to halt.</summary>
     private static bool TryHaltBeforeStep(SessionTurn turn, Session session, int next)
     {
+        if (session.Plan.RequestedGrant is not null)
+        {
+            AdvanceGrantRequest(turn);
+            return true;
+        }
+
         if ((WaveRules.FindFailureInFinishedGroup(session, next) ?? ReadBatchRules.FindDeferredFailure(session, next)) is { } failedStep)
         {
             ApplyFailurePolicy(turn, failedStep, SessionReason.StepFailed);
@@ -115,6 +122,7 @@ internal static partial class SessionMachine
 
         if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
         if (!TryPassStepCheck(turn, next, check) || !TryPassTargetChecks(turn, next)) return;
+        if (TryAskAfterLostGrant(turn, next)) return;
         if (GrantRules.HasLostGrant(session, next, turn.DecisionContext))
         {
             RequestApproval(turn, ApprovalGateEvaluator.StepCheckGateIndex, [next], session.Plan.Steps[next - 1].Quorum, [GrantRules.Ended], null);

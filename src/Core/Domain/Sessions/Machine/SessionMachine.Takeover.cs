@@ -39,7 +39,8 @@ internal static partial class SessionMachine
 
         var next = GetNextStepNumber(session);
         var covering = ApprovalGateEvaluator.GetCoveringApprovals(session, next, session.Steps[next - 1].Attempt);
-        if (session.Approvals.LastOrDefault(a => !a.Request.Automatic && covering.Contains(a.Id))?.Request is { } granted)
+        var voted = session.Approvals.LastOrDefault(a => !a.Request.Automatic && covering.Contains(a.Id))?.Request;
+        if ((StandingGrantRules.FindGrantedApproval(session, next) ?? voted) is { } granted)
             RequestApproval(turn, ApprovalGateEvaluator.TakeoverGateIndex, [next], granted.Quorum, [], null, granted.Worker);
     }
 

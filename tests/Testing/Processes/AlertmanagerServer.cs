@@ -2,16 +2,15 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
-using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Documents;
 
-namespace Cavra.Actors.ApiHost.Tests.Hooks;
+namespace Cavra.Actors.Testing.Processes;
 
 /// <summary>
 /// Runs a real, unclustered Alertmanager on a free loopback port. It uses the sample configuration from deploy/observability with only the
 /// URL, paths and delays changed.
 /// </summary>
-internal sealed class AlertmanagerServer : IAsyncDisposable
+public sealed class AlertmanagerServer : IAsyncDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     public static readonly Poller Poller = new(WaitTimeout, TimeSpan.FromMilliseconds(50));
@@ -51,7 +50,7 @@ internal sealed class AlertmanagerServer : IAsyncDisposable
     {
         var alert = new { labels = new { alertname = name }, annotations = new { summary = name + " fired" }, startsAt, endsAt };
         using var response = await _client.PostAsJsonAsync(new Uri("/api/v2/alerts", UriKind.Relative), new[] { alert });
-        response.StatusCode.ShouldBe(HttpStatusCode.OK, await response.Content.ReadAsStringAsync());
+        response.EnsureSuccessStatusCode();
     }
 
     public async ValueTask DisposeAsync()

@@ -1,0 +1,87 @@
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Domain.Schedules;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Standing;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Approvals;
+
+/// <summary>The plans of all runs that a request for a standing approval allows, or why they cannot be listed.</summary>
+public sealed record PlannedVariants(ImmutableArray<(GivenInputs Inputs, PlanReply Reply)> Items, Refusal? Refusal = null)
+{
+    /// <summary>The inputs that need a list of allowed values.</summary>
+    public ImmutableArray<string> OpenInputs { get; init; } = [];
+}
+
+/// <summary>Plans each run that a standing approval would cover, as its holder would start it.</summary>
+public sealed class GrantVariantPlanner(IGrainFactory grains, IClusterFormat format, PolicyDataProvider policy, ServiceAccountAuthorizer accounts)
+{
+    public async Task<PlannedVariants> PlanAsync(GrantRequest request, GrantHolder holder)
+    {
+        var (run, refusal) = CreateRunRequest(request, holder);
+        if (run is null) return new([], refusal);
+        if (holder.Schedule is null) run = run with { TicketId = request.Run.TicketId, IsTicketGenerated = request.Run.IsTicketGenerated };
+        if (await FindDenialAsync(request, run) is { } denial) return new([], denial);
+        var document = await grains.GetGrain<IRunbookCatalog>(run.Actor.Tenant.Value).GetRunbookAsync(run.RunbookId!, null);
+        if (document is null || RunbookLoader.LoadStored(document.CanonicalJson).Runbook is not { } runbook)
+            return new([], Refusal.Create(ApiError.RunbookNotFound, $"Runbook {run.RunbookId} not found."));
+
+        var templates = run.InputsJson.Keys.Where(name => holder.Hook is not null && Trigger.HasPlaceholder(run.InputsJson[name])).ToImmutableArray();
+        var expander = new GrantInputExpander(runbook.Inputs, run.InputsJson.RemoveRange(templates), templates, request.AllowedInputs);
+        if (expander.FindRefusal() is { } unbounded) return new([], unbounded) { OpenInputs = expander.OpenInputs };
+        List<(GivenInputs Inputs, PlanReply Reply)> variants = [];
+        foreach (var inputs in expander.Expand())
+        {
+            var variant = run with { InputsJson = inputs.Json };
+            var reply = await grains.PlanSessionAsync(variant, format);
+            if ((await FindDenialAsync(request, variant) ?? FindRefusal(variant, reply)) is { } problem) return new([], problem);
+            if (reply.Plan!.RunbookDigest != document.Digest)
+                return new([], Refusal.Create(ApiError.VersionConflict, "The runbook has just changed. Try again."));
+            variants.Add((inputs, reply));
+        }
+
+        return new([.. variants.DistinctBy(variant => variant.Reply.InputsDigest)], new GrantRequestPlanner(variants).FindRefusal());
+    }
+
+    private static EditResult<PlanRequest> CreateRunRequest(GrantRequest request, GrantHolder holder)
+    {
+        var actor = holder.Actor;
+        if (holder.Schedule is { } schedule)
+        {
+            var scheduled = ScheduleRecordFactory.CreatePlanRequest(actor.Tenant, schedule);
+            return new(scheduled with { Origin = new(SessionSource.Schedule, schedule.Name, schedule.Reason) });
+        }
+
+        var origin = new SessionOrigin(actor.Source, holder.Hook?.Name ?? actor.Subject, request.Run.Origin?.Reason);
+        if (holder.Hook is not { } hook) return new(request.Run with { Actor = actor, Origin = origin });
+        if (hook.Rules.RemoveAll(other => request.Rule is not null && other.Name != request.Rule) is not [var rule])
+            return EditResult<PlanRequest>.ForInvalidField("rule", $"must be one of {string.Join(", ", hook.Rules.Select(other => other.Name))}");
+        if (rule.Runbook is null || Trigger.HasPlaceholder(rule.Runbook + rule.EnvironmentProfile))
+            return new(null, Refusal.Create(ApiError.GrantUnbounded, $"An alert chooses the runbook or profile of rule {rule.Name}. Name them in the rule."));
+        return new(Trigger.CreateRequest(actor, rule) with { Origin = origin });
+    }
+
+    /// <summary>The requester needs the same access as for starting the run.</summary>
+    private async Task<Refusal?> FindDenialAsync(GrantRequest request, PlanRequest run)
+    {
+        if (policy.GetForTenant(run.Actor.Tenant).AccessRules.IsEmpty) return null;
+        var reply = await grains.PlanSessionAsync(run with { Actor = request.Run.Actor }, format);
+        return reply.Problems.FirstOrDefault(problem => problem.Code == ApiError.AccessDenied);
+    }
+
+    private Refusal? FindRefusal(PlanRequest run, PlanReply reply)
+    {
+        if (reply.Plan is not { } plan) return reply.Problems[0];
+        if (!policy.GetForTenant(run.Actor.Tenant).GetApprovalSettings(plan.EnvironmentProfile).AllowsStandingApprovals)
+            return Refusal.Create(ApiError.GrantNotOffered, $"Runs with the profile {plan.EnvironmentProfile.ToWireName()} cannot be approved in advance.");
+
+        // Each run brings its own ticket.
+        return accounts.CheckScope(run, plan) ?? reply.Problems.FirstOrDefault(problem => problem.Code != ApiError.TicketRequired);
+    }
+}

@@ -1,0 +1,84 @@
+using Cavra.Actors.Grants;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Standing;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Approvals;
+
+/// <summary>Ends the standing approvals whose runbook, targets or trigger have changed, and announces those that expire soon.</summary>
+public sealed class StandingGrantReviewer(
+    IGrantStore store, GrantUpdater updater, GrantHolderReader holders, IGrainFactory grains, IClusterFormat format, TimeProvider time)
+{
+    /// <summary>The most grants of one runbook that are considered, newest first.</summary>
+    internal const int MaxGrants = 200;
+
+    private const int MaxNoticeSeconds = 7 * 86_400;
+
+    public async Task ReviewTenantAsync(TenantId tenant, CancellationToken cancellationToken)
+    {
+        string? cursor = null;
+        do
+        {
+            var page = await store.ListAsync(tenant, new() { OpenAt = time.GetUtcNow() }, MaxGrants, cursor, cancellationToken);
+            foreach (var grant in page.Items) await ReviewAsync(tenant, grant, GrantedRuns.MaxVariants, cancellationToken);
+            cursor = page.NextCursor;
+        }
+        while (cursor is not null);
+    }
+
+    /// <summary>Returns the grant as it is after the review.</summary>
+    /// <param name="maxVariants">The number of input combinations to plan again.</param>
+    public async Task<Grant> ReviewAsync(TenantId tenant, Grant grant, int maxVariants, CancellationToken cancellationToken)
+    {
+        var now = time.GetUtcNow();
+        if (grant.Scope.Runs is not { } runs || !grant.IsInForce(now)) return grant;
+        var filter = new GrantFilter { RunbookId = runs.RunbookId, Holder = grant.Scope.Holder };
+        var others = await store.ListAsync(tenant, filter, MaxGrants, null, cancellationToken);
+        var successor = others.Items.FirstOrDefault(other => GrantCoverage.IsReplacedBy(grant, other));
+        var reason = successor is null ? await FindChangeAsync(tenant, grant, maxVariants, cancellationToken) : $"{successor.GrantId} replaced it.";
+        if (reason is not null)
+        {
+            var stop = new GrantStop(GrantState.Ended, reason, now);
+            await updater.StopAsync(tenant, grant.GrantId, stop, shouldNotify: successor is null);
+            return grant with { Stop = stop };
+        }
+
+        var noticeSeconds = Math.Min(MaxNoticeSeconds, (grant.ExpiresAt - grant.GrantedAt).TotalSeconds / 4);
+        if (grant.RemindedAt is null && now.AddSeconds(noticeSeconds) >= grant.ExpiresAt) await updater.RemindAsync(tenant, grant.GrantId, now);
+        return grant;
+    }
+
+    private async Task<string?> FindChangeAsync(TenantId tenant, Grant grant, int maxVariants, CancellationToken cancellationToken)
+    {
+        var runs = grant.Scope.Runs!;
+        var holder = await holders.FindAsync(grant.Scope.Holder, new() { Subject = runs.RequestedBy, Tenant = tenant }, cancellationToken);
+        if (holder is null) return $"{grant.Scope.Holder} was deleted.";
+        if (holder.TriggerDigest != runs.TriggerDigest || holder.Actor.Owner != runs.Owner) return GrantCoverage.DescribeChangedHolder(grant);
+        var request = new PlanRequest
+        {
+            Actor = holder.Actor,
+            TicketId = GeneratedTicket.Prefix + grant.GrantId,
+            IsTicketGenerated = true,
+            RunbookId = runs.RunbookId,
+            EnvironmentProfile = runs.EnvironmentProfile,
+            ValidationMode = holder.Schedule?.ValidationMode,
+            OnlyReads = holder.Schedule is { OnlyReads: true },
+        };
+        foreach (var variant in runs.Variants.Take(maxVariants))
+        {
+            var planned = await grains.PlanSessionAsync(request with { InputsJson = variant.Inputs.Json }, format);
+            if (planned.Problems.Any(IsRunbookProblem)) return "The runbook was changed or removed.";
+
+            // Without a plan, nothing is known to have changed, and no run can start.
+            if (planned.Plan is not null && GrantBinding.DescribeDifference(runs, planned) is { } difference) return difference;
+        }
+
+        return null;
+    }
+
+    private static bool IsRunbookProblem(Refusal problem) =>
+        ApiError.IsAnyOf(problem.Code, ApiError.RunbookNotFound, ApiError.RunbookRetired, ApiError.InputsInvalid);
+}

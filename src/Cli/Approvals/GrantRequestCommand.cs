@@ -1,0 +1,86 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Accounts;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Cli.Tokens;
+using Cavra.Actors.Client;
+using Cavra.Actors.Client.Models;
+
+namespace Cavra.Actors.Cli.Approvals;
+
+/// <summary>Implements <c>cavra grant request</c>.</summary>
+internal sealed class GrantRequestCommand
+{
+    private readonly Option<string?> _schedule = new("--schedule") { Description = "Schedule that starts the runs", HelpName = "NAME" };
+    private readonly Option<string?> _hook = new("--hook") { Description = "Webhook that starts the runs", HelpName = "NAME" };
+    private readonly Option<string?> _rule = new("--rule") { Description = "The webhook's rule, if it has several", HelpName = "NAME" };
+    private readonly Option<string?> _account = new("--account") { Description = "Service account that starts the runs", HelpName = "NAME" };
+    private readonly Option<string?> _group = new("--group") { Description = "Group whose members start the runs", HelpName = "NAME" };
+    private readonly Option<string?> _runbook = new("--runbook") { Description = "Runbook of the account or group", HelpName = "ID" };
+    private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption("the only one that is possible");
+    private readonly Option<string[]> _inputs = new("--input", "-i") { Description = "Fixed value of an input (repeatable)", HelpName = "NAME=VALUE" };
+    private readonly Option<string[]> _allowed = new("--allow") { Description = "Allowed value of an input (repeatable)", HelpName = "NAME=VALUE" };
+    private readonly Option<TimeSpan?> _lifetime = LifetimeOptionHelper.CreateDurationOption("--for", "Lifetime, at most 90d (required)");
+    private readonly Option<string?> _limit = new("--limit") { Description = "Rate limit (default: 3/1h, or what the schedule needs)", HelpName = "RUNS/PERIOD" };
+    private readonly Option<string?> _ticket = new("--ticket", "-t") { Description = "Ticket of the request", HelpName = "ID" };
+    private readonly Option<string?> _reason = new("--reason") { Description = "Reason, shown to approvers", HelpName = "TEXT" };
+
+    internal static Command Create(CliContext context) => new GrantRequestCommand().BuildCommand(context);
+
+    /// <summary>Says how a schedule or webhook can run unattended. Returns an empty string if there is no offer.</summary>
+    internal static string FormatOffer(GrantOffer offer)
+    {
+        if (offer.GrantId.Length > 0) return $"approved in advance by {offer.GrantId}";
+        if (offer.Problem.Length > 0) return $"cannot be approved in advance: {offer.Problem}";
+        return offer.NextCommand.Split(' ', 2) is [_, var arguments] ? $"to approve future runs once: {CliExecutable.Name} {arguments}" : "";
+    }
+
+    private static (int? Runs, long? Seconds) ParseLimit(string? text)
+    {
+        if (text is null) return default;
+        if (text.Split('/') is [var count, [var first, ..] period]
+            && int.TryParse(count, CultureInfo.InvariantCulture, out var runs)
+            && CliDurationParser.TryParse(char.IsAsciiLetter(first) ? "1" + period : period, out var duration))
+            return (runs, (long)duration.TotalSeconds);
+        throw new CliFailureException($"--limit {text} must be a number of runs and a period, such as 3/1h.", ExitCodes.Usage);
+    }
+
+    private Command BuildCommand(CliContext context) => new Command("request", "Ask for one approval of future runs. Nothing runs now")
+    {
+        _schedule, _hook, _rule, _account, _group, _runbook, _environment, _inputs, _allowed, _lifetime, _limit, _ticket, _reason,
+    }.WithApiHandler(context, "operator", RequestAsync);
+
+    private async Task<int> RequestAsync(ApiCommandContext call)
+    {
+        if (new[] { _schedule, _hook, _account, _group }.Count(option => call.GetValue(option) is not null) != 1)
+            throw new CliFailureException("specify one of --schedule, --hook, --account and --group.", ExitCodes.Usage);
+        var limit = ParseLimit(call.GetValue(_limit));
+        var request = new GrantRequest
+        {
+            Schedule = call.GetValue(_schedule),
+            Hook = call.GetValue(_hook),
+            Rule = call.GetValue(_rule),
+            Account = call.GetValue(_account),
+            Group = call.GetValue(_group),
+            RunbookId = call.GetValue(_runbook),
+            Environment = call.GetValue(_environment),
+            Inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_inputs) ?? []),
+            AllowedInputs = (call.GetValue(_allowed) ?? []).Select(InputArgumentParser.ParseArgument)
+                .GroupBy(input => input.Name, input => input.Value, StringComparer.Ordinal)
+                .Select(values => KeyValuePair.Create(values.Key, ApiValue.FromItems(values))),
+            Seconds = (long?)call.GetValue(_lifetime)?.TotalSeconds,
+            MaxRuns = limit.Runs,
+            PerSeconds = limit.Seconds,
+            TicketId = call.GetValue(_ticket),
+            Reason = call.GetValue(_reason),
+        };
+        var run = await call.Client.Grants.PostAsync(request, call.CancellationToken);
+        return call.Printer.PrintResponse(run, () =>
+        {
+            call.Printer.PrintLine($"run {run.SessionId} needs {run.Approvals[0].Quorum}");
+            ApprovalRequestPrinter.PrintGrantRequest(call.Printer, run.Approvals[0].GrantScope);
+            call.Printer.PrintLine($"  to review it: {CliExecutable.Name} approvals {run.SessionId}");
+        });
+    }
+}

@@ -1,0 +1,99 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Grants;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>Decides whether the standing approval that was found for a run still approves its steps.</summary>
+internal static class StandingGrantRules
+{
+    /// <summary>Returns why the grant does not approve the steps now, or null if it does.</summary>
+    public static string? FindProblem(Session session, ImmutableArray<int> steps, DecisionContext context)
+    {
+        if (FindGrant(session, context) is not { } grant) return "It could not be read.";
+        if ((DescribeEnd(grant, context.Now) ?? session.Plan.GrantMatch!.Problem) is { } problem) return problem;
+        if (context.Policy?.GetApprovalSettings(session.Plan.EnvironmentProfile) is { AllowsStandingApprovals: false })
+            return "The policy no longer allows standing approvals.";
+        if (HasFailed(session)) return "A step has failed.";
+        if (!session.Takeovers.IsEmpty) return "The run takes over another run's lock.";
+        if (grant.Votes.FirstOrDefault(vote => AnswerDependencyAnalyzer.DescribeConflict(session, vote.By, steps) is not null) is { } involved)
+            return $"{involved.By} approved it, and has influenced these steps.";
+        var hasUse = session.Grant is not null || TakeUse(grant, session.Id, context.Now) is not null;
+        return hasUse ? null : $"Its limit of {grant.Scope.Runs!.FormatLimit()} is reached.";
+    }
+
+    /// <summary>Returns why the grant does not open a gate, or null if it does.</summary>
+    public static string? FindGateProblem(Session session, (int At, PlannedGate Gate) gate, DecisionContext context)
+    {
+        if (FindProblem(session, gate.Gate.StepNumbers, context) is { } problem) return problem;
+        var isRepeated = gate.Gate.StepNumbers.Any(number => session.Steps[number - 1].ActedBefore && !session.Plan.Steps[number - 1].IsDryRun);
+        if (gate.At < 0 || isRepeated) return "It covers no repeated steps.";
+        return session.Approvals.All(approval => approval.Request.Automatic) ? null : "People have already been asked about this run.";
+    }
+
+    public static Grant? FindGrant(Session session, DecisionContext context) =>
+        context.Grants?.FirstOrDefault(grant => grant.GrantId == session.Plan.GrantMatch!.GrantId);
+
+    /// <summary>Returns the approval that the grant gave to a step, unless people have since given theirs with the same quorum.</summary>
+    public static ApprovalRequest? FindGrantedApproval(Session session, int step)
+    {
+        if (session.Grant is not { Scope.Runs: not null }) return null;
+        var ids = ApprovalGateEvaluator.GetCoveringApprovals(session, step, session.Steps[step - 1].Attempt);
+        var covering = session.Approvals.Where(approval => ids.Contains(approval.Id)).Select(approval => approval.Request).ToList();
+        return covering.Find(granted => granted is { Automatic: true, Gate: >= 0 }
+            && !session.Plan.Gates[granted.Gate].Automatic
+            && !covering.Exists(voted => !voted.Automatic && QuorumExpression.Parse(voted.Quorum).Implies(QuorumExpression.Parse(granted.Quorum))));
+    }
+
+    /// <summary>Returns why a step that only the grant has approved must not start, or null. A check that needs nobody still runs.</summary>
+    public static string? FindLoss(Session session, int step, DecisionContext context)
+    {
+        if (session.Plan.Steps[step - 1].Decision.Verdict == Verdict.Allow || FindGrantedApproval(session, step) is null) return null;
+        return FindProblem(session, [step], context);
+    }
+
+    public static RuleHit Explain(Session session, string problem) =>
+        new(Grant.NotCoveredRuleId, $"The standing approval {session.Plan.GrantMatch!.GrantId} does not cover this run. {problem}");
+
+    /// <summary>Returns the grant with the run counted once, or null if it has no use left.</summary>
+    public static Grant? TakeUse(Grant grant, SessionId run, DateTimeOffset now)
+    {
+        if (!grant.IsInForce(now)) return null;
+        var uses = grant.GetUses(now);
+        var others = uses.Recent.RemoveAll(use => use.SessionId == run);
+        if (others.Length >= grant.Scope.Runs!.MaxRuns) return null;
+        var isNew = others.Length == uses.Recent.Length;
+        return grant with { Uses = new(uses.Total + (isNew ? 1 : 0), others.Add(new(run, now))) };
+    }
+
+    /// <summary>Returns why a turn suspends the grant that its run has used, or null.</summary>
+    public static string? FindSuspension(Session before, Session after, IReadOnlyList<SessionEvent> events)
+    {
+        if (HasFailed(after) && !HasFailed(before)) return $"Run {after.Id} failed.";
+        if (events.Any(sessionEvent => sessionEvent is RollbackStarted)) return $"Run {after.Id} was rolled back.";
+        return after.State == SessionState.Failed && after.Reason != SessionReason.PolicyDenied ? $"Run {after.Id} failed." : null;
+    }
+
+    private static string? DescribeEnd(Grant grant, DateTimeOffset now) => grant.GetState(now, grant.Scope.PolicyRevision) switch
+    {
+        GrantState.Active => null,
+        GrantState.Revoked => $"{grant.RevokedBy} revoked it.",
+        GrantState.Expired => $"It expired at {WireTimeFormatter.FormatTimestamp(grant.ExpiresAt)}.",
+        GrantState.Suspended => $"It is suspended. {grant.Stop!.Reason}",
+        _ => $"It has ended. {grant.Stop!.Reason}",
+    };
+
+    private static bool HasFailed(Session session) => session.Steps.Any(step => IsFailure(step, session.Plan.Steps[step.Number - 1]));
+
+    /// <summary>A step that was never sent, a read that may fail, and an attempt that the runbook retries unasked do not count.</summary>
+    private static bool IsFailure(StepProgress step, PlannedStep planned)
+    {
+        if (!step.Dispatched || planned is { IsProvenReadOnly: true, OnFailure: OnFailure.Continue }) return false;
+        return step.State is StepState.Failed or StepState.RolledBack || step.Gate == RetryGate.Human;
+    }
+}

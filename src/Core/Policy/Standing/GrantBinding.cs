@@ -1,0 +1,103 @@
+using Cavra.Actors.Access;
+using Cavra.Actors.Grants;
+using Cavra.Actors.Hooks;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Schedules;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Standing;
+
+/// <summary>
+/// Computes what a standing approval binds. Unlike a step's digest, it leaves out the policy revision and the runbook's version number, so
+/// that an unrelated edit does not stop routine work.
+/// </summary>
+public static class GrantBinding
+{
+    public static GrantVariant CreateVariant(GivenInputs inputs, PlanReply planned)
+    {
+        using var targets = new DigestWriter("cavra.grant-targets.v1");
+        using var commands = new DigestWriter("cavra.grant-commands.v1");
+        foreach (var step in ListCommandSteps(planned.Plan!))
+        {
+            targets.WriteStrings([.. ListTargets(step).Select(target => target.Digest)]);
+            foreach (var host in step.Inventory.IsDefault ? [] : step.Inventory)
+                targets.WriteString(ComputeDigest(host));
+            commands.WriteStrings(step.Command.Argv).WriteStrings(step.Rollback?.Command.Argv ?? []).WriteStrings(step.Preview?.Command.Argv ?? []);
+            commands.WriteString(step.Become).WriteString(step.Rollback?.Become).WriteString(step.WorkingDirectory);
+            commands.WriteStrings(step.Network).WriteStrings(step.Writable).WriteStrings([.. step.Credentials.Select(use => use.Id)]);
+        }
+
+        return new(inputs, planned.InputsDigest!, targets.ComputeDigest(), commands.ComputeDigest());
+    }
+
+    /// <summary>Returns how a plan differs from what was approved, or null.</summary>
+    public static string? DescribeDifference(GrantedRuns runs, PlanReply planned)
+    {
+        if (planned.Plan!.RunbookDigest != runs.RunbookDigest) return "The runbook has changed.";
+        if (planned.Plan.EnvironmentProfile != runs.EnvironmentProfile) return $"The profile is {planned.Plan.EnvironmentProfile.ToWireName()}.";
+        var approved = runs.Variants.FirstOrDefault(variant => variant.InputsDigest == planned.InputsDigest);
+        if (approved is null) return "The inputs are not among the approved values.";
+        var current = CreateVariant(approved.Inputs, planned);
+        if (current.TargetsDigest != approved.TargetsDigest) return "The targets, or their addresses or logins, have changed.";
+        return current.CommandsDigest == approved.CommandsDigest ? null : "The commands have changed.";
+    }
+
+    /// <summary>Identifies a schedule's definition. Pausing and resuming it changes nothing.</summary>
+    public static string ComputeTriggerDigest(Schedule schedule)
+    {
+        using var digest = new DigestWriter("cavra.grant-schedule.v1");
+        digest.WriteString(schedule.Owner).WriteString(schedule.RunbookId).WriteString(schedule.TicketId).WriteBoolean(schedule.OnlyReads);
+        digest.WriteNumber((int?)schedule.EnvironmentProfile).WriteNumber((int?)schedule.ValidationMode);
+        digest.WriteList(schedule.Inputs.Json, input => digest.WriteString(input.Key).WriteString(ComputeDigest(JsonElement.Parse(input.Value))));
+        digest.WriteString(schedule.Cron).WriteNumber((int?)schedule.CronDays).WriteString(schedule.TimeZone).WriteStrings(schedule.Quiet);
+        digest.WriteString(schedule.Every).WriteNumber(schedule.Anchor?.ToUnixTimeSeconds()).WriteString(schedule.Jitter);
+        return digest.WriteNumber((int)schedule.CatchUp).WriteString(schedule.MaxLateness).ComputeDigest();
+    }
+
+    /// <summary>Identifies a webhook's definition. Rotating its secret changes nothing.</summary>
+    public static string ComputeTriggerDigest(Hook hook)
+    {
+        using var digest = new DigestWriter("cavra.grant-hook.v1");
+        return digest.WriteString(hook.HookId).WriteString(hook.Owner).WriteStrings([.. hook.Rules.Select(ComputeDigest)]).ComputeDigest();
+    }
+
+    internal static string ComputeInputsDigest(InputValidationResult inputs)
+    {
+        using var digest = new DigestWriter("cavra.grant-inputs.v1");
+        foreach (var (name, value) in inputs.Values.OrderBy(input => input.Key, StringComparer.Ordinal))
+            digest.WriteString(name).WriteString(value);
+        return digest.WriteList(inputs.Files, file => digest.WriteString(file.Input).WriteString(file.Sha256)).ComputeDigest();
+    }
+
+    /// <summary>Lists the steps that run a command. An automatic preview follows from the step that it previews.</summary>
+    internal static IEnumerable<PlannedStep> ListCommandSteps(SessionPlan plan) =>
+        plan.Steps.Where(step => step is { Omitted: null, Ask: null, IsDryRun: false });
+
+    /// <summary>Lists the rules for which a plan asks people.</summary>
+    internal static IEnumerable<RuleHit> ListApprovalRules(SessionPlan plan) => plan.Steps
+        .Where(step => step is { Omitted: null, Decision.Verdict: Verdict.RequireApproval })
+        .SelectMany(step => step.Decision.Rules)
+        .Concat(plan.Gates.Where(gate => !gate.Automatic).SelectMany(gate => gate.Rules));
+
+    internal static IEnumerable<GrantTarget> ListTargets(PlannedStep step)
+    {
+        if (step.Database is { } database)
+            yield return new(AccessTarget.DatabaseKind, database.Name, DescribeUsers(step), ComputeDigest(database));
+        if (step.Cluster is { } cluster)
+            yield return new(AccessTarget.ClusterKind, cluster.Name, cluster.Credential ?? "the worker's account", ComputeDigest(cluster));
+        foreach (var host in step.Hosts.IsDefault ? [] : step.Hosts)
+            yield return new(AccessTarget.HostKind, host.Name, DescribeUsers(step with { Hosts = [host] }), ComputeDigest(host));
+    }
+
+    internal static string ComputeDigest<T>(T target)
+    {
+        using var digest = new DigestWriter("cavra.grant-target.v1");
+        return digest.WriteString(JsonSerializer.Serialize(target, WireJson.Options)).ComputeDigest();
+    }
+
+    private static string DescribeUsers(PlannedStep step) => string.Join(", ", StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Users);
+}

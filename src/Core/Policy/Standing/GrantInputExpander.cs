@@ -1,0 +1,61 @@
+using Cavra.Actors.Grants;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Standing;
+
+/// <summary>Lists every combination of inputs that a request for future runs allows. Values are JSON text.</summary>
+/// <param name="given">The inputs that have one value.</param>
+/// <param name="chosenByAlert">The inputs that a webhook fills from its alert.</param>
+/// <param name="allowed">The values that the requester listed.</param>
+public sealed class GrantInputExpander(
+    ImmutableArray<InputDeclaration> declarations,
+    ImmutableSortedDictionary<string, string> given,
+    ImmutableArray<string> chosenByAlert,
+    IReadOnlyDictionary<string, ImmutableArray<string>> allowed)
+{
+    /// <summary>The inputs that could have any value.</summary>
+    public ImmutableArray<string> OpenInputs => [.. VaryingInputs.Where(name => ListValues(name).IsEmpty)];
+
+    private IEnumerable<string> VaryingInputs => declarations
+        .Where(input => input is { Required: true, Default: null } && !given.ContainsKey(input.Name))
+        .Select(input => input.Name)
+        .Union(chosenByAlert, StringComparer.Ordinal)
+        .Union(allowed.Keys, StringComparer.Ordinal);
+
+    public Refusal? FindRefusal()
+    {
+        if (OpenInputs is [_, ..] open)
+        {
+            return Refusal.Create(ApiError.GrantUnbounded, $"These inputs could have any value: {string.Join(", ", open)}. "
+                + $"List their allowed values, as in `--allow {open[0]}=VALUE`, or give them an `enum` in the runbook.");
+        }
+
+        if (allowed.Keys.FirstOrDefault(given.ContainsKey) is { } repeated)
+            return Refusal.Create(ApiError.InputsInvalid, $"The input {repeated} has a fixed value, so it cannot have a list of allowed values.");
+        if (VaryingInputs.Aggregate(1d, (count, name) => count * ListValues(name).Length) <= GrantedRuns.MaxVariants) return null;
+        return Refusal.Create(ApiError.GrantUnbounded,
+            $"The inputs have more than {GrantedRuns.MaxVariants} combinations. Allow fewer values for {string.Join(", ", VaryingInputs)}.");
+    }
+
+    /// <summary>Returns the combinations. Call <see cref="FindRefusal"/> first, which bounds their number.</summary>
+    public ImmutableArray<GivenInputs> Expand()
+    {
+        ImmutableArray<GivenInputs> combinations = [new(given.WithComparers(StringComparer.Ordinal))];
+        foreach (var name in VaryingInputs)
+            combinations = [.. from inputs in combinations from value in ListValues(name) select new GivenInputs(inputs.Json.SetItem(name, value))];
+        return combinations;
+    }
+
+    private ImmutableArray<string> ListValues(string name)
+    {
+        if (allowed.TryGetValue(name, out var listed)) return listed;
+        return declarations.FirstOrDefault(input => input.Name == name) switch
+        {
+            { Type: InputType.Boolean, Enum.IsEmpty: true } => ["true", "false"],
+            { Type: not InputType.List } input => [.. input.Enum.Select(value => JsonSerializer.Serialize(value, WireJson.Options))],
+            _ => [],
+        };
+    }
+}
