@@ -52,6 +52,12 @@ internal sealed class SimulationContext : IDisposable
     /// <summary>The policy and inventory, or null if this run has none and every step keeps its planned decision.</summary>
     public SimulatedConfiguration? Configuration { get; }
 
+    /// <summary>Whether this run's plans are prod changes under standing approvals.</summary>
+    public bool HasGrants => _seed % 8 == 3 && Configuration is null;
+
+    /// <summary>The standing approvals, or null if this run has none. Set by the cluster.</summary>
+    public SimulatedGrantStore? Grants { get; set; }
+
     public SimulationScope Scope { get; }
 
     public SimulationTimeline Timeline { get; }

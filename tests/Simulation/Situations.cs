@@ -11,6 +11,10 @@ internal static class CoverageSituation
     public const string TicketBusy = "two creates for one ticket";
     public const string CreateRepeated = "create repeated after an unknown outcome";
     public const string KeyReplayed = "idempotency key answered again";
+    public const string RollbackAfterGrant = "rollback after its grant stopped";
+    public const string GrantRevokedInRun = "grant revoked during a run";
+    public const string GrantExpiredInRun = "grant expired during a run";
+    public const string GrantUsedUp = "grant had no use left";
     public const string NoAck = "no ACK in time";
     public const string LateAck = "ACK after its assignment ended";
     public const string AssignmentRefused = "worker refused the assignment";

@@ -15,6 +15,7 @@ namespace Cavra.Actors.Simulation;
 internal sealed class CommitInvariantChecker(SimulationContext run)
 {
     private readonly Dictionary<string, long> _activeSessionByTicket = [];
+    private readonly GrantChecker _grants = new(run);
 
     /// <summary>Workers that went offline. Tracked separately because the draining state overwrites the offline state in the store.</summary>
     private readonly HashSet<string> _offlineWorkers = [];
@@ -61,6 +62,7 @@ internal sealed class CommitInvariantChecker(SimulationContext run)
         CheckOneResultPerAttempt(session, newEvents);
         CheckStateConsistency(state);
         foreach (var sessionEvent in newEvents) RestrictionChecker.CheckEvent(run, session, sessionEvent);
+        foreach (var sessionEvent in newEvents) _grants.CheckEvent(session, sessionEvent);
         foreach (var sessionEvent in newEvents) EventSituationClassifier.RecordSituations(run, session, sessionEvent);
     }
 

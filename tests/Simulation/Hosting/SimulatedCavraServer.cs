@@ -9,6 +9,7 @@ using Cavra.Actors.Grains.Operations;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Grains.Targets;
 using Cavra.Actors.Grains.Workers;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Microsoft.Extensions.DependencyInjection;
@@ -136,6 +137,7 @@ internal sealed class SimulatedCavraServer(
         services.AddSingleton(new WorkerTimingOptions());
         services.AddSingleton(new FeatureFlagDefaults());
         services.AddSafeguardStandIns();
+        if (run.Grants is { } grants) services.AddSingleton<IGrantStore>(grants);
         if (run.Configuration is { } configuration)
             services.AddSingleton(configuration.Policy).AddSingleton<IStepCheckSource>(configuration.Registries);
         services.AddVirtualSilo(options =>

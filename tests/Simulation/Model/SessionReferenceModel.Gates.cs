@@ -117,7 +117,7 @@ internal static partial class SessionReferenceModel
             RequireFollowUp(session, e, "forward");
             Require(session.Placement.HasWorker || session.NextStep > session.Steps.Length, "an approval is asked for before there is a worker");
             Require(!session.IsPauseRequested, "an approval is asked for where a pause was");
-            needed = ApplyNewRequirement(session, e, FindNextGate(session) ?? FindBudgetGate(session, e));
+            needed = ApplyNewRequirement(session, e, FindNextGate(session) ?? FindBudgetGate(session, e) ?? FindLostGrantGate(session, e));
             RequireEqual(e.GetString("escalated_from"), null, "escalated_from");
         }
 
@@ -250,7 +250,7 @@ internal static partial class SessionReferenceModel
         RequireFollowUp(session, e, "forward");
         Require(session.OpenGate is null && !session.IsPauseRequested && e.GetBoolean("approved"), "the rules only approve, and not while people are asked");
         var needed = FindNextGate(session);
-        Require(needed is { Automatic: true }, "the rules approve what they may not");
+        Require(needed is { Automatic: true } || IsGrantedGate(session, e, needed), "the rules approve what they may not");
         CheckApprovalBinding(session, e, needed!, session.Placement.HasWorker ? session.Placement.Worker : null);
         var moved = ApplyTransition(session, e, "executing", null);
         foreach (var number in needed!.Steps.Where(n => moved.GetStep(n).IsUpcoming)) moved = moved.WithStep(number, t => t with { State = "approved" });

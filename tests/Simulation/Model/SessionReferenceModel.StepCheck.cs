@@ -13,6 +13,19 @@ internal static partial class SessionReferenceModel
     private static bool HasRule(ModelEvent e, string prefix) => e.Payload.TryGetProperty("rules", out var rules)
         && rules.EnumerateArray().Any(rule => rule.GetProperty("id").GetString()!.StartsWith(prefix, StringComparison.Ordinal));
 
+    /// <summary>A standing approval opens only planned gates, and none after people have been asked.</summary>
+    private static bool IsGrantedGate(ModelSession session, ModelEvent e, ModelRequiredGate? needed) =>
+        needed is { Gate: >= 0 } && HasRule(e, "auto.grant") && session.Gates.All(gate => gate.Automatic);
+
+    /// <summary>Once a standing approval has stopped, people are asked about the rest of the gate that it opened.</summary>
+    private static ModelRequiredGate? FindLostGrantGate(ModelSession session, ModelEvent e)
+    {
+        var granted = session.Gates.LastOrDefault(gate => gate.Automatic && gate.Steps.Contains(session.NextStep));
+        if (granted is null || !HasRule(e, "grant.not-covered")) return null;
+        ImmutableArray<int> steps = [.. granted.Steps.Where(n => n >= session.NextStep && session.GetStep(n).IsUpcoming)];
+        return new(StepCheckGateIndex, steps, [.. steps.Select(n => session.GetStep(n).Attempt)], granted.Quorum, false);
+    }
+
     private static bool IsLateDenial(ModelEvent e) => e.GetString("verdict") == "deny" && (HasRule(e, "requirement.") || HasRule(e, "inventory."));
 
     private static ModelSession ApplyLateDenial(ModelSession session, ModelEvent e)

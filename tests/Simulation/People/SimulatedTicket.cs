@@ -43,6 +43,7 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
     private SessionPlan GeneratePlan(string name)
     {
         var plan = RandomPlanGenerator.Generate(_random, name);
+        if (run.Grants is { } grants) return grants.AdaptPlan(plan);
         return run.Configuration is null ? plan : SimulatedConfiguration.AdaptPlan(plan);
     }
 
