@@ -59,7 +59,10 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
             var contents = new PreviewContentReader(launcher, step, time, label);
             await contents.LoadUploadsAsync(cancellationToken);
             var preview = await HostPreview.CalculateAsync(report, step, invocation.Host!, contents, cancellationToken);
-            var previewed = report.Result with { Preview = preview, HasPreviewGap = preview.After is null };
+            var isEstimate = !step.Planned.Outputs[0].Ignore.IsDefaultOrEmpty;
+            if (isEstimate)
+                await invocation.WriteOutputAsync("Warning: this diff is an estimate, because an earlier command may change the same files.\n");
+            var previewed = report.Result with { Preview = preview, HasPreviewGap = isEstimate || preview.After is null };
             return await invocation.CompletePreviewAsync(previewed, preview.Text, FileChangeFormatter.HardLinkNotes, preview.Fingerprint);
         }
         catch (PreviewException error)

@@ -26,6 +26,7 @@ public sealed class HostProbePlanTests
     [InlineData("find /srv -name '*.tmp' | xargs rm", "Estimate")]
     [InlineData("find /srv -exec poolctl {} \\; -delete", "Estimate")]
     [InlineData("sudo sh -c 'rm /srv/a/*; echo done'", "Estimate")]
+    [InlineData("systemctl stop app; find /srv/a -mtime +7 -delete; find /srv/a -type f -delete", "Limited Estimate")]
     [InlineData("set -f; rm /srv/a/*", "Estimate")]
     [InlineData("rm -r /srv/$(poolctl)", "")]
     [InlineData("find * -type f -delete", "")]
@@ -71,9 +72,10 @@ public sealed class HostProbePlanTests
 
         var kept = CommandDiffPlanner.RemoveCostlyPreviews(all, TeamPlanFixture.Compile(request with { Runbook = all }))!;
 
-        kept.Steps.Select(step => step.Preview is not null).ShouldBe([true, false, false, false, true]);
+        kept.Steps.Select(step => step.Preview is not null).ShouldBe([true, false, false, true, true]);
         var plan = TeamPlanFixture.Compile(request with { Runbook = kept });
         CommandDiffPlanner.HasSameApprovals(plain, plan).ShouldBeTrue();
+        plan.Steps.Take(2).Select(diff => diff.Outputs[0].Ignore.IsEmpty).ShouldBe([true, false]);
         plan.Steps[^1].HostChange!.Probe!.EstimatedCalls.ShouldHaveSingleItem();
     }
 

@@ -58,6 +58,25 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Fact]
+    public async Task Diff_AfterUnknownProgram_IsAnEstimate()
+    {
+        await _site.RunOnWebAsync("mkdir -p /srv; seq 3 >/srv/order");
+        using var http = _site.Installation.CreateClient();
+        using var started = await http.PostAsJsonAsync("/api/v1/commands", JsonNode.Parse("""
+            {"command": "sudo sort -r -o /srv/order /srv/order", "hosts": ["web-1"], "diff": true,
+              "then": [{"command": "sudo sed -i 1s/^/x/ /srv/order", "hosts": ["web-1"]}]}
+            """));
+        var run = JsonNode.Parse(await started.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>();
+        var waiting = await _site.WaitForAsync(run, "waiting_for_approval");
+        waiting["steps"]![2]!["effect"]!["preview"]!.ToString().ShouldBe("incomplete");
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain("+x1");
+
+        await _site.ApproveAsync(run, "completed");
+
+        (await _site.RunOnWebAsync("cat /srv/order")).ShouldBe("x3\n2\n1");
+    }
+
+    [Fact]
     public async Task Matches_ProcessIdIsReused_NoSignalIsSent()
     {
         // clone3 can choose a process's ID in the host's own namespace.

@@ -19,6 +19,7 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
         (await site.RunCliAsync("approve", first)).ShouldContain(grant);
 
         (await site.RunCliAsync("do", "--hosts", "web-1", "sudo id").WaitAsync(TimeSpan.FromMinutes(1))).ShouldContain("uid=0");
+        await AssertRemovalIsListedAsync(true);
         var granted = await StartReadAsync("completed");
         await site.RunCliAsync("evidence", "get", granted, "-o", "read.zip");
         string[] reports =
@@ -34,12 +35,22 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
         }
 
         await StartReadAsync("waiting_for_approval");
+        await AssertRemovalIsListedAsync(false);
     }
 
-    private async Task<string> StartReadAsync(string state)
+    private async Task AssertRemovalIsListedAsync(bool isListed)
+    {
+        var run = await StartAsync("""{"command":"sudo find /srv/dumps -name core -delete","hosts":["web-1"],"diff":true}""", "waiting_for_approval");
+        (await site.RunCliAsync("approvals", run)).Contains("delete 0 entries", StringComparison.Ordinal).ShouldBe(isListed);
+        await site.RunCliAsync("run", "cancel", run, "--reason", "a test");
+    }
+
+    private Task<string> StartReadAsync(string state) => StartAsync("""{"command":"sudo ls /root","hosts":["web-1"]}""", state);
+
+    private async Task<string> StartAsync(string json, string state)
     {
         using var http = site.Installation.CreateClient();
-        using var body = new StringContent("""{"command":"sudo ls /root","hosts":["web-1"]}""", Encoding.UTF8, "application/json");
+        using var body = new StringContent(json, Encoding.UTF8, "application/json");
         using var response = await http.PostAsync(new Uri("/api/v1/commands", UriKind.Relative), body);
         var text = await response.Content.ReadAsStringAsync();
         var run = JsonNode.Parse(text)!["session_id"].ShouldNotBeNull(text).GetValue<long>();

@@ -24,6 +24,6 @@ public sealed record PlannedProbe
     /// <summary>The number of the step that stores the lists.</summary>
     [Id(3)] public int PreviewStep { get; init; }
 
-    /// <summary>The positions of the calls whose lists are not enforced, because a step between the preview and the command can change them.</summary>
+    /// <summary>The positions of the calls whose lists are not enforced, for example because an earlier step can change them.</summary>
     [Id(4)] public ImmutableArray<int> EstimatedCalls { get; init; } = [];
 }

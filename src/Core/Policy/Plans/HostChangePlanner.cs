@@ -53,11 +53,14 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
 
             var sources = owners.SelectMany(owner => owner.Hosts.SelectMany(host => changesByHost[host.Name])
                 .Where(step => step.Number > index && step.Number <= owner.Number)).DistinctBy(step => step.Number).ToList();
+            if (owners.First().HostChange!.IsDiffOptional)
+                sources.RemoveAll(step => step.Number < owners.First().Number && !EstimatedDiffRule.IsCalculable(step));
             var change = owners.First().HostChange! with { Items = [.. sources.SelectMany(step => step.HostChange!.Items).Distinct()] };
             ImmutableArray<InputFile> files = [.. sources.SelectMany(step => step.Files.IsDefault ? [] : step.Files).Distinct()];
             var preview = steps[index].Planned;
             preview = preview with { HostChange = change, Command = CreateReadCommand(preview, change), Files = files.IsEmpty ? default : files };
             steps[index] = (preview, steps[index].Step);
+            EstimatedDiffRule.Apply(steps, index, owners.First());
         }
     }
 

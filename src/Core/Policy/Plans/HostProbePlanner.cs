@@ -54,7 +54,7 @@ internal static class HostProbePlanner
         || (owner.Guard is not null && call.Enforcement == MatchEnforcement.Limited)
         || (!owner.Files.IsDefaultOrEmpty && call.Impacts.Any(impact => impact.Kind == HostImpacts.Deletion));
 
-    private static IEnumerable<PlannedStep> ListEarlierChanges(List<(PlannedStep Planned, RunbookStep Step)> steps, int index, PlannedStep owner)
+    public static IEnumerable<PlannedStep> ListEarlierChanges(List<(PlannedStep Planned, RunbookStep Step)> steps, int index, PlannedStep owner)
     {
         var hosts = owner.Hosts.Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
         return steps.Take(index..(owner.Number - 1)).Select(entry => entry.Planned)

@@ -12,7 +12,8 @@ namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
 /// Moves automatic previews ahead of a run's first change, so that one approval can show all of them. A preview stays in place if an
-/// earlier step could change its result, because its step would then refuse to run.
+/// earlier step could change its result, because its step would then refuse to run. Ad hoc commands on hosts must not ask twice,
+/// so their previews always move, and may become estimates.
 /// </summary>
 internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
 {
@@ -29,7 +30,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
             if (step.IsDryRun)
             {
                 var isIndependent = step.Undo is not null || (step.When is null && (HostChangeKind.IsOnHosts(step)
-                    ? CanHoistList(runbook, step, rest) ?? areHostsPredictable
+                    ? runbook.RunbookId == AdHocCommand.RunbookId || (CanHoistList(runbook, step, rest) ?? areHostsPredictable)
                     : canHoist && FindChangedObjects(step) is { } names && (changed.Count == 0 || (names.Count > 0 && !changed.Overlaps(names)))));
                 (rest.Count == 0 || isIndependent ? start : rest).Add(step);
             }
@@ -50,10 +51,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         return runbook with { Steps = [.. start, .. rest] };
     }
 
-    /// <summary>
-    /// Returns null unless the preview is a list of matches. An ad hoc command must not ask twice, so its list moves even if that makes it
-    /// an estimate.
-    /// </summary>
+    /// <summary>Returns null unless the preview is a list of matches.</summary>
     private bool? CanHoistList(Runbook runbook, RunbookStep preview, List<RunbookStep> earlier)
     {
         if (Analyze(preview) is null)
@@ -62,7 +60,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         var probed = ProbeAnalyzer.Analyze(command);
         if (!probed.NeedsList || !HostProbePlanner.PrefersList(HostCommandAnalyzer.Analyze(command, preview.Cwd, null, []), runbook))
             return null;
-        return runbook.RunbookId == AdHocCommand.RunbookId || earlier.Where(step => !step.IsDryRun).All(LeavesListUnchanged);
+        return earlier.Where(step => !step.IsDryRun).All(LeavesListUnchanged);
 
         bool LeavesListUnchanged(RunbookStep step)
         {

@@ -25,6 +25,9 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
         var changes = step.LaterSteps.Where(later => later.HostChange is not null && later.Hosts.Any(other => other.Name == host.Name)).ToList();
         var owner = step.PreviewedStep ?? changes.Find(later => later.Preview?.PreviewStepId == step.Planned!.StepId)
             ?? throw new PreviewException("the plan has no step for this preview");
+        // The plan omits the files of earlier commands whose changes cannot be calculated.
+        if (owner.HostChange!.IsDiffOptional)
+            changes.RemoveAll(change => change.HostChange!.Items.Except(step.Planned!.HostChange!.Items).Any());
         var tree = new HostFileTree(report.GetFiles("current"));
         var accounts = new HostAccounts(report);
         var simulator = new FileOperationSimulator(tree, accounts, contents);

@@ -74,12 +74,15 @@ internal static class FindCallReader
             : CreateEstimate(search, known.Action);
     }
 
-    private static ProbeCall CreateDeletion(Search search, string scan, string flags) =>
-        CreateCall(search, "delete", scan, HostImpacts.Deletion, flags) with
-        {
-            Enforcement = MatchEnforcement.Limited,
-            DependsOn = HostImpacts.Content | (search.Tests.Contains("-empty") ? HostImpacts.Deletion : HostImpacts.None),
-        };
+    private static ProbeCall CreateDeletion(Search search, string scan, string flags)
+    {
+        var dependencies = HostImpacts.Content | (search.Tests.Contains("-empty") ? HostImpacts.Deletion : HostImpacts.None);
+        // Without an age, the search can clear out a service's data, as rm -r does.
+        if (!search.Tests.Any(test => test is "-mtime" or "-mmin" or "-atime" or "-amin" or "-ctime" or "-cmin"))
+            dependencies |= HostImpacts.Service | HostImpacts.Signal;
+        var call = CreateCall(search, "delete", scan, HostImpacts.Deletion, flags);
+        return call with { Enforcement = MatchEnforcement.Limited, DependsOn = dependencies };
+    }
 
     private static ProbeCall CreateEstimate(Search search, string action) =>
         CreateCall(search, action, "found", HostImpacts.Unknown, "") with

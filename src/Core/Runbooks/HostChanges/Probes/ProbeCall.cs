@@ -16,7 +16,11 @@ internal enum HostImpacts
 }
 
 /// <param name="PathStart">The text with which every affected path starts.</param>
-internal sealed record HostImpact(HostImpacts Kind, string PathStart = "");
+internal sealed record HostImpact(HostImpacts Kind, string PathStart = "")
+{
+    public bool Overlaps(string start) =>
+        start.StartsWith(PathStart, StringComparison.Ordinal) || PathStart.StartsWith(start, StringComparison.Ordinal);
+}
 
 /// <summary>One call of a program whose matches a host can list. <c>probe.sh</c> describes the functions.</summary>
 /// <param name="Action">What happens to the matches, such as <c>delete</c>.</param>
@@ -54,8 +58,7 @@ public sealed record ProbeCall(
     internal ProbeSite Site { get; init; } = new();
 
     internal bool IsDisturbedBy(HostImpact impact) =>
-        !IsIndependent && (DependsOn | HostImpacts.Unknown).HasFlag(impact.Kind) && PathStarts.Any(
-            start => start.StartsWith(impact.PathStart, StringComparison.Ordinal) || impact.PathStart.StartsWith(start, StringComparison.Ordinal));
+        !IsIndependent && (DependsOn | HostImpacts.Unknown).HasFlag(impact.Kind) && PathStarts.Any(impact.Overlaps);
 }
 
 /// <summary>Where a call is in its script, and how it gets its directory and user.</summary>
