@@ -104,6 +104,7 @@ public sealed class AdHocChangeTests
     [InlineData("sudo apt-get install -y jq", One, Reversal.None)]
     [InlineData("sudo kill 645", One, Reversal.None)]
     [InlineData("sudo apt-get purge jq", Two, Reversal.None)]
+    [InlineData("sudo apt-get install curl jq-", Two, Reversal.None)]
     [InlineData("sudo touch /srv/ready", One, Reversal.Exact)]
     [InlineData("sudo ls /srv", One, Reversal.NotNeeded)]
     public void Command_WithoutRollback_StartsAndShowsItsReversal(string text, string approvals, Reversal reversal)

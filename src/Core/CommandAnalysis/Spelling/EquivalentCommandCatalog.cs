@@ -79,6 +79,8 @@ internal static partial class EquivalentCommandCatalog
         "rpm" => ListOptionSpellings(text, "e", "--erase"),
         "pacman" => ListOptionSpellings(text, "R", "--remove"),
         "apt" or "apt-get" when text is "autopurge" or "auto-remove" => ["autoremove"],
+        // `apt install NAME-` removes the package.
+        "apt" or "apt-get" when text is [not '-', .., '-'] => ["remove"],
         "dnf" or "yum" or "zypper" when text is "rm" or "groupremove" => ["remove"],
         "terraform" or "tofu" when text is "-destroy" or "--destroy" or "-destroy=true" => ["destroy"],
         "btrfs" when text is "del" => ["delete"],
