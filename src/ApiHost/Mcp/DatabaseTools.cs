@@ -31,11 +31,13 @@ internal sealed class DatabaseTools(InProcessApiClient api, McpSessionWaiter wai
         [Description("Why a change cannot be undone.")] string? no_rollback = null,
         [Description("Commit nothing if more rows change.")] long? max_rows = null,
         [Description("An idempotency key that you choose.")] string? request_id = null,
-        [Description("How many seconds to wait.")] long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress)
+        [Description("How many seconds to wait.")] long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress,
+        [Description("Set this for every change. A first step then checks the statement before anyone is asked.")] bool diff = false)
     {
         var body = new CommandToRun { Command = sql, Rollback = rollback, NoRollback = no_rollback }.ToJson();
         body["database"] = database;
         body["reason"] = reason;
+        if (diff) body["diff"] = true;
         if (max_rows is not null) body["max_rows"] = max_rows;
         if (!string.IsNullOrEmpty(ticket_id)) body["ticket_id"] = ticket_id;
         if (!string.IsNullOrEmpty(request_id)) body["idempotency_key"] = request_id;

@@ -30,12 +30,13 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
         [Description("An idempotency key that you choose. Retrying with the same key does not run the commands again.")]
             string? request_id = null,
         [Description("How many seconds to wait: up to 50, or up to 600 if the client supports progress notifications. Call get_run to keep waiting.")]
-            long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress)
+            long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress,
+        [Description("Set this for every change. Approvers then see its diff or matches, from preview steps that come first.")] bool diff = false)
     {
         if (commands.Length == 0) return ToolResultFactory.ForInvalidArgument("commands", "must have at least one command");
         var body = commands[0].ToJson();
         body["reason"] = reason;
-        if (commands.Any(command => command.Hosts is { Length: > 0 })) body["diff"] = true;
+        if (diff) body["diff"] = true;
         if (!string.IsNullOrEmpty(ticket_id)) body["ticket_id"] = ticket_id;
         if (!string.IsNullOrEmpty(environment)) body["environment"] = environment;
         if (!string.IsNullOrEmpty(request_id)) body["idempotency_key"] = request_id;

@@ -39,7 +39,7 @@ public sealed partial class HostRollbackSystemTests
         http.DefaultRequestHeaders.Add("Accept", "application/json, text/event-stream");
         using var body = new StringContent("""
             {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "run_commands", "_meta": {"progressToken": 1}, "arguments": {
-              "reason": "disk full", "ticket_id": "LIST-1", "commands": [
+              "reason": "disk full", "ticket_id": "LIST-1", "diff": true, "commands": [
                 {"hosts": ["web-1"], "command": "sudo gzip /srv/spool/*"}, {"hosts": ["web-1"], "command": "sudo pkill -f 'sleep 4711'"}]}}}
             """, Encoding.UTF8, "application/json");
         var call = http.PostAsync(new Uri("/mcp", UriKind.Relative), body);
