@@ -45,6 +45,7 @@ internal static class CommandExamples
         "runbook show rb-restart",
         "runbook check disk-full.md",
         "runbook draft INC-1 --out disk-full.md",
+        "runbook propose disk-full.md --reason INC-1",
         "runbook import site.yml --out site.yaml",
         "approvals",
         "approvals 42",

@@ -35,7 +35,8 @@ internal static class RunbookDraftCommand
                 await stream.WriteAsync(markdown, call.CancellationToken);
             call.Printer.PrintLine(
                 $"{name}: run `{call.Context.CommandName} runbook check {name}` to see what needs fixing, then save the runbook with "
-                    + $"`{call.Context.CommandName} runbook apply {name}`");
+                    + $"`{call.Context.CommandName} runbook apply {name}`, or submit it for review with "
+                    + $"`{call.Context.CommandName} runbook propose {name} --reason TEXT`");
             return ExitCodes.Ok;
         });
     }

@@ -23,6 +23,7 @@ internal static class RunbookCommands
         RunbookLifecycleCommands.CreateRestoreCommand(context),
         RunbookLifecycleCommands.CreateRemoveCommand(context),
         RunbookImportCommand.Create(context),
+        RunbookProposeCommand.Create(context),
         RunbookProposalCommands.Create(context),
         RunbookToolsCommand.Create(context),
     };

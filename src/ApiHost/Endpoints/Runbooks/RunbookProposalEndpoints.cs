@@ -84,7 +84,7 @@ internal sealed class RunbookProposalEndpoints(
     {
         ProposalId = "prop-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
         RunbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The runbook ID", 200, required: true)) ?? "",
-        Source = body.ReadString("source", "The runbook source, in YAML", RunbookProposal.MaxSourceLength, required: true) ?? "",
+        Source = body.ReadString("source", "The runbook source, in YAML or Markdown", RunbookProposal.MaxSourceLength, required: true) ?? "",
         Reason = body.ReadMaskedString("reason", "The reason for the proposal", MaxReasonLength, required: true) ?? "",
         ProposedBy = "",
         ProposedAt = default,
