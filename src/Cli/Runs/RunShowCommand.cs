@@ -93,8 +93,9 @@ internal static class RunShowCommand
             ("approval", ApprovalAuthorityFormatter.FormatBypassNotice(session.BreakGlass) ?? ""),
             ("grant", session.Grant.GrantId),
             ("created", printer.FormatTime(session.CreatedAt)),
+            ("starts", RunWindowOptions.FormatWindow(session.Origin)),
             ("ended", printer.FormatTime(session.CompletedAt)),
-            ("detail", session.Detail),
+            ("detail", session.ScheduledFor is null ? session.Detail : ""),
             ("stopping", FormatPendingStop(session)),
             ("console", url));
 

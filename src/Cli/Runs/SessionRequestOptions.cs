@@ -60,6 +60,7 @@ internal sealed class SessionRequestOptions
     private readonly Option<string?> _reason = new("--reason") { Description = "Reason for the run, shown to approvers", HelpName = "TEXT" };
     private readonly Option<string?> _outcome = new("--expected-outcome") { Description = "Expected outcome, shown to approvers", HelpName = "TEXT" };
     private readonly Option<string?> _impact = new("--security-effect") { Description = "Security impact, shown to approvers", HelpName = "TEXT" };
+    private readonly RunWindowOptions _window = new();
 
     internal SessionRequestOptions()
     {
@@ -84,20 +85,29 @@ internal sealed class SessionRequestOptions
             _ticket.Description = "Ticket for the new run (default: the earlier run's ticket)";
         }
         foreach (var option in (Option[])[_mode, _input, _emergency, _reason, _outcome, _impact]) command.Add(option);
+        _window.AddTo(command);
     }
 
     internal bool IsSingleApproval(ApiCommandContext call) => call.GetValue(_mode) is ApproveOnceMode;
 
-    internal Task<SessionView> StartAsync(ApiCommandContext call, string idempotencyKey) =>
-        SendRequestAsync(call, body => call.Client.Executions.PostAsync(
-            body, new() { View = BriefResponseReader.GetCommandView(call), IdempotencyKey = idempotencyKey }, call.CancellationToken));
+    internal Task<SessionView> StartAsync(ApiCommandContext call, string idempotencyKey) => SendRequestAsync(call, async body =>
+    {
+        // Nobody may be watching when the run starts, so say now what would stop it.
+        var plan = _window.IsSet(call) ? await SendPreviewAsync(call, body) : PreviewSheet.Empty;
+        var run = await call.Client.Executions.PostAsync(
+            body, new() { View = BriefResponseReader.GetCommandView(call), IdempotencyKey = idempotencyKey }, call.CancellationToken);
+        foreach (var warning in plan.Warnings) call.Printer.PrintStatus("warning: " + warning);
+        return run;
+    });
 
-    internal Task<PreviewSheet> PreviewAsync(ApiCommandContext call) => SendRequestAsync(call, body =>
+    internal Task<PreviewSheet> PreviewAsync(ApiCommandContext call) => SendRequestAsync(call, body => SendPreviewAsync(call, body));
+
+    private static Task<PreviewSheet> SendPreviewAsync(ApiCommandContext call, ExecutionRequest body)
     {
         var preview = new PreviewRequest();
         body.CopyTo(preview);
         return call.Client.Executions.Preview.PostAsync(preview, call.CancellationToken);
-    });
+    }
 
     /// <summary>
     /// Sends the request. If only a ticket is specified, the server selects the runbook. Without an environment, the run uses dev, and
@@ -239,6 +249,7 @@ internal sealed class SessionRequestOptions
         body.Reason = call.GetValue(_reason);
         body.ExpectedOutcome = call.GetValue(_outcome);
         body.SecurityEffect = call.GetValue(_impact);
+        _window.Apply(call, body);
         if (request.Inputs.Count > 0) body.Inputs = request.Inputs;
         return body;
     }

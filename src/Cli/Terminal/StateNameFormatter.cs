@@ -12,6 +12,7 @@ internal static class StateNameFormatter
     /// <summary>Formats a run's state. A lock wait and a rollback without a failed step have their own names.</summary>
     internal static string FormatRunState(SessionView run) => run.State switch
     {
+        "queued" when run.ScheduledFor is not null => "scheduled",
         "executing" or "queued" when run.IsWaitingForLock() => FormatSessionState(run.State) + " (blocked)",
         "failed" when run.Reason == "rolled_back" && HasNoFailedStep(run) => "rolled back",
         var state => FormatSessionState(state),

@@ -22,6 +22,10 @@ public static class SessionPlannerExtensions
     /// </summary>
     public static async Task<PlanReply> PlanSessionAsync(this IGrainFactory grains, PlanRequest request, IClusterFormat format)
     {
+        // A silo of the previous release would start the run at once.
+        if (request.Origin?.Window is not null && format.Level < FormatLevel.Ninth)
+            return new() { Problems = [Refusal.Create(ApiError.ClusterUpgrading, "A run cannot start later until all servers and workers are upgraded.")] };
+
         // A silo of the previous release would let a change start with a generated ticket.
         if (request.IsTicketGenerated && format is { Level: < FormatLevel.Eighth })
         {

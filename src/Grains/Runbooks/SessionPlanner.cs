@@ -132,6 +132,7 @@ internal sealed class SessionPlanner(
         reply = await access.AuthorizeAsync(request, entry.Runbook, reply);
         if (request is not { Command: null, Undo: null } && DatabaseAccessRules.RefuseUnlessMember(reply.Plan, request.Actor) is { } forbidden)
             return new() { Problems = [forbidden] };
+        if (request.Origin?.Window is { } window) reply = RunWindowValidator.Apply(reply, window, clock.Time.GetUtcNow());
         // If the subject directory is incomplete, approvers who have not called the API yet are unknown, so the quorum is not checked here.
         // Eligibility is checked when an approver votes.
         return subjects.IsComplete
@@ -284,10 +285,11 @@ internal sealed class SessionPlanner(
         var breakGlassId = compileRequest.Policy.HasBreakGlassExceptions
             ? await grains.GetGrain<IBreakGlass>(tenant.Value).FindActiveGrantIdAsync(request.TicketId)
             : null;
-        var (now, schedules) = (clock.Time.GetUtcNow(), onCall.GetSchedules(tenant));
+        var startsAt = request.Origin?.Window?.StartAt ?? clock.Time.GetUtcNow();
+        var schedules = onCall.GetSchedules(tenant);
         return await threads.RunAsync(tenant, () =>
         {
-            var change = ChangeRequest.ForNewSession(request.Actor, request.TicketId, now, compileRequest, compiled.Plan!) with
+            var change = ChangeRequest.ForNewSession(request.Actor, request.TicketId, startsAt, compileRequest, compiled.Plan!) with
             {
                 OnCall = schedules,
                 Origin = request.Origin,

@@ -35,7 +35,7 @@ internal sealed class CreateSessionHandler(
     public static (PlanRequest Request, string? Key) ReadRequest(JsonBody body, Actor actor)
     {
         var request = PlanRequestReader.Read(body, actor);
-        return (request with { Origin = ReadOrigin(body, request) }, IdempotencyKeyReader.ReadFromBody(body));
+        return (RunWindowReader.AddWindow(body, request with { Origin = ReadOrigin(body, request) }), IdempotencyKeyReader.ReadFromBody(body));
     }
 
     /// <summary>Responds with 201 and the new session, or with an error if the request is refused. A refused request creates nothing.</summary>

@@ -73,6 +73,9 @@ public enum SessionReason
 
     /// <summary>A timeout expired.</summary>
     TimedOut,
+
+    /// <summary>The run's start window closed before its first change.</summary>
+    WindowMissed,
 }
 
 /// <summary>The state of a step.</summary>

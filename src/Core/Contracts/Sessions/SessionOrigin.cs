@@ -41,6 +41,9 @@ public sealed record SessionOrigin(SessionSource Source, string Name, string? Re
 
     /// <summary>The record in the ticketing or incident system whose webhook started the run; otherwise null.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public AlertRecord? Alert { get; init; }
+
+    /// <summary>When the requester wants the run to start; null for now. Absent in lists of runs.</summary>
+    [Id(350), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunWindow? Window { get; init; }
 }
 
 /// <summary>A record in the external system that sent an alert. The run's results are written back to this record.</summary>

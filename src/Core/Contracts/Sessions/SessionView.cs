@@ -114,6 +114,9 @@ public sealed record SessionView
     /// <summary>True while the run waits for a lock that another run holds (additive).</summary>
     [Id(163), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool WaitsForLock { get; init; }
 
+    /// <summary>While the run is queued for its start window, the time at which that opens (additive).</summary>
+    [Id(350), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? ScheduledFor { get; init; }
+
     /// <summary>The latest grant that approved a step of this run. Absent in lists (additive).</summary>
     [Id(170), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public Grant? Grant { get; init; }
 

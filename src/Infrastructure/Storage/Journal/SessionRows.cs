@@ -30,6 +30,7 @@ internal class ChangedSessionRowSet : SqlRowSet<PendingCommit>
         AddTimestampColumn("completed_at", p => p.Commit.Row.CompletedAt);
         AddTimestampColumn("updated_at", p => p.Commit.Row.UpdatedAt);
         AddTimestampColumn("deadline_at", p => p.Commit.Row.DeadlineAt);
+        AddTimestampColumn("scheduled_for", p => p.Commit.Row.ScheduledFor);
     }
 
     /// <summary>The names of the columns that exist in <c>execution_sessions</c>.</summary>

@@ -16,7 +16,7 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
     private const string Columns = """
         session_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, state, reason, validation_mode, environment,
         environment_profile, sandbox_profile, transport_channel, worker_id, current_step, last_event_seq, assignment_retry_count, idempotency_key,
-        requested_by, created_at, started_at, completed_at, source, source_name, source_reason, parent_id
+        requested_by, created_at, started_at, completed_at, source, source_name, source_reason, parent_id, scheduled_for
         """;
 
     private const string SelectStepsSql = """
@@ -169,6 +169,7 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
                 ? new(source, reader.GetString(23), reader.GetStringOrNull(24))
                 : null,
             ParentId = reader.IsDBNull(25) ? null : new SessionId(reader.GetInt64(25)),
+            ScheduledFor = reader.GetTimestampOrNull(26),
         };
 
     private static async Task<ILookup<long, ApprovalView>> ReadApprovalsAsync(NpgsqlDataReader reader, CancellationToken cancellationToken)

@@ -18,7 +18,8 @@ internal sealed class CapacityHistoryStore(DatabaseExecutor database) : ICapacit
                     SELECT worker_id, count(*)::int AS sessions FROM execution_sessions
                     WHERE live AND state IN ('assigning_worker', 'executing', 'rollback') AND worker_id IS NOT NULL GROUP BY worker_id) held USING (worker_id)
                 WHERE registered AND NOT in_process
-            UNION ALL SELECT ARRAY[tenant_id], 0, 0, count(*)::int FROM execution_sessions WHERE live AND state = 'queued' GROUP BY tenant_id) parts
+            UNION ALL SELECT ARRAY[tenant_id], 0, 0, count(*)::int FROM execution_sessions
+                WHERE live AND state = 'queued' AND (scheduled_for IS NULL OR scheduled_for <= now()) GROUP BY tenant_id) parts
         GROUP BY tenants
         ON CONFLICT DO NOTHING
         """;

@@ -66,6 +66,10 @@ internal sealed record SessionQueued : ReasonedEvent
 
     /// <summary>When the run will time out if it is still waiting for a worker.</summary>
     public required DateTimeOffset GiveUpAt { get; init; }
+
+    /// <summary>When the run's start window opens. Until then, the run holds no worker or lock.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? NextTryAt { get; init; }
 }
 
 /// <summary>

@@ -12,6 +12,19 @@ internal static partial class SessionFold
         Avoid = [],
     };
 
+    /// <summary>Gives up the worker and all locks, which only previews have used so far. The wait is not part of the run's duration.</summary>
+    private static Session ApplyQueuedForWindow(Session session, SessionQueued e)
+    {
+        var queued = ApplyQueued(ClearTargetWait(MarkPlacementHeld(session, e.OccurredAt)), e);
+        return queued with
+        {
+            Placement = queued.Placement with { Since = e.NextTryAt!.Value, NextTryAt = e.NextTryAt },
+            StartedAt = null,
+            HoldsTargets = false,
+            ActedOn = SessionTargetRules.EmptySet,
+        };
+    }
+
     private static Session ApplyAssigned(Session session, SessionAssigned e) => session with
     {
         Fence = e.Attempt,

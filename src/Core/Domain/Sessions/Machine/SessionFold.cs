@@ -59,6 +59,7 @@ internal static partial class SessionFold
     /// <summary>Applies the changes that are specific to the event's type. The caller updates the sequence number and the state.</summary>
     private static Session ApplyEventData(Session session, SessionEvent sessionEvent) => sessionEvent switch
     {
+        SessionQueued { NextTryAt: not null } e => ApplyQueuedForWindow(session, e),
         SessionQueued e => ApplyQueued(session, e),
         SessionAssigned e => ApplyAssigned(session, e),
         SessionAssignmentFailed e => ApplyAssignmentFailed(session, e),

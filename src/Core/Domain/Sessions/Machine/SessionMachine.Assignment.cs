@@ -52,6 +52,7 @@ internal static partial class SessionMachine
             );
         }
 
+        if (WindowRules.IsMissed(turn.Session, turn.DecisionContext)) return FailForMissedWindow(turn);
         turn.MarkWorkerReady();
         if (turn.Session.State == SessionState.Rollback) ResumeRollbackOnWorker(turn);
         else AdvanceSession(turn, ignoreRetryDelay: true);

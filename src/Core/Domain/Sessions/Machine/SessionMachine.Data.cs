@@ -17,8 +17,8 @@ internal static partial class SessionMachine
         /// <summary>The step was skipped or received new values, so the next step must be determined again.</summary>
         Changed,
 
-        /// <summary>The step cannot run, and its failure has already been handled.</summary>
-        Failed,
+        /// <summary>The step cannot run, and its failure or wait has already been handled.</summary>
+        Halted,
     }
 
     /// <summary>
@@ -83,10 +83,10 @@ internal static partial class SessionMachine
     /// Substitutes preview results into all steps that a gate covers, so that one approval for all hosts covers exactly those results. The
     /// commands stay as the external policy engine evaluated them.
     /// </summary>
-    private static bool FillPreviewValues(SessionTurn turn, PlannedGate gate)
+    private static bool FillPreviewValues(SessionTurn turn, ImmutableArray<int> steps)
     {
         var anyFilled = false;
-        foreach (var number in gate.StepNumbers)
+        foreach (var number in steps)
         {
             var (step, progress) = (turn.Session.Plan.Steps[number - 1], turn.Session.Steps[number - 1]);
             if (!progress.IsAhead || !StepOutputSubstitution.DependsOnlyOnPreview(step)) continue;
@@ -151,6 +151,6 @@ internal static partial class SessionMachine
             }
         );
         HandleStepFailure(turn, number, SessionReason.StepFailed);
-        return StepReadiness.Failed;
+        return StepReadiness.Halted;
     }
 }

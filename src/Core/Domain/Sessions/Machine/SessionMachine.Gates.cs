@@ -59,7 +59,7 @@ internal static partial class SessionMachine
             Digest = ApprovalGateEvaluator.ComputeApprovalDigest(session, steps, attempts, worker),
             AssignedWorker = worker,
             Quorum = quorum,
-            Rules = LockTakeoverRules.AddToApprovalRules(session, rules),
+            Rules = LockTakeoverRules.AddToApprovalRules(session, WindowRules.AddToApprovalRules(session, rules)),
             Gate = gate,
             ExpiresAt = turn.Now + turn.Options.GetApprovalSla(session.Plan.Environment, CountExpiredApprovals(session, breached?.Id)),
             EscalatedFrom = breached?.Id,

@@ -19,9 +19,9 @@ internal static partial class SessionMachine
             var session = turn.Session;
             var next = GetNextStepNumber(session);
             if (TryHaltBeforeStep(turn, session, next)) return;
-            if (next <= session.Steps.Length && PrepareStep(turn, next) is not StepReadiness.Ready and var readiness)
+            if (PrepareNextStep(turn, next) is not StepReadiness.Ready and var readiness)
             {
-                if (readiness == StepReadiness.Failed) return;
+                if (readiness == StepReadiness.Halted) return;
                 continue;
             }
 
@@ -68,7 +68,7 @@ internal static partial class SessionMachine
             return false;
         }
 
-        if (FillPreviewValues(turn, gate.Gate)) return true;
+        if (FillPreviewValues(turn, gate.Gate.StepNumbers)) return true;
         if (!gate.Gate.Automatic && check is not StepCheckResult.NeedsApproval
             && GrantRules.FindGrant(turn.Session, next, turn.DecisionContext) is { } grant)
             return TryPassGate(turn, (gate.At, GrantRules.CreateGate(turn.Session.Plan.Steps[next - 1], grant)), grant);

@@ -8,6 +8,13 @@ internal static partial class SessionMachine
     /// <summary>Returns the session's earliest deadline, or null if it has none.</summary>
     public static SessionDeadline? GetNextDeadline(Session session)
     {
+        var deadline = GetStateDeadline(session);
+        if (session.Run is not null || WindowRules.FindPendingWindow(session) is not { } window) return deadline;
+        return deadline?.At < window.StartBy ? deadline : new(window.StartBy, IsWorkerDeadline: false);
+    }
+
+    private static SessionDeadline? GetStateDeadline(Session session)
+    {
         if (session.Ended) return null;
         var placement = session.Placement;
         if (session.Run is { } execution)

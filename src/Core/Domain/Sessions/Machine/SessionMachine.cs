@@ -31,6 +31,7 @@ internal static partial class SessionMachine
             new SessionDecision.Refused(refusal),
         CommandReceived(var command) when LockTakeoverRules.MustReacquire(session, command) => ReacquireAndRouteCommand(turn, input),
         CommandReceived => RouteCommand(turn, session, input),
+        TimePassed when WindowRules.IsMissed(session, turn.DecisionContext) => FailForMissedWindow(turn),
         FrameReceived => RouteFrame(turn, session, input),
         _ => RouteNotification(turn, session, input),
     };

@@ -38,7 +38,7 @@ internal static class SessionNotificationBuilder
             else if (canTrackWaits && sessionEvent is SessionQueued or SessionAssignmentFailed && after.Placement.Kind == PlacementKind.Seeking)
                 rows = rows.Add(CreateRow(NotificationEventTypes.SessionQueued, after, seq, sessionEvent) with
                 {
-                    DueAt = sessionEvent.OccurredAt + QueuedRunExplainer.NotificationDelay,
+                    DueAt = (WindowRules.GetScheduledTime(after) ?? sessionEvent.OccurredAt) + QueuedRunExplainer.NotificationDelay,
                 });
         }
 

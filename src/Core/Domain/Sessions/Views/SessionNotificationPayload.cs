@@ -41,6 +41,7 @@ internal static class SessionNotificationPayload
                 json.WriteNumber("step_number", step);
             if (open is not null) WriteQuestion(json, open, seq, sessionEvent.OccurredAt);
             else if (sessionEvent is SessionPaused paused) WritePause(json, session, paused, denial);
+            else if (sessionEvent is SessionFailed { Reason: SessionReason.WindowMissed } missed) json.WriteString("detail", missed.Detail);
             else if (sessionEvent is SessionFailed failed && denial is not null) WriteDetail(json, session, failed.Reason, failed.Detail, denial);
             if (sessionEvent is EndingEvent or SessionPaused { Reason: not null }) WriteStepOutcomes(json, session);
             if (GuardRules.DescribeRestoredAccess(session) is { } warning) json.WriteString("access_warning", warning);

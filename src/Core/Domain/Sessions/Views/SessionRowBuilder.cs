@@ -20,6 +20,7 @@ internal static class SessionRowBuilder
         CompletedAt = after.CompletedAt,
         UpdatedAt = now,
         DeadlineAt = SessionMachine.GetNextDeadline(after)?.At,
+        ScheduledFor = WindowRules.GetScheduledTime(after),
         Static = before is null ? BuildStaticRow(after) : null,
     };
 

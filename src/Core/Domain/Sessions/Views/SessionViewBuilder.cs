@@ -56,6 +56,7 @@ internal static class SessionViewBuilder
             Title = plan.Title,
             Detail = waitsForLock && session.State == SessionState.Executing ? PhraseFallback.LockWait + session.TargetsWaitFor : session.Detail,
             WaitsForLock = waitsForLock,
+            ScheduledFor = WindowRules.GetScheduledTime(session),
             BreakGlass = session.BreakGlass,
             Grant = session.Grant,
             Origin = session.Origin,

@@ -62,6 +62,7 @@ internal static class SessionWaitExplainer
             SessionState.Paused =>
                 $"an operator action ({string.Join(", ", SessionMachine.GetAvailableDirectives(session).Select(d => d.Directive.ToWireName()))}); paused"
                 + FormatActorAndDetail(SessionViewBuilder.GetStoppedBy(session), session.Detail),
+            _ when WindowRules.GetScheduledTime(session) > now => $"its start time, {session.Origin!.Window!.Describe()}",
             _ when session is { TargetsWaitSince: not null, Placement.Kind: PlacementKind.Seeking or PlacementKind.Held } => locks.IsEmpty
                 ? $"locked targets: {string.Join(", ", SessionTargetRules.GetPlanTargets(session.Plan))}"
                 : string.Join(", ", locks.Select(l => $"target {l.Target}, locked by run {l.HeldBySession}")),
