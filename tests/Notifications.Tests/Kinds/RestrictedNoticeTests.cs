@@ -53,6 +53,17 @@ public sealed class RestrictedNoticeTests
             JsonElement.Parse(Render("pagerduty", RestrictedNoticeBuilder.Build(CreateScheduleNotice(name)))).GetProperty("dedup_key").GetString();
     }
 
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void BuildRequest_ApprovalRequest_HasItsSentenceAndLinkUnlessRestricted(string type)
+    {
+        var notice = CreateNotice("approval.requested", """{"session_id":7,"sentence":"ada wants to run MARK"}""");
+
+        Render(type, notice).ShouldContain("ada wants to run MARK");
+        Render(type, notice).ShouldContain("https://cavra.example/page");
+        Render(type, RestrictedNoticeBuilder.Build(notice)).ShouldNotContain("MARK", Case.Sensitive);
+    }
+
     private static NotificationContent CreateScheduleNotice(string name) =>
         CreateNotice("schedule.refused", $$"""{"environment":"prod","schedule":"{{name}}","runbook_id":"MARK"}""");
 

@@ -47,7 +47,7 @@ internal static class ApprovalProjection
         return rows;
     }
 
-    /// <summary>Returns the notifications for the events. They contain only IDs, the title and times, never a command.</summary>
+    /// <summary>Returns the notifications for the events. They contain IDs, names, the reason and times, never a command.</summary>
     public static IReadOnlyList<OutboxRow> BuildOutboxRows(Approval approval, ImmutableArray<ApprovalEvent> events)
     {
         foreach (var e in events)
@@ -76,9 +76,13 @@ internal static class ApprovalProjection
             json.WriteString("runbook_id", request.RunbookId);
             NotificationSubject.WriteSourceRunbooks(json, request.SourceRunbooks);
             json.WriteString("title", request.Title);
+            json.WriteString("sentence", ApprovalSentenceFormatter.Format(request));
             json.WriteString("environment", request.Environment.ToWireName());
             json.WriteString("quorum", request.Quorum);
             if (request.GrantScope is { } scope) json.WriteString("grant_summary", scope.Summary);
+            if (request.GrantScope?.Kind is { } kind) json.WriteString("grant_kind", kind.ToWireName());
+            if (!request.Rules.IsDefault && request.Rules.FirstOrDefault(rule => rule.Id == Grant.NotCoveredRuleId) is { } notCovered)
+                json.WriteString("grant_problem", notCovered.Reason);
             json.WriteStartArray("step_numbers");
             foreach (var step in request.StepNumbers) json.WriteNumberValue(step);
             json.WriteEndArray();

@@ -10,6 +10,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
 {
     private const int MaxTextLength = 200;
     private const int MaxDetailLength = 600;
+    private const int MaxSentenceLength = 400;
     private const int MaxFacts = 30;
     private const int MaxSteps = 5;
 
@@ -57,13 +58,9 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                 CultureInfo.InvariantCulture, $"run {GetFieldText("session_id")} for {GetFieldText("ticket_id")} in {GetFieldText("environment")}");
             return EventType switch
             {
-                "approval.requested" when GetFieldText("grant_summary") is { Length: > 0 } reads =>
-                    $"Approval requested: {sessionLabel}, one hour of {reads}, or only this command. Needs {GetFieldText("quorum")}",
-                "approval.requested" => $"Approval requested: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",
-                "approval.reminder" =>
-                    $"Approval due soon: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",
-                "approval.expired" =>
-                    $"Approval overdue: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}. You can still approve or reject it",
+                "approval.requested" => $"Approval requested: {Sentence ?? sessionLabel}",
+                "approval.reminder" => $"Approval due soon: {Sentence ?? sessionLabel}",
+                "approval.expired" => $"Approval overdue: {Sentence ?? sessionLabel}",
                 "question.asked" => $"Question{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
                 "question.reminder" =>
                     $"Still waiting for an answer{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
@@ -99,12 +96,25 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         }
     }
 
+    /// <summary>Who wants to do what, where and why. Null if an earlier release queued the notification.</summary>
+    private string? Sentence => Payload.TryGetProperty("sentence", out var text) ? SanitizeText(text.ToString(), MaxSentenceLength) : null;
+
     private string ProposalSubject => GetFieldText("runbook_id") is { Length: > 0 } runbook ? $"runbook {runbook}" : "the policy";
 
     private string RespondentSuffix => GetFieldText("answered_by") is { Length: > 0 } respondent ? $" for {respondent}" : "";
 
     /// <summary>A description that supplements the headline: the title, or the alert messages if the title is the headline.</summary>
-    public string Subtitle => GetFieldText("title") is { Length: > 0 } title && title != Headline ? title : string.Join(" ", GetAlertMessages());
+    public string Subtitle => UnmentionedTitle is { Length: > 0 } title ? title : string.Join(" ", GetAlertMessages());
+
+    /// <summary>The title, or an empty string if the headline already says it.</summary>
+    internal string UnmentionedTitle
+    {
+        get
+        {
+            var title = GetFieldText("title");
+            return title == Headline || Sentence?.Contains($" {title} ", StringComparison.Ordinal) == true ? "" : title;
+        }
+    }
 
     /// <summary>When the event occurred, or null if the payload has no timestamp.</summary>
     public DateTimeOffset? OccurredAt
@@ -152,7 +162,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         if (Payload.TryGetProperty("summary", out var summary) && summary.ValueKind == JsonValueKind.Object)
             fields = [.. fields, .. summary.EnumerateObject()];
         return fields
-            .Where(f => f.Name is not ("link" or "product" or "detail" or "next_command" or "access_warning")
+            .Where(f => f.Name is not ("link" or "product" or "detail" or "next_command" or "access_warning" or "sentence" or "grant_problem")
                 && f.Value.ValueKind is (JsonValueKind.String or JsonValueKind.Number))
             .Select(f => KeyValuePair.Create(f.Name.Replace('_', ' '), SanitizeText(f.Value.ToString(), MaxTextLength)))
             .Where(f => f.Value.Length > 0)
@@ -167,6 +177,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     {
         foreach (var alert in GetAlertMessages()) yield return alert;
         if (Payload.TryGetProperty("access_warning", out var warning)) yield return SanitizeText(warning.ToString(), MaxDetailLength);
+        foreach (var line in GetApprovalLines()) yield return line;
         if (Payload.TryGetProperty("detail", out var detail)) yield return "Why: " + SanitizeText(detail.ToString(), MaxDetailLength);
         foreach (
             var (field, label) in new[]
@@ -191,6 +202,16 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     /// <summary>Returns the display fields, the outcome and the link as plain text, one item per line.</summary>
     public string FormatPlainText() =>
         string.Join('\n', GetDisplayFields().Select(f => $"{f.Key}: {f.Value}").Concat(GetOutcomeLines()).Append(Link));
+
+    private IEnumerable<string> GetApprovalLines()
+    {
+        if (Withheld is not null || EventType is not ("approval.requested" or "approval.reminder" or "approval.expired")) yield break;
+        yield return $"Run {GetFieldText("session_id")} for {GetFieldText("ticket_id")}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}.";
+        if (EventType == "approval.expired") yield return "You can still approve or reject it.";
+        if (GetFieldText("grant_kind") == "reads") yield return $"Also asks for one hour of {GetFieldText("grant_summary")}.";
+        if (GetFieldText("grant_kind") == "runs") yield return $"Approves the commands, not a diff, of future {GetFieldText("grant_summary")}.";
+        if (GetFieldText("grant_problem") is { Length: > 0 } problem) yield return problem;
+    }
 
     private IEnumerable<string> GetAlertMessages()
     {

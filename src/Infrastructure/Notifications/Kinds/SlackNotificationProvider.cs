@@ -24,7 +24,7 @@ public sealed class SlackNotificationProvider : INotificationProvider
     public NotificationRequest BuildRequest(NotificationProviderSettings settings, NotificationContent notice)
     {
         var headline = EscapeControlCharacters(notice.Headline);
-        var title = notice.GetFieldText("title") == notice.Headline ? "" : EscapeControlCharacters(notice.GetFieldText("title"));
+        var title = EscapeControlCharacters(notice.UnmentionedTitle);
         var body = NotificationJsonWriter.SerializeObject(json =>
         {
             json.WriteString("text", headline);

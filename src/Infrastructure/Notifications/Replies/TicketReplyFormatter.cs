@@ -20,7 +20,7 @@ internal static class TicketReplyFormatter
         // Skip escalated approvals, which repeat the original request.
         if (!Events.Contains(notice.EventType) || notice.GetFieldText("escalated_from").Length > 0) return null;
         var text = new StringBuilder(notice.Headline);
-        if (notice.GetFieldText("title") is { Length: > 0 } title && title != notice.Headline) text.Append('\n').Append(title);
+        if (notice.UnmentionedTitle is { Length: > 0 } title) text.Append('\n').Append(title);
         foreach (var line in notice.GetOutcomeLines()) text.Append('\n').Append(line);
         if (text.Length > MaxTextLength) text.Length = char.IsHighSurrogate(text[MaxTextLength - 1]) ? MaxTextLength - 1 : MaxTextLength;
         return text.Append('\n').Append(notice.Link).Append('\n').Append(FormatMarker(notice)).ToString();
