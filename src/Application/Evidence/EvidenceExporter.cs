@@ -107,7 +107,7 @@ public sealed class EvidenceExporter(
         var chain = await chains.VerifyAsync(head, cancellationToken);
         var bundle = new ExportedBundle(
             session, archived.Location, chain.Break, await approvals.ListBySessionAsync(tenant, id, cancellationToken),
-            chain.Intact && head.HasHosts ? await sessions.GetViewAtEventAsync(tenant, id, lastEvent, cancellationToken) : null);
+            chain.Intact && head.NeedsReplay ? await sessions.GetViewAtEventAsync(tenant, id, lastEvent, cancellationToken) : null);
         await using var stored = await archive.OpenBundleAsync(archived.Location, cancellationToken);
         if (stored is null) return bundle;
         await AuditReadAsync(author, id, lastEvent, cancellationToken);

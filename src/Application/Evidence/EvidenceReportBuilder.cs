@@ -200,7 +200,7 @@ public sealed class EvidenceReportBuilder(
     private async Task<SessionView> AddHostResultsAsync(SessionView session, EvidenceHead head, CancellationToken cancellationToken)
     {
         // Skip the replay for a plan without hosts or a grant. The replay returns null if retention has removed the events.
-        if ((!head.HasHosts && session.RunbookId != AdHocCommand.RunbookId)
+        if ((!head.NeedsReplay && session.RunbookId != AdHocCommand.RunbookId)
             || await sessions.GetViewAtEventAsync(session.TenantId, session.SessionId, session.LastEventSeq, cancellationToken) is not { } replayed)
             return session;
         return session with

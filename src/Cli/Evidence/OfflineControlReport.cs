@@ -46,6 +46,7 @@ internal sealed record OfflineControlReport(
         finding.TicketId,
         finding.RunbookId,
         finding.RequestedBy,
+        finding.GrantId,
         At: FormatTimestamp(finding.OccurredAt),
         Proof: [.. finding.Proofs.Select(proof => new Proof(proof.Source, proof.EventId, proof.Hash, proof.Summary))]);
 
@@ -62,6 +63,7 @@ internal sealed record OfflineControlReport(
         string TicketId,
         string RunbookId,
         string RequestedBy,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? GrantId,
         string? At,
         IReadOnlyList<Proof> Proof);
 

@@ -5,7 +5,7 @@ using Cavra.Actors.Journal;
 namespace Cavra.Actors.Evidence.Tests.Controls;
 
 /// <summary>Tests the audit controls, which answer an auditor's questions from an archive alone.</summary>
-public sealed class AuditControlTests : IDisposable
+public sealed partial class AuditControlTests : IDisposable
 {
     private const string AllowDecision = """{"verdict":"allow","digest":"d","assignment_id":"a-1","approvals":["ap-1"]}""";
 

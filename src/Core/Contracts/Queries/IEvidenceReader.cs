@@ -59,6 +59,6 @@ public sealed record EvidenceHead
 
     public required string PlanDigest { get; init; }
 
-    /// <summary>Whether the plan may have steps that run on hosts.</summary>
-    public required bool HasHosts { get; init; }
+    /// <summary>Whether the plan may have steps on hosts or a standing approval, whose results only the events hold.</summary>
+    public required bool NeedsReplay { get; init; }
 }

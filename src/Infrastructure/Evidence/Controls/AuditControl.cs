@@ -53,6 +53,7 @@ public abstract class AuditControl
         e => new AiAgentLimitsControl { Environment = e },
         e => new EmergencyReviewControl { Environment = e },
         e => new PolicyChangeReviewControl { Environment = e },
+        e => new PreApprovalControl { Environment = e },
     ];
 
     /// <summary>Evaluates the control for a session, unless the environment filter excludes it.</summary>

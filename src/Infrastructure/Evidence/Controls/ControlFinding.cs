@@ -42,6 +42,9 @@ public sealed record ControlFinding
     /// <summary>When the action occurred.</summary>
     public required DateTimeOffset OccurredAt { get; init; }
 
+    /// <summary>The grant that approved the session in place of a vote on it, or null.</summary>
+    public string? GrantId { get; init; }
+
     /// <summary>The signed evidence that supports the finding.</summary>
     public ImmutableArray<FindingProof> Proofs { get; init; } = [];
 }

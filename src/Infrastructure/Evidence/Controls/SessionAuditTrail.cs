@@ -24,7 +24,11 @@ internal sealed record SentCommand(StoredEvent Event, int Step, bool IsRollback,
 /// <param name="ResponsiblePerson">The voter, or the owner of the service account that voted.</param>
 /// <param name="AuthoritySuffix">A suffix shown after the voter's name if the vote was cast under special authority.</param>
 internal sealed record RecordedApprovalVote(
-    StoredEvent Event, string ApprovalId, string Voter, string ResponsiblePerson, bool Approved, string AuthoritySuffix);
+    StoredEvent Event, string ApprovalId, string Voter, string ResponsiblePerson, bool Approved, string AuthoritySuffix)
+{
+    /// <summary>Whether the voter requested the standing approval that the vote gave, or owned its schedule, webhook or account.</summary>
+    public bool IsForOwnGrant { get; init; }
+}
 
 /// <summary>Summarizes a session's events for audit controls: who requested it, which commands ran and who approved them.</summary>
 internal sealed class SessionAuditTrail
@@ -47,6 +51,8 @@ internal sealed class SessionAuditTrail
 
     public string RunbookId { get; private set; } = "";
 
+    public string RunbookDigest { get; private set; } = "";
+
     public string Environment { get; private set; } = "";
 
     public string RequestedBy { get; private set; } = "";
@@ -68,6 +74,11 @@ internal sealed class SessionAuditTrail
 
     public List<RecordedApprovalVote> Votes { get; } = [];
 
+    public List<RecordedGrantUse> GrantUses { get; } = [];
+
+    /// <summary>The period in which the run was to start, or null if it started at once.</summary>
+    public RunWindow? Window { get; private set; }
+
     /// <summary>The break-glass grants used to start or approve the session, each with the event that records its use.</summary>
     public List<(string Id, StoredEvent Event)> BreakGlasses { get; } = [];
 
@@ -76,7 +87,8 @@ internal sealed class SessionAuditTrail
         : Commands.Where(c => c.Step == command.Step && !c.IsRollback).SelectMany(c => c.ApprovalIds);
 
     /// <summary>Returns whether the session's requester cast the vote, either directly or through a service account.</summary>
-    public bool IsRequesterVote(RecordedApprovalVote vote) => vote.ResponsiblePerson == ResponsiblePerson || vote.Voter == RequestedBy;
+    public bool IsRequesterVote(RecordedApprovalVote vote) =>
+        vote.IsForOwnGrant || vote.ResponsiblePerson == ResponsiblePerson || vote.Voter == RequestedBy;
 
     /// <summary>Creates a finding about this session.</summary>
     public ControlFinding CreateFinding(ControlResult result, string reason, params IEnumerable<FindingProof> proofs) => new()
@@ -88,6 +100,7 @@ internal sealed class SessionAuditTrail
         RunbookId = RunbookId,
         RequestedBy = RequestedBy,
         OccurredAt = RequestedAt,
+        GrantId = GrantUses.LastOrDefault()?.Grant.GrantId,
         Proofs = [.. proofs.DistinctBy(p => p.EventId)],
     };
 
@@ -134,9 +147,17 @@ internal sealed class SessionAuditTrail
 
     private void AddGrantVotes(StoredEvent storedEvent, string approvalId, Grant grant)
     {
-        if (grant.Scope.Holder != RequestedBy || grant.ExpiresAt < storedEvent.CreatedAt) return;
+        var problem = RecordedGrantChecker.FindProblem(this, grant, storedEvent.CreatedAt);
+        GrantUses.Add(new(storedEvent, grant, problem));
+        if (problem is not null) return;
         foreach (var vote in grant.Votes)
-            Votes.Add(new(storedEvent, approvalId, vote.By, vote.Owner ?? vote.By, vote.Approved, $" under {grant.GrantId}"));
+        {
+            var person = vote.Owner ?? vote.By;
+            Votes.Add(new(storedEvent, approvalId, vote.By, person, vote.Approved, $" in advance under {grant.GrantId}")
+            {
+                IsForOwnGrant = grant.Scope.Runs is { } runs && (person == runs.RequestedBy || person == runs.Owner),
+            });
+        }
     }
 
     private void ApplySessionCreated(StoredEvent storedEvent, JsonElement payload)
@@ -148,6 +169,9 @@ internal sealed class SessionAuditTrail
         ResponsiblePerson = GetJsonString(payload, "requested_by_owner") is { Length: > 0 } owner ? owner : RequestedBy;
         if (GetJsonString(GetJsonProperty(payload, "origin"), "source") is { Length: > 0 } source) Trigger = source;
         if (GetJsonProperty(payload, "facts") is { ValueKind: JsonValueKind.Object } facts) StartFacts = facts.Clone();
+        RunbookDigest = GetJsonString(payload, "runbook_digest");
+        if (GetJsonProperty(GetJsonProperty(payload, "origin"), "window") is { ValueKind: JsonValueKind.Object } window)
+            Window = new(GetJsonTime(window, "start_at"), GetJsonTime(window, "start_by"));
     }
 
     /// <summary>Returns a JSON property, or an undefined element if the property is missing.</summary>
@@ -163,5 +187,8 @@ internal sealed class SessionAuditTrail
     internal static ImmutableArray<string> GetJsonStrings(JsonElement element, string name) =>
         [.. GetJsonArray(element, name).Where(v => v.ValueKind == JsonValueKind.String).Select(v => v.GetString()!)];
 
-    private static bool IsJsonTrue(JsonElement element, string name) => GetJsonProperty(element, name).ValueKind == JsonValueKind.True;
+    private static DateTimeOffset GetJsonTime(JsonElement element, string name) =>
+        DateTimeOffset.TryParse(GetJsonString(element, name), CultureInfo.InvariantCulture, out var time) ? time : default;
+
+    internal static bool IsJsonTrue(JsonElement element, string name) => GetJsonProperty(element, name).ValueKind == JsonValueKind.True;
 }

@@ -65,7 +65,7 @@ internal sealed class EvidenceBatchReader(DatabaseExecutor database, SessionHist
                 continue;
             runs.Add(new()
             {
-                Head = new() { Session = head, Hash = hash, PlanDigest = row.PlanDigest, HasHosts = plan.AsSpan().IndexOf("\"hosts\""u8) >= 0 },
+                Head = new() { Session = head, Hash = hash, PlanDigest = row.PlanDigest, NeedsReplay = NeedsReplay(plan.AsSpan()) },
                 PlanChunks = new ReadOnlyMemory<byte>[] { plan }.ToAsyncEnumerable(),
                 View = view.HasStartedSteps() ? view with { Outputs = StoredStepOutputReader.BuildOutputTails(journal.Output) } : view,
                 Approvals = [.. approvals[id]],
@@ -123,4 +123,6 @@ internal sealed class EvidenceBatchReader(DatabaseExecutor database, SessionHist
 
         public bool HasEventsUpTo(long lastEventId) => Events.Count == lastEventId && Events.Index().All(e => e.Item.EventId == e.Index + 1);
     }
+
+    private static bool NeedsReplay(ReadOnlySpan<byte> plan) => plan.IndexOf("\"hosts\""u8) >= 0 || plan.IndexOf("\"grant_match\""u8) >= 0;
 }

@@ -18,7 +18,8 @@ internal sealed class EvidenceReader(
     private const int ChunkBytes = 4 << 20;
 
     private const string SelectHeadSql = """
-        SELECT s.environment, s.sandbox_profile, s.last_event_seq, s.live, s.head_hash, s.plan_digest, strpos(p.plan::text, '"hosts"') > 0
+        SELECT s.environment, s.sandbox_profile, s.last_event_seq, s.live, s.head_hash, s.plan_digest,
+            strpos(p.plan::text, '"hosts"') > 0 OR strpos(p.plan::text, '"grant_match"') > 0
         FROM execution_sessions s JOIN session_plans p USING (tenant_id, plan_digest) WHERE s.session_id = $1 AND s.tenant_id = $2
         """;
 
@@ -48,7 +49,7 @@ internal sealed class EvidenceReader(
                         ),
                         Hash = ImmutableCollectionsMarshal.AsImmutableArray(await reader.GetFieldValueAsync<byte[]>(4, token)),
                         PlanDigest = reader.GetString(5),
-                        HasHosts = reader.GetBoolean(6),
+                        NeedsReplay = reader.GetBoolean(6),
                     }
                     : null,
             cancellationToken
