@@ -4,6 +4,7 @@ import type { ApprovalItem } from '../api/shapes'
 import { Command } from '../design/Command'
 import { Note } from '../design/Mark'
 import { Ago, Countdown } from '../design/Time'
+import { GrantNotice } from '../grants/GrantNotice'
 import { Rules } from '../workspace/Rules'
 import { UserText } from '../workspace/UserText'
 import { ApprovalCommands } from './ApprovalCommands'
@@ -17,6 +18,7 @@ import { Notes, Voter } from './Votes'
 import './approvals.css'
 
 const unknownProgramRule = 'scope.unknown-program'
+const prominentRules = new Set(['target.takeover', 'grant.not-covered', 'window.changed', 'window.later-wait'])
 
 interface ApprovalReviewProps {
   item: ApprovalItem
@@ -44,12 +46,8 @@ export function ApprovalReview({ item, isOpen, isSettling, isDestructive = false
       <div className="review">
         <ApprovalSummary item={item} isOpen={isOpen} isDestructive={isDestructive} />
         {isOpen && <BreakGlassNote item={item} />}
-        {isOpen && item.grant_scope && (
-          <Note tone="wait" icon="info">
-            Also asks for <strong>one hour of <UserText>{item.grant_scope.summary ?? ''}</UserText></strong>. Changes and credential files still need approval.
-          </Note>
-        )}
-        {rules.filter((rule) => rule.id === 'target.takeover').map((rule) => (
+        {isOpen && item.grant_scope && <GrantNotice scope={item.grant_scope} />}
+        {rules.filter((rule) => prominentRules.has(rule.id)).map((rule) => (
           <Note key={rule.reason} tone="wait" icon="info"><UserText>{rule.reason}</UserText></Note>
         ))}
         <div className="review-columns">
@@ -67,7 +65,7 @@ export function ApprovalReview({ item, isOpen, isSettling, isDestructive = false
         {item.votes.map((vote) => (
           <p key={vote.by}>
             {vote.approved ? 'Approved' : 'Rejected'} <Ago at={vote.at} /> by <Voter quorum={item.quorum} vote={vote} />
-            {item.grant_id && `, with a period of reads (${item.grant_id})`}
+            {item.grant_id && `${item.grant_scope?.kind === 'reads' ? ', with a period of reads' : ''} (${item.grant_id})`}
             <Notes vote={vote} />
           </p>
         ))}

@@ -7,6 +7,7 @@ import { Chip, Mark, Note } from '../design/Mark'
 import { environmentTones } from '../design/states'
 import { count } from '../design/text'
 import { HostNames, hostTexts, rolloutText } from '../design/Where'
+import { formatPeriod, formatWindow } from '../grants/grantText'
 import { askerOf, sourceNames } from '../workspace/origin'
 import { Purpose } from '../workspace/Purpose'
 import { UserText } from '../workspace/UserText'
@@ -44,17 +45,23 @@ function UndoWarnings({ steps }: { steps: readonly ApprovalStep[] }) {
 }
 
 function Sentence({ item, isOpen }: { item: ApprovalItem; isOpen: boolean }) {
-  const { source, name } = askerOf(item)
+  const isStartedByHand = item.origin?.source === 'schedule' && !item.requested_by.startsWith('schedule:')
+  const { source, name } = askerOf(isStartedByHand ? { requested_by: item.requested_by } : item)
   const places = describePlaces(item.steps)
+  const scope = item.grant_scope
   return (
     <h2 className="review-sentence">
       {source !== 'person' && `The ${sourceNames[source]} `}
       <strong><UserText>{name}</UserText></strong>
       {item.requested_by_owner && <> (owner: <UserText>{item.requested_by_owner}</UserText>)</>}
       {isOpen ? ' wants to ' : ' asked to '}
+      {scope?.runs && <>let <strong><UserText>{scope.holder}</UserText></strong> </>}
       {item.runbook_id !== 'undo' && 'run '}
-      <strong><UserText>{describeSubject(item)}</UserText></strong>
+      <strong><UserText>{scope?.runs?.runbook_id ?? describeSubject(item)}</UserText></strong>
+      {scope?.runs && ' unattended'}
       {places && <> on <strong>{places}</strong></>} in <strong className={`tone-${environmentTones[item.environment]}`}>{item.environment}</strong>
+      {scope?.runs && <> for <strong>{formatPeriod(scope.runs.seconds)}</strong></>}
+      {item.origin?.window && <>, starting <strong>{formatWindow(item.origin.window)}</strong></>}
       {item.origin?.reason ? <>: “<UserText>{item.origin.reason}</UserText>”</> : '.'}
     </h2>
   )

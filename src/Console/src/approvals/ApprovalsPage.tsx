@@ -1,8 +1,9 @@
 import { getRouteApi } from '@tanstack/react-router'
 import { useApprovalCards } from '../api/queries'
 import { Empty } from '../design/Mark'
+import { GrantList } from '../grants/GrantList'
+import { GrantRequestButton } from '../grants/GrantRequestButton'
 import { PageProblem } from '../shell/PageProblem'
-import { ActiveGrants } from './ActiveGrants'
 import { ApprovalCard } from './ApprovalCard'
 import { PendingApprovals } from './PendingApprovals'
 import './approvals.css'
@@ -20,6 +21,7 @@ export function ApprovalsPage() {
     <div className="page">
       <div className="page-title">
         <h1>Approvals</h1>
+        <GrantRequestButton />
         <div className="row" role="group" aria-label="Approval status">
           <button type="button" className="button small" aria-pressed={!decided} onClick={() => void navigate({ search: {} })}>
             Pending
@@ -31,13 +33,13 @@ export function ApprovalsPage() {
       </div>
       {approvals.isPending && <p className="muted">Loading…</p>}
       {approvals.data && !decided && <PendingApprovals items={items} />}
-      {!decided && <ActiveGrants />}
       {approvals.data && decided && items.length === 0 && (
         <div className="panel">
           <Empty icon="completed" title="No reviewed approvals yet" />
         </div>
       )}
       {decided && items.map((i) => <ApprovalCard key={i.approval_id} item={i} isOpen={false} />)}
+      <GrantList isPast={decided} />
     </div>
   )
 }

@@ -6,6 +6,7 @@ import type { ApprovalItem } from '../api/shapes'
 import { Icon } from '../design/Icon'
 import { Wrong } from '../design/Mark'
 import { Countdown } from '../design/Time'
+import { formatPeriod } from '../grants/grantText'
 import { useKeys } from '../shell/keys'
 import { toast } from '../shell/toasts'
 import { People } from '../workspace/People'
@@ -68,7 +69,8 @@ function VoteForm({ item, hasShortcut, isSettling }: { item: ApprovalItem; hasSh
   })
   // A vote under break-glass access covers only the command.
   const isApprover = useMe().can('approver') && role !== 'admin'
-  const grantSeconds = item.grant_scope && isApprover ? secondsPerHour : undefined
+  const grantSeconds = item.grant_scope?.kind === 'reads' && isApprover ? secondsPerHour : undefined
+  const period = item.grant_scope?.runs?.seconds ?? grantSeconds
   const isDisabled = vote.isPending || !isKnown || isSettling
   return (
     <>
@@ -95,7 +97,7 @@ function VoteForm({ item, hasShortcut, isSettling }: { item: ApprovalItem; hasSh
           </button>
         )}
         <button type="button" className="button primary" disabled={isDisabled} onClick={() => vote.mutate({ approved: true, grantSeconds })}>
-          <Icon name="check" /> {grantSeconds ? 'Approve for 1 hour' : 'Approve'}
+          <Icon name="check" /> {period ? `Approve for ${formatPeriod(period)}` : 'Approve'}
         </button>
       </div>
     </>

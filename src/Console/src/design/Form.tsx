@@ -17,7 +17,7 @@ interface FieldProps {
   lines?: boolean | number | undefined
   /** For names, addresses and expressions: every character counts. */
   mono?: boolean | undefined
-  type?: 'text' | 'date' | 'password'
+  type?: 'text' | 'date' | 'datetime-local' | 'password'
   /** Whether the dialog begins here. */
   first?: boolean
 }

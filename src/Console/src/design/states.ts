@@ -92,12 +92,17 @@ interface RunStatus {
   state: string
   reason?: string | null | undefined
   waits_for_lock?: boolean
+  scheduled_for?: string | null | undefined
   failure?: unknown
   steps?: readonly { reason?: string | null | undefined }[] | null
 }
 
+/** Whether a run is queued only because its start time has not come. */
+export const isScheduled = (run: RunStatus, now: number): boolean => !!run.scheduled_for && Date.parse(run.scheduled_for) > now
+
 /** The look of a run. A run that was rolled back although no step failed has the state `failed`, but is shown as rolled back. */
 export function runLook(run: RunStatus): StateLook {
+  if (isScheduled(run, Date.now())) return { word: 'Scheduled', icon: 'queued', tone: 'calm' }
   if (isWaitingForLock(run)) return blockedLook(run.state)
   const isDeliberateRollback = run.state === 'failed' && run.reason === 'rolled_back' && !run.failure && !run.steps?.some((step) => step.reason)
   return isDeliberateRollback ? stepLooks['rolled_back']! : lookOf(sessionLooks, run.state)

@@ -16,6 +16,7 @@ import { Inputs } from './Inputs'
 import { isGeneratedTicket, listChoices, modeToRepeat, toChoice, toRequestFields } from './profiles'
 import { RunbookChoice } from './RunbookChoice'
 import { Sheet } from './Sheet'
+import { StartWindow, toWindowRequest, type WindowFields } from './StartWindow'
 import { lacksTargets, useInferredEnvironment } from './useInferredEnvironment'
 import { givenOf, valuesOf, withHosts } from './values'
 import './sessions.css'
@@ -47,6 +48,9 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
   const [mode, setMode] = useState(modeToRepeat(former))
   const [purpose, setPurpose] = useState<Purpose>({})
   const [emergency, setEmergency] = useState<string>()
+  const [later, setLater] = useState<WindowFields>()
+  const timing = toWindowRequest(later)
+  const verb = later ? 'Schedule' : 'Start'
   const before = former ? inputsOf(former) : {}
   const [taken] = useState(() => givenOf(before))
   const [typed, setGiven] = useState(taken)
@@ -84,8 +88,9 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
     emergency: emergency?.trim() || undefined,
     expected_outcome: said('expected_outcome'),
     security_effect: said('security_effect'),
+    ...timing,
   }
-  const { preview, problem, checking } = usePreview(body, !inferred.isLoading && ready(chosen, ticket, inputs, given) && emergency?.trim() !== '')
+  const { preview, problem, checking } = usePreview(body, !!timing && !inferred.isLoading && ready(chosen, ticket, inputs, given) && emergency?.trim() !== '')
   if (preview && lacksTargets(preview) && misplaced !== preview.runbook_id) setMisplaced(preview.runbook_id)
   const start = useStart(body, preview)
   return (
@@ -138,15 +143,16 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
             </div>
             <Inputs inputs={inputs} given={given} onChange={setGiven} files={files} />
             <Words name="reason" label="Reason" given={purpose} onChange={setPurpose} />
+            {emergency === undefined && <StartWindow fields={later} onChange={setLater} />}
             <details>
               <summary>Expected outcome and security impact</summary>
               <Words name="expected_outcome" label="Expected outcome" given={purpose} onChange={setPurpose} />
               <Words name="security_effect" label="Security impact" given={purpose} onChange={setPurpose} />
             </details>
-            <EmergencyField reason={emergency} onChange={setEmergency} />
+            {!later && <EmergencyField reason={emergency} onChange={setEmergency} />}
             {start.problem && <Refusal problem={start.problem} />}
             <button type="submit" className={`button ${emergency === undefined ? 'primary' : 'danger'}`} disabled={!preview?.startable || start.busy || checking}>
-              <Icon name="right" /> {start.busy ? 'Starting…' : emergency === undefined ? 'Start' : 'Start without approval'}
+              <Icon name="right" /> {start.busy ? 'Starting…' : emergency === undefined ? verb : 'Start without approval'}
             </button>
           </div>
         </form>

@@ -3,6 +3,7 @@ import type { Session } from '../api/shapes'
 import { lookOf, sessionLooks } from '../design/states'
 import { Elapsed } from '../design/Time'
 import { Progress } from '../executions/Progress'
+import { formatStartTime } from '../grants/grantText'
 import { Part, RunLine } from './Line'
 
 interface Props {
@@ -30,7 +31,8 @@ export function Running({ runs, more, most }: Props) {
     >
       {runs.slice(0, most).map((r) => (
         <RunLine key={r.session_id} run={r} when={<Elapsed from={r.started_at ?? r.created_at} rough />} action={r.progress && <Progress progress={r.progress} />}>
-          {r.state !== 'executing' && <span className="line-cause tone-hold">{lookOf(sessionLooks, r.state).word.toLowerCase()}</span>}
+          {r.scheduled_for && <span className="line-cause">starts {formatStartTime(r.scheduled_for)}</span>}
+          {r.state !== 'executing' && !r.scheduled_for && <span className="line-cause tone-hold">{lookOf(sessionLooks, r.state).word.toLowerCase()}</span>}
         </RunLine>
       ))}
     </Part>

@@ -14,12 +14,12 @@ const environments = ['prod', 'staging', 'dev']
 /** Production first. */
 export const byEnvironment = (a: { environment: string }, b: { environment: string }): number => environments.indexOf(a.environment) - environments.indexOf(b.environment)
 
-type Live = Pick<Session, 'session_id' | 'state' | 'environment' | 'created_at'> & { detail?: string | null; progress?: Pick<RunProgress, 'parts'> | null }
+type Live = Pick<Session, 'session_id' | 'state' | 'environment' | 'created_at' | 'scheduled_for'> & { detail?: string | null; progress?: Pick<RunProgress, 'parts'> | null }
 
 /** Whether nothing of the run is at work although it has its turn: it may wait for what another run holds, which only the API knows. */
 export const mayWait = (run: Live, now: number): boolean => {
   if (isWaitingForLock(run)) return true
-  const isOld = now - Date.parse(run.created_at) > patience
+  const isOld = now - Date.parse(run.scheduled_for ?? run.created_at) > patience
   if (run.state === 'queued' || run.state === 'assigning_worker') return isOld
   return run.state === 'executing' && isOld && !!run.progress?.parts.every((p) => p.state !== 'running')
 }

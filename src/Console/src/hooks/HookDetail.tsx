@@ -10,6 +10,8 @@ import { Visible } from '../design/Command'
 import { Copy } from '../design/Copy'
 import { Chip } from '../design/Mark'
 import { Ago } from '../design/Time'
+import { GrantList } from '../grants/GrantList'
+import { RuleGrantOffer } from '../grants/RuleGrantOffer'
 import { Unstartable, useUnstartable } from '../runbooks/Retired'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
@@ -88,10 +90,11 @@ export function HookDetail({ name }: { name: string }) {
             </header>
             <ol className="hook-rules inside">
               {hook.rules.map((r) => (
-                <Rule key={r.name} rule={r} />
+                <Rule key={r.name} hook={name} rule={r} />
               ))}
             </ol>
           </section>
+          <GrantList holder={`hook:${name}`} />
           <Waiting name={name} />
           <Deliveries name={name} onTry={setTried} />
           <TryDelivery key={tried} name={name} body={tried} />
@@ -129,7 +132,7 @@ function Facts({ hook }: { hook: Hook }) {
   )
 }
 
-function Rule({ rule }: { rule: HookRule }) {
+function Rule({ hook, rule }: { hook: string; rule: HookRule }) {
   const whyOf = useUnstartable([rule.runbook])
   const inputs = Object.entries(rule.inputs).map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
   return (
@@ -171,6 +174,7 @@ function Rule({ rule }: { rule: HookRule }) {
           </>
         )}
       </dl>
+      <RuleGrantOffer hook={hook} rule={rule} />
     </li>
   )
 }

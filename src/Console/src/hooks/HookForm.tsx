@@ -51,6 +51,8 @@ export function HookForm({ hook, onClose, onDone }: { hook?: Hook; onClose: () =
     const made = await put('/api/v1/hooks/{id}', { params: { path: { id: fields.name.trim() } }, body })
     void queries.invalidateQueries({ queryKey: ['hooks'] })
     queries.setQueryData(['hook', made.hook.name], made.hook)
+    queries.setQueryData(['grant-offers', made.hook.name], made.grant_offers)
+    void queries.invalidateQueries({ queryKey: ['grants'] })
     if (made.secret === null) onDone(made.hook)
     else setSaved(made)
   }

@@ -41,7 +41,7 @@ export function Health({ schedule, history }: { schedule: Schedule; history: rea
           </Note>
         )}
         {latestId != null && <LatestRun id={latestId} />}
-        {schedule.outlook && <Outlook outlook={schedule.outlook} canLeave />}
+        {schedule.outlook && <Outlook outlook={schedule.outlook} schedule={schedule.name} canLeave />}
       </div>
     </Panel>
   )

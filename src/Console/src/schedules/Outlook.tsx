@@ -5,23 +5,26 @@ import { Command } from '../design/Command'
 import { Note } from '../design/Mark'
 import { count } from '../design/text'
 import { quorumText } from '../approvals/quorum'
+import { GrantRequestButton } from '../grants/GrantRequestButton'
 
 const describeRecipients = (channels: readonly string[]) => (channels.length > 0 ? channels.join(', ') : 'nobody')
 
 /** Says where a schedule's runs start, whether they wait for approval, and who is notified when one fails. */
-export function Outlook({ outlook, canLeave = false }: { outlook: ScheduleOutlook; canLeave?: boolean }) {
+export function Outlook({ outlook, schedule, canLeave = false }: { outlook: ScheduleOutlook; schedule?: string; canLeave?: boolean }) {
   const isAdmin = useMe().can('admin')
-  const { environment, approvals, problem, next_command: nextCommand } = outlook
+  const { environment, approvals, problem, next_command: nextCommand, grant_offer: offer } = outlook
   return (
     <div className="stack tight" data-outlook>
       {problem && <Note tone="wait" icon="waiting">A run started now would be denied: {problem}</Note>}
-      {approvals.length > 0 ? (
+      {approvals.length > 0 && !offer?.grant_id ? (
         <Note tone="wait" icon="waiting">
           Each run in {environment} waits for {count(approvals.length, 'approval')} ({[...new Set(approvals.map(quorumText))].join('; ')}). The request notifies {describeRecipients(outlook.approval_channels)}.
         </Note>
       ) : (
-        !problem && <p>Runs start in {environment} without approval.</p>
+        !problem && <p>Runs start in {environment} {offer?.grant_id ? `under ${offer.grant_id}` : 'without approval'}.</p>
       )}
+      {offer?.problem && <p className="small muted">A standing approval cannot cover these runs. {offer.problem}</p>}
+      {schedule && offer?.next_command && <GrantRequestButton trigger={{ schedule }} isPrimary />}
       {outlook.failure_channels.length > 0 ? (
         <p>A failure notifies {describeRecipients(outlook.failure_channels)}.</p>
       ) : (

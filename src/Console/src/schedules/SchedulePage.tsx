@@ -8,6 +8,7 @@ import { Visible } from '../design/Command'
 import { type Column, Table } from '../design/Table'
 import { Ago } from '../design/Time'
 import { formatProfile } from '../executions/profiles'
+import { GrantList } from '../grants/GrantList'
 import { Unstartable, useUnstartable } from '../runbooks/Retired'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
@@ -34,6 +35,7 @@ export function SchedulePage({ name }: { name: string }) {
       {(schedule) => (
         <>
           {runs.data && <Health schedule={schedule} history={runs.data.items} />}
+          <GrantList holder={`schedule:${name}`} />
           <div className="schedule-parts">
             <section className="panel" aria-label="Details">
               <div className="inside">

@@ -29,7 +29,7 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
   // A command has no runbook to start again.
   if (!live(session) && session.runbook_id === 'command') return <UndoButton run={session} />
   if (!live(session))
-    return session.runbook_id === 'undo' ? null : (
+    return session.runbook_id === 'undo' || session.approvals.some((approval) => approval.grant_scope?.runs) ? null : (
       <>
         <UndoButton run={session} />
         <Link to="/executions/new" search={{ again: session.session_id, runbook: session.runbook_id }} className={session.state === 'failed' ? 'button small primary' : 'button small'}>

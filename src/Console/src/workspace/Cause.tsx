@@ -4,6 +4,7 @@ import { live, openQuestion } from '../api/queries'
 import type { Session, Why } from '../api/shapes'
 import { count } from '../design/text'
 import { Countdown } from '../design/Time'
+import { formatWindow } from '../grants/grantText'
 import { failedStep, hasError } from './failure'
 import { Holder } from './Holder'
 import { JumpToError } from './JumpToError'
@@ -27,6 +28,8 @@ interface Props {
 export function Cause({ session, stream, past, wait, onError }: Props) {
   const failed = failedStep(session)
   if (session.state === 'completed') return <p className="outcome muted">{session.detail ? <UserText>{session.detail}</UserText> : done(session)}</p>
+  if (session.scheduled_for && session.origin?.window && !wait)
+    return <p className="outcome">Starts <strong>{formatWindow(session.origin.window)}</strong>, after repeating its checks and previews.</p>
   // What it asks stands below.
   if (!past && !failed && openQuestion(session)) return <Pace session={session} />
   if (!live(session) || session.state === 'rollback' || (session.state === 'paused' && session.reason && (failed || past)))

@@ -8,6 +8,7 @@ import { lookOf, sessionLooks } from '../design/states'
 import { count } from '../design/text'
 import { useKeys } from '../shell/keys'
 import { PageProblem } from '../shell/PageProblem'
+import { RunGrantNote } from '../grants/RunGrantNote'
 import { RunApproval } from './RunApproval'
 import { Comments } from './Comments'
 import { useComments } from './useComments'
@@ -152,6 +153,7 @@ function Workspace({ session, now, stream, problem, busy, onLoadAll }: Props) {
       {asked !== undefined && <PastNote at={asked} past={past} now={now} problem={problem} whole={tab === 'events' || tab === 'evidence'} />}
       <RunApproval key={`approval ${now.session_id}`} session={now} approval={approval} />
       {question && <Question key={now.session_id} session={now} step={question} linked={linkedQuestion} />}
+      {session.grant?.scope.runs && !approval && <RunGrantNote grant={session.grant} />}
       {at === undefined && <Waiting wait={wait} />}
       {hasManyHosts && <HostStrip session={session} at={at} chosen={host} onChoose={selectHost} />}
       <div className="panes">

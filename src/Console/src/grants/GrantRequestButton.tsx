@@ -1,0 +1,18 @@
+import { lazy, Suspense, useState, type ReactNode } from 'react'
+import { useMe } from '../api/session'
+import type { GrantTrigger } from './GrantRequestForm'
+
+const GrantRequestForm = lazy(async () => ({ default: (await import('./GrantRequestForm')).GrantRequestForm }))
+
+export function GrantRequestButton({ trigger, isPrimary = false }: { trigger?: GrantTrigger; isPrimary?: boolean }): ReactNode {
+  const [isOpen, setOpen] = useState(false)
+  if (!useMe().can('operator')) return null
+  return (
+    <div>
+      <button type="button" className={isPrimary ? 'button small primary' : 'button small'} onClick={() => setOpen(true)}>
+        Request standing approval
+      </button>
+      <Suspense>{isOpen && <GrantRequestForm trigger={trigger} onClose={() => setOpen(false)} />}</Suspense>
+    </div>
+  )
+}
