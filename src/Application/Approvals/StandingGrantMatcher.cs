@@ -25,7 +25,7 @@ public sealed class StandingGrantMatcher(
         var plan = planned.Plan!;
         if (start.Request.Undo is { } undo) await SuspendUndoneAsync(start.Request.Actor.Tenant, undo);
         if (start.Request is not { Command: null, Undo: null, Emergency: null, Shadow: false } || plan.RequestedGrant is not null) return planned;
-        if (plan.PolicyPreset is null || plan.Gates.All(gate => gate.Automatic)) return planned;
+        if (start.Origin?.Window is not null || plan.PolicyPreset is null || plan.Gates.All(gate => gate.Automatic)) return planned;
         if (await FindAsync(start, planned, cancellationToken) is not var (grant, problem)) return planned;
 
         // The grant must stay ended if the change is reverted.

@@ -29,8 +29,9 @@ internal static class GrantCommands
                 new("GRANT", grant => grant.GrantId),
                 new("STATE", grant => grant.State),
                 new("TIME LEFT", grant => FormatTimeLeft(call, grant)),
+                new("USES", FormatUses),
                 new("APPROVED BY", FormatApprovers) { IsOptional = true },
-                new("COVERS", grant => grant.Scope.Summary));
+                new("COVERS", grant => grant.Scope.Summary) { IsWrapped = true });
             return ExitCodes.Ok;
         });
     }
@@ -45,8 +46,14 @@ internal static class GrantCommands
             call.Printer.PrintFields(
                 ("grant", grant.GrantId),
                 ("state", grant.State),
-                ("covers", $"{grant.Scope.Kind} by {grant.Scope.Holder} in {grant.Scope.Environment}"),
+                ("reason", grant.Stop.Reason),
+                ("covers", grant.Scope.Summary),
+                ("env", grant.Scope.Environment),
+                ("inputs", string.Join("; ", grant.Scope.Runs.Variants.Select(FormatInputs))),
                 ("targets", string.Join(", ", grant.Scope.Targets.Select(target => $"{target.Account}@{target.Name}"))),
+                ("uses", FormatUses(grant)),
+                ("recent runs", string.Join(", ", grant.Uses.Recent.Select(use => use.SessionId))),
+                ("requested by", grant.Scope.Runs.RequestedBy),
                 ("approved by", $"{FormatApprovers(grant)}, in run {grant.SessionId}"),
                 ("granted", call.Printer.FormatTime(grant.GrantedAt)),
                 ("time left", FormatTimeLeft(call, grant)),
@@ -68,6 +75,12 @@ internal static class GrantCommands
     private static Argument<string> CreateIdArgument() => new("ID") { Description = "Grant ID, such as grant-42-1" };
 
     private static string FormatApprovers(Grant grant) => string.Join(", ", grant.Votes.Select(vote => vote.By));
+
+    private static string FormatInputs(GrantVariant variant) =>
+        string.Join(' ', variant.Inputs.Properties.Select(input => $"{input.Key}={input.Value.Text}"));
+
+    private static string FormatUses(Grant grant) =>
+        grant.Uses.Exists ? $"{grant.Uses.Total} ({grant.Uses.Recent.Count}/{grant.Scope.Runs.MaxRuns} of the limit)" : "";
 
     private static string FormatTimeLeft(ApiCommandContext call, Grant grant) =>
         grant is { State: "active", ExpiresAt: { } end } ? RelativeTimeFormatter.FormatDuration(end - call.Context.Time.GetUtcNow()) : "";

@@ -118,10 +118,15 @@ internal sealed partial class StoredSession(
     /// </summary>
     public async ValueTask<DecisionContext?> TryAddGrantsAsync(DecisionContext decisionContext)
     {
-        if (Current is not { Ended: false } session || session.Plan is { GrantScope: null, GrantMatch: null }) return decisionContext;
-        var filter = session.Plan.GrantMatch is { } match
-            ? new GrantFilter { GrantId = match.GrantId }
-            : new GrantFilter { Holder = session.RequestedBy, OpenAt = decisionContext.Now };
+        if (Current is not { Ended: false } session) return decisionContext;
+        GrantFilter? filter = session switch
+        {
+            { Origin.Window: not null } => new() { SessionId = session.Id },
+            { Plan.GrantMatch: { } match } => new() { GrantId = match.GrantId },
+            { Plan.GrantScope: not null } => new() { Holder = session.RequestedBy, OpenAt = decisionContext.Now },
+            _ => null,
+        };
+        if (filter is null) return decisionContext;
         try
         {
             var page = await grants.ListAsync(session.Tenant, filter, MaxGrantsPerHolder, null, CancellationToken.None);
@@ -136,7 +141,10 @@ internal sealed partial class StoredSession(
     /// <summary>Refuses to start a step whose grant ended while the step was waiting on its worker.</summary>
     public async ValueTask<Refusal?> RefuseIfGrantEndedAsync()
     {
-        if (Current is not { Grant: not null, Run: { Started: false, Key.IsRollback: false } attempt } session) return null;
+        if (Current is not { Run: { Started: false, Key.IsRollback: false } attempt } session) return null;
+        if (session.Grant is null && session.Origin?.Window is null) return null;
+        if (WindowRules.IsStartingLate(session, context.UtcNow))
+            return Refusal.Create(ApiError.ApprovalExpired, "The run's start window closed before the step started.");
         if (await TryAddGrantsAsync(CreateDecisionContext("system")) is not { } current) return SessionCommandHandler.StoreUnavailableRefusal;
         return GrantRules.HasLostGrant(session, attempt.Key.Step, current) ? Refusal.Create(ApiError.ApprovalExpired, GrantRules.Ended.Reason) : null;
     }

@@ -19,7 +19,9 @@ internal sealed class CompiledRun
 
     /// <param name="steps">Each step as a YAML flow mapping.</param>
     /// <param name="policy">Sections to add to a minimal policy, or a whole policy that starts with its preset.</param>
-    public CompiledRun(string[] steps, string policy = "", EnvironmentProfile profile = EnvironmentProfile.DevFlex, string? emergency = null)
+    public CompiledRun(
+        string[] steps, string policy = "", EnvironmentProfile profile = EnvironmentProfile.DevFlex, string? emergency = null,
+        RunWindow? window = null)
     {
         var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
         _hosts = Enumerable.Range(1, 3).Select(number => CreateHost(number, environment)).ToDictionary(host => host.Name);
@@ -32,13 +34,15 @@ internal sealed class CompiledRun
             Version = 1,
             RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(loaded.Runbook!),
             Profile = profile,
+            ApproveOnce = window is not null,
             Policy = LoadPolicy(policy, ""),
             Hosts = _hosts,
             KubeClusters = _clusters,
         };
         var actor = Operator with { Roles = ["operator", OnCallRole.ForSchedule("payments")] };
         var compiled = PlanCompiler.Compile(request);
-        compiled = PlanRequirementApplier.Apply(request, compiled, ChangeRequest.ForNewSession(actor, "INC-1", T0, request, compiled.Plan!), emergency);
+        var change = ChangeRequest.ForNewSession(actor, "INC-1", window?.StartAt ?? T0, request, compiled.Plan!);
+        compiled = PlanRequirementApplier.Apply(request, compiled, change, emergency);
         compiled.Problems.ShouldBeEmpty();
         Scenario = new(compiled.Plan!, create: false)
         {
@@ -51,6 +55,7 @@ internal sealed class CompiledRun
             Actor = actor,
             TicketId = "INC-1",
             Plan = compiled.Plan!,
+            Origin = window is null ? null : new(SessionSource.Person, actor.Subject) { Window = window },
             Facts = new()
             {
                 Requester = SessionSource.Person,

@@ -4,6 +4,7 @@ using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Policy.Rules;
@@ -35,6 +36,7 @@ internal sealed class SessionScenario
     public PolicyData? Policy { get; set; }
     public CurrentInventory? Inventory { get; set; }
     public ChangeLookup? ChangeLookup { get; set; }
+    public IReadOnlyList<Grant>? Grants { get; set; }
     public DateTimeOffset Now { get; set; } = T0;
 
     /// <summary>The wall clock time, or null if it equals <see cref="Now"/>.</summary>
@@ -76,6 +78,7 @@ internal sealed class SessionScenario
         HasNinthFormat = HasNinthFormat,
         Inventory = Inventory,
         ChangeLookup = ChangeLookup,
+        Grants = Grants,
     };
 
     public SessionDecision ExecuteCommand(SessionCommand command) => ApplyInput(new SessionInput.CommandReceived(command), command.Actor.Subject);

@@ -64,13 +64,14 @@ public sealed record Grant
     /// <summary>Returns the grant that an approval gives, or null unless every voter agreed to one. The shortest period applies.</summary>
     public static Grant? FromApproval(Approval approval)
     {
+        if (WindowGrantFactory.Create(approval) is { } forWindow) return forWindow;
         if (approval is not { State: ApprovalState.Approved, Request.GrantScope: { } scope, ResolvedAt: { } approvedAt, Votes: [_, ..] })
             return null;
         var seconds = approval.Votes.Min(vote => vote.GrantSeconds ?? scope.Runs?.Seconds ?? 0);
         if (seconds == 0) return null;
         return new()
         {
-            GrantId = approval.Id.Value.Replace("appr-", "grant-", StringComparison.Ordinal),
+            GrantId = GetIdFor(approval),
             Scope = scope,
             SessionId = approval.Request.Session,
             Votes = [.. approval.Votes.Select(vote => vote with { Mark = null })],
@@ -79,12 +80,14 @@ public sealed record Grant
         };
     }
 
+    internal static string GetIdFor(Approval approval) => approval.Id.Value.Replace("appr-", "grant-", StringComparison.Ordinal);
+
     public GrantState GetState(DateTimeOffset now, string policyRevision)
     {
         if (RevokedAt is not null) return GrantState.Revoked;
         if (ExpiresAt <= now) return GrantState.Expired;
         if (Stop is not null) return Stop.State;
-        return Scope.Runs is not null || Scope.PolicyRevision == policyRevision ? GrantState.Active : GrantState.Suspended;
+        return Scope.Kind != GrantKind.Reads || Scope.PolicyRevision == policyRevision ? GrantState.Active : GrantState.Suspended;
     }
 
     /// <summary>Returns whether the grant has neither expired, stopped nor been revoked.</summary>

@@ -14,6 +14,9 @@ public enum GrantKind
 
     /// <summary>Future runs of one runbook: a standing approval.</summary>
     Runs,
+
+    /// <summary>One run that starts later.</summary>
+    Window,
 }
 
 /// <summary>An account on a host, database or cluster.</summary>
@@ -48,10 +51,16 @@ public sealed record GrantScope
     /// <summary>What a standing approval binds; absent for reads.</summary>
     [Id(330), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantedRuns? Runs { get; init; }
 
+    /// <summary>The run of a <c>window</c> grant.</summary>
+    [Id(350), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantedRun? Run { get; init; }
+
     /// <summary>The scope in words, such as <c>reads by ada as root on web-1</c>.</summary>
-    public string Summary => Runs is null
-        ? $"reads by {Holder} {DescribeTargets()}"
-        : $"runs of {Runs.RunbookId} by {Holder} {DescribeTargets()} (at most {Runs.FormatLimit()})";
+    public string Summary => this switch
+    {
+        { Run: not null } => $"run {Run.SessionId} of {Run.RunbookId} by {Holder}, starting {Run.Window.Describe()}",
+        { Runs: not null } => $"runs of {Runs.RunbookId} by {Holder} {DescribeTargets()} (at most {Runs.FormatLimit()})",
+        _ => $"reads by {Holder} {DescribeTargets()}",
+    };
 
     public bool Covers(GrantScope needed) =>
         (Kind, Holder, Environment, PolicyRevision) == (needed.Kind, needed.Holder, needed.Environment, needed.PolicyRevision)

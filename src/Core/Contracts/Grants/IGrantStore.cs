@@ -24,6 +24,9 @@ public sealed record GrantFilter
 
     public string? Holder { get; init; }
 
+    /// <summary>The run that asked for the grant.</summary>
+    public SessionId? SessionId { get; init; }
+
     /// <summary>The runbook of a standing approval.</summary>
     public string? RunbookId { get; init; }
 

@@ -28,8 +28,8 @@ internal sealed class ApprovalStore(DatabaseExecutor database) : IApprovalStore
 
     private const string InsertGrantCte = """
         , granted AS (
-            INSERT INTO grants (tenant_id, session_id, grant_id, holder, expires_at, item, runbook_id)
-            SELECT $2, $3, $14, $15, $16, $17::json, $18::text FROM won
+            INSERT INTO grants (tenant_id, session_id, grant_id, holder, expires_at, item, runbook_id, is_for_one_run)
+            SELECT $2, $3, $14, $15, $16, $17::json, $18::text, $19 FROM won
         )
         """;
 
@@ -58,7 +58,7 @@ internal sealed class ApprovalStore(DatabaseExecutor database) : IApprovalStore
     private static object?[] ToGrantValues(Grant grant) =>
     [
         grant.GrantId, grant.Scope.Holder, grant.ExpiresAt.UtcDateTime, JsonSerializer.Serialize(grant, WireJson.Options),
-        grant.Scope.Runs?.RunbookId,
+        grant.Scope.Runs?.RunbookId, grant.Scope.Kind == GrantKind.Window,
     ];
 
     // Approval IDs have the format `appr-SESSION-ORDINAL`.

@@ -20,10 +20,11 @@ internal sealed class GrantStore(DatabaseExecutor database) : IGrantStore
     private const string TenantsSql = "SELECT DISTINCT tenant_id FROM grants WHERE runbook_id IS NOT NULL AND expires_at > $1 AND NOT revoked";
 
     private static readonly string SelectSql = $"""
-        SELECT g.grant_seq, g.item::text, g.version, g.restored_at FROM grants g
+        SELECT g.grant_seq, g.item::text, g.version, g.restored_at, own.completed_at FROM grants g
+        LEFT JOIN execution_sessions own ON own.session_id = g.session_id AND g.is_for_one_run
         WHERE g.tenant_id = $1 AND g.grant_seq < $2 AND ($3::text IS NULL OR g.grant_id = $3) AND ($4::text IS NULL OR g.holder = $4)
-            AND g.expires_at > coalesce($5::timestamptz, '-infinity') AND ($5 IS NULL OR NOT g.revoked)
-            AND ($8::text IS NULL OR g.runbook_id = $8)
+            AND g.expires_at > coalesce($5::timestamptz, '-infinity') AND ($5 IS NULL OR NOT (g.revoked OR own.completed_at IS NOT NULL))
+            AND ($8::text IS NULL OR g.runbook_id = $8) AND ($9::bigint = 0 OR g.session_id = $9)
             AND {AccessScopeSql.BuildCondition("$6", "(SELECT r.scope_id FROM execution_sessions r WHERE r.session_id = g.session_id)")}
         ORDER BY g.grant_seq DESC LIMIT $7
         """;
@@ -36,7 +37,7 @@ internal sealed class GrantStore(DatabaseExecutor database) : IGrantStore
         var openAt = new NpgsqlParameter<DateTime?> { TypedValue = filter.OpenAt?.UtcDateTime };
         var command = DatabaseExecutor.CreateCommand(
             SelectSql, tenant.Value, before, filter.GrantId, filter.Holder, openAt, AccessScopeSql.CreateParameter(filter.VisibleScopes), limit + 1,
-            filter.RunbookId);
+            filter.RunbookId, filter.SessionId?.Value ?? 0);
         var read = DatabaseExecutor.CreateListReader(row => (Position: row.GetInt64(0), Grant: ReadGrant(row)));
         var rows = await database.QueryAsTenantAsync(tenant, command, read, cancellationToken);
         var next = rows.Count > limit ? PageCursorCodec.EncodeCursor(rows[limit - 1].Position) : null;
@@ -58,6 +59,7 @@ internal sealed class GrantStore(DatabaseExecutor database) : IGrantStore
     private static Grant ReadGrant(NpgsqlDataReader row)
     {
         var grant = JsonSerializer.Deserialize<Grant>(row.GetString(1), WireJson.Options)! with { Version = row.GetInt32(2) };
+        if (!row.IsDBNull(4)) return grant with { Stop = new(GrantState.Ended, "Its run has ended.", row.GetFieldValue<DateTimeOffset>(4)) };
         if (grant.Stop is not null || row.IsDBNull(3)) return grant;
         return grant with { Stop = new(GrantState.Suspended, "A backup was restored.", row.GetFieldValue<DateTimeOffset>(3)) };
     }

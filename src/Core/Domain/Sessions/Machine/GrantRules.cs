@@ -19,6 +19,7 @@ internal static class GrantRules
     /// <summary>Returns whether only a grant has approved the step, and that grant no longer applies.</summary>
     public static bool HasLostGrant(Session session, int step, DecisionContext context)
     {
+        if (WindowRules.FindLostGrant(session, step, context) is not null) return true;
         if (session.Plan.GrantMatch is not null) return StandingGrantRules.FindLoss(session, step, context) is not null;
         if (session.Grant is not { } used || session.Plan.Steps[step - 1].Decision.Verdict == Verdict.Allow) return false;
         var covering = ApprovalGateEvaluator.GetCoveringApprovals(session, step, session.Steps[step - 1].Attempt);

@@ -122,7 +122,7 @@ internal static partial class SessionMachine
 
         if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
         if (!TryPassStepCheck(turn, next, check) || !TryPassTargetChecks(turn, next)) return;
-        if (TryAskAfterLostGrant(turn, next)) return;
+        if (TryAskAfterLostGrant(turn, next) || TryAskAfterLostWindowGrant(turn, next)) return;
         if (GrantRules.HasLostGrant(session, next, turn.DecisionContext))
         {
             RequestApproval(turn, ApprovalGateEvaluator.StepCheckGateIndex, [next], session.Plan.Steps[next - 1].Quorum, [GrantRules.Ended], null);

@@ -71,6 +71,16 @@ internal static partial class SessionMachine
         return StepReadiness.Changed;
     }
 
+    /// <summary>Asks again if the step was approved before the window, and that approval's grant was revoked or suspended.</summary>
+    private static bool TryAskAfterLostWindowGrant(SessionTurn turn, int next)
+    {
+        var session = turn.Session;
+        if (WindowRules.FindLostGrant(session, next, turn.DecisionContext) is not var (request, reason)) return false;
+        var remaining = request.StepNumbers.RemoveAll(number => number < next || !session.Steps[number - 1].IsAhead);
+        RequestApproval(turn, ApprovalGateEvaluator.StepCheckGateIndex, remaining, request.Quorum, request.Rules.Insert(0, reason), null);
+        return true;
+    }
+
     private static bool IsHeldForWindow(SessionPlan plan, int number) => RunWindowRule.ListHeldSteps(plan).Any(step => step.Number == number);
 
     private static void StartNewAttempt(SessionTurn turn, StepProgress step, RetryGate approval) =>

@@ -1,3 +1,5 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Grants;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
@@ -15,7 +17,7 @@ internal static class WindowRules
     {
         if (session is not { Origin.Window: { } window, Ended: false }) return null;
         var held = RunWindowRule.ListHeldSteps(session.Plan).Select(step => session.Steps[step.Number - 1]).ToList();
-        if (held.Exists(step => step.Dispatched)) return null;
+        if (held.Exists(HasBegun)) return null;
 
         // A run that has nothing to change starts with its first read.
         var onlyReads = held.TrueForAll(step => step.State == StepState.Skipped);
@@ -25,6 +27,14 @@ internal static class WindowRules
     /// <summary>The wall clock counts too, because the steady clock lags after a machine was suspended.</summary>
     public static bool IsMissed(Session session, DecisionContext context) =>
         session.Run is null && FindPendingWindow(session) is { } window && (context.Now >= window.StartBy || context.WallClockTime >= window.StartBy);
+
+    /// <summary>Returns whether the run's first change was sent in time, but waited on its worker until the window had closed.</summary>
+    public static bool IsStartingLate(Session session, DateTimeOffset now) =>
+        session is { Origin.Window: { } window, Run: { Started: false, Key.IsRollback: false } attempt }
+        && now >= window.StartBy
+        && attempt.Since < window.StartBy
+        && RunWindowRule.ListHeldSteps(session.Plan).FirstOrDefault(step => HasBegun(session.Steps[step.Number - 1]))?.Number == attempt.Key.Step
+        && !session.Steps[attempt.Key.Step - 1].ActedBefore;
 
     /// <summary>Returns the start time while the run is queued for it, or null.</summary>
     public static DateTimeOffset? GetScheduledTime(Session session) =>
@@ -39,6 +49,34 @@ internal static class WindowRules
         if (session.LastAt >= window.StartAt && session.Steps.Any(step => HasOutdatedApproval(session, step))) added.Insert(0, ResultsChanged);
         return [.. added.Union(rules)];
     }
+
+    /// <summary>Returns the step's approval and the reason, if its grant has stopped. Expiry only limits when the run starts.</summary>
+    public static (ApprovalRequest Request, RuleHit Reason)? FindLostGrant(Session session, int step, DecisionContext context)
+    {
+        if (session.Origin?.Window is null || session.Plan.Steps[step - 1] is { IsProvenReadOnly: true, Decision.Verdict: Verdict.Allow })
+            return null;
+        var covering = ApprovalGateEvaluator.GetCoveringApprovals(session, step, session.Steps[step - 1].Attempt);
+        foreach (var approval in session.Approvals.Reverse().Where(approval => covering.Contains(approval.Id)))
+        {
+            if (Grant.FromApproval(approval)?.GrantId is { } id && DescribeLoss(id, context) is { } problem)
+                return (approval.Request, new(Grant.NotCoveredRuleId, $"{id} no longer covers this run. {problem}"));
+
+            // This approval replaced the earlier ones.
+            if (approval.Request.Rules.Any(rule => rule.Id == Grant.NotCoveredRuleId)) break;
+        }
+
+        return null;
+    }
+
+    private static string? DescribeLoss(string id, DecisionContext context) => context.Grants?.FirstOrDefault(grant => grant.GrantId == id) switch
+    {
+        null => "It could not be read.",
+        { RevokedBy: { } person } => $"{person} revoked it.",
+        var grant => grant.Stop?.Reason,
+    };
+
+    private static bool HasBegun(StepProgress step) =>
+        step is { State: StepState.Running or StepState.Succeeded } or { MayHaveActed: true } or { RollbackAttempt: > 0 };
 
     private static bool HasOutdatedApproval(Session session, StepProgress step) =>
         step is { IsFilled: true, Dispatched: false }
