@@ -126,7 +126,8 @@ public sealed class RunWindowTests
     [Fact]
     public void ConditionIsFalseAtFirst_IsDecidedInTheWindow()
     {
-        var run = Start(Team, Check.Insert(1, "on_failure: continue, "), Restart.Insert(1, "when: steps.check.exit_code != 0, "));
+        string[] steps = [Check.Insert(1, "on_failure: continue, "), Restart.Insert(1, "critical: true, when: steps.check.exit_code != 0, ")];
+        var run = new CompiledRun(steps, Team, window: Window);
 
         Open(Approve(run.Succeed())).Fail();
 

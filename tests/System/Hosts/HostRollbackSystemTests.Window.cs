@@ -5,23 +5,33 @@ namespace Cavra.Actors.SystemTests.Hosts;
 public sealed partial class HostRollbackSystemTests
 {
     [Fact]
-    public async Task Incident_IsDraftedAndProposed_ThenApprovedNowAndRunLater()
+    public async Task Incident_IsDraftedAndProposed_ThenApprovedInAdvance()
     {
         await _site.RunOnWebAsync("echo limit=1 >/etc/later.conf");
         await _site.RunCliAsync("do", "--hosts", "web-1", "--ticket", "INC-77", "cat /etc/later.conf");
         await _site.RunCliAsync("runbook", "draft", "INC-77", "--out", "later.md");
-        await File.AppendAllTextAsync(
-            Path.Combine(_site.Installation.Data.Root, "later.md"), "\n## Raise the limit\n\n```sh\nsudo sed -i s/1/2/ /etc/later.conf\n```\n");
+        await File.AppendAllTextAsync(Path.Combine(_site.Installation.Data.Root, "later.md"), """
+
+            ## Raise the limit
+
+            ```sh
+            # hosts: <server>
+            # preview: auto
+            sudo sed -i s/1/2/ /etc/later.conf
+            ```
+            """);
         var proposal = JsonNode.Parse(await _site.RunCliAsync("runbook", "propose", "later.md", "--reason", "INC-77", "-o", "json"))!;
         await _site.RunCliAsync("runbook", "proposal", "accept", $"{proposal["proposal_id"]}");
+        var runbook = $"{proposal["runbook_id"]}";
 
-        var tomorrow = await ScheduleAsync($"{proposal["runbook_id"]}", "+24h");
+        var tomorrow = await ScheduleAsync(runbook, "+24h");
         (await _site.RunCliAsync("run", "list")).ShouldContain("scheduled");
         (await _site.RunCliAsync("grant", "list")).ShouldContain($"grant-{tomorrow}-");
         (await _site.RunOnWebAsync("cat /etc/later.conf")).ShouldBe("limit=1");
 
         // The first run must not hold the lock that this one needs.
-        var soon = await ScheduleAsync($"{proposal["runbook_id"]}", "+10s");
+        var soon = await ScheduleAsync(runbook, "+10s");
+        var unapproved = await StartWithCliAsync($"run start {runbook} -i server=web-1 --at +10s --window 1s");
         await _site.WaitForAsync(soon, "completed");
         (await _site.RunOnWebAsync("cat /etc/later.conf")).ShouldBe("limit=2");
         await _site.RunCliAsync("evidence", "get", $"{soon}", "-o", "later.zip");
@@ -29,12 +39,36 @@ public sealed partial class HostRollbackSystemTests
 
         await _site.RunCliAsync("run", "cancel", $"{tomorrow}", "--reason", "done");
         (await _site.RunCliAsync("grant", "list")).ShouldNotContain($"grant-{tomorrow}-");
+        await RunUnderGrantAsync(runbook);
+        await _site.Client.WaitForEndAsync(unapproved);
+        (await _site.Client.GetSessionAsync(unapproved))["reason"]!.ToString().ShouldBe("window_missed");
+    }
+
+    private async Task RunUnderGrantAsync(string runbook)
+    {
+        var request = await StartWithCliAsync($"grant request --group operator --runbook {runbook} --allow server=web-1 --for 1d");
+        await _site.RunCliAsync("approve", $"{request}");
+        var run = await StartWithCliAsync($"run start {runbook} -i server=web-1");
+        await _site.WaitForAsync(run, "completed");
+
+        await _site.RunCliAsync("evidence", "get", $"{run}", "-o", "routine.zip");
+        foreach (var control in new[] { "pre-approved", "two-people", "no-self-approval" })
+            (await _site.RunCliAsync("evidence", "control", control, "routine.zip", "--proof")).ShouldContain($"grant-{request}-1");
+        var shown = await _site.RunCliAsync("grant", "show", $"grant-{request}-1");
+        foreach (var line in new[] { "server=web-1", "uses ... 1/3", $"recent runs ... {run}" }) shown.ShouldMention(line);
+    }
+
+    private async Task<long> StartWithCliAsync(string command)
+    {
+        var started = await _site.RunCliAsync([.. command.Split(' '), "--env", "prod", "-o", "json"]);
+        var warnings = started[..started.IndexOf('{', StringComparison.Ordinal)];
+        TestContext.Current.TestOutputHelper!.WriteLine(warnings);
+        return JsonNode.Parse(started[warnings.Length..])!["session_id"]!.GetValue<long>();
     }
 
     private async Task<long> ScheduleAsync(string runbook, string time)
     {
-        var started = await _site.RunCliAsync("run", "start", runbook, "--env", "prod", "-i", "server=web-1", "--at", time, "-o", "json");
-        var run = JsonNode.Parse(started)!["session_id"]!.GetValue<long>();
+        var run = await StartWithCliAsync($"run start {runbook} -i server=web-1 --at {time}");
         await _site.WaitForAsync(run, "waiting_for_approval");
         await _site.RunCliAsync("approve", $"{run}");
         return run;

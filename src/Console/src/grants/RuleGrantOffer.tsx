@@ -14,7 +14,9 @@ export function RuleGrantOffer({ hook, rule }: { hook: string; rule: HookRule })
   if (!offer || offer.grant_id) return null
   return (
     <div className="stack tight">
-      <Note tone="wait" icon="waiting">Each run of this rule waits for approval. <UserText>{offer.problem ?? ''}</UserText></Note>
+      <Note tone="wait" icon="waiting">
+        Each run of this rule waits for approval. <UserText>{offer.problem ?? 'An operator can request a standing approval on this page.'}</UserText>
+      </Note>
       {!offer.problem && <GrantRequestButton trigger={{ hook, rule }} isPrimary />}
     </div>
   )
