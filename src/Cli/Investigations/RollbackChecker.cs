@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -16,13 +17,30 @@ internal static class RollbackChecker
         && Analyze(request) is { Problem: null } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory);
 
+    /// <summary>Returns whether a command's rollback is left to Cavra, and depends on patterns or trees that its hosts must check.</summary>
+    internal static bool IsExpandedOnHost(CommandOfHandRequest request) => request is { Hosts: not null, Rollback: null, NoRollback: null }
+        && HostCommandAnalyzer.AnalyzeTypedForUndo(request.Command ?? "", request.Cwd, request.Become) is { Problem: null, IsExpandedOnHost: true };
+
+    /// <summary>Returns whether the command may change a tree that the server can restore. Older ones take the keyword for a command.</summary>
+    internal static async Task<bool> CanRestoreTreesAsync(ApiCommandContext call, CommandSubmitter submitter, CommandOfHandRequest request)
+    {
+        var mayMoveDirectory = AppearsRestorable(request) && Analyze(request).Operations.Any(operation => operation.KeepsSourceLink);
+        if (!mayMoveDirectory && !IsExpandedOnHost(request))
+            return false;
+        var trial = new CommandOfHandRequest();
+        request.CopyTo(trial);
+        trial.Rollback = AutomaticRollback.OptionalKeyword;
+        var preview = await submitter.PreviewAsync(call, trial);
+        return preview.Startable && preview.Steps.Any(step => step.Rollback.Automatic);
+    }
+
     /// <summary>Marks a command as "cannot be undone" if a host would refuse the rollback that the server infers.</summary>
     internal static async Task DeclineImpossibleRollbackAsync(ApiCommandContext call, CommandSubmitter submitter, CommandOfHandRequest request)
     {
         try
         {
             if (AppearsRestorable(request) && (await submitter.PreviewAsync(call, request)).Steps.Any(step => step.Rollback.Automatic))
-                request.NoRollback = await FindObstacleAsync(call, submitter, request, []);
+                request.NoRollback = await FindObstacleAsync(call, submitter, request, [], await CanRestoreTreesAsync(call, submitter, request));
         }
         catch (CliFailureException)
         {
@@ -35,9 +53,13 @@ internal static class RollbackChecker
 
     /// <summary>Returns why a host could not undo the command. Returns null if all can, or if finding out would cost an approval.</summary>
     internal static async Task<string?> FindObstacleAsync(
-        ApiCommandContext call, CommandSubmitter submitter, CommandOfHandRequest request, IEnumerable<CommandOfHandRequest> earlier)
+        ApiCommandContext call, CommandSubmitter submitter, CommandOfHandRequest request, IEnumerable<CommandOfHandRequest> earlier,
+        bool restoresTrees)
     {
-        var finder = new SaveObstacleFinder(Analyze(request).Operations, [.. earlier.SelectMany(other => Analyze(other).Operations)]);
+        var finder = new SaveObstacleFinder(Analyze(request).Operations, [.. earlier.SelectMany(other => Analyze(other).Operations)])
+        {
+            CanRestoreDirectories = restoresTrees,
+        };
         try
         {
             var read = new CommandOfHandRequest { Hosts = request.Hosts, Command = finder.CreateCommand() };

@@ -15,6 +15,8 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
     private const string RootStore = "/var/lib";
     private const string UserStore = "/var/tmp";
 
+    internal bool CanRestoreDirectories { get; init; }
+
     private IEnumerable<HostOperation> Services => operations
         .Where(operation => operation is { Kind: HostOperationKind.Service, Name: not ("daemon-reload" or "enable" or "disable") });
 
@@ -37,7 +39,7 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
         isRoot &= AccessFiles.FindKeyOwner(operations) is null;
         var obstacles = Services.Select(operation => CheckService(host, operation))
             .Concat(operations.Select((operation, index) => CheckKind(host, operation, earlier.Concat(operations.Take(index)))))
-            .Concat(isRoot ? operations.SelectMany(ListChangedPaths).Select(path => CheckParents(host, path)) : [])
+            .Concat(isRoot ? ListFileOperations(host).SelectMany(ListChangedPaths).Select(path => CheckParents(host, path)) : [])
             .Append(CheckSpace(host, isRoot ? RootStore : UserStore));
         return obstacles.FirstOrDefault(obstacle => obstacle is not null);
     }
@@ -72,7 +74,7 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
         return operation.Name == "stop" && host.HasUnitProperty(unit, "Transient=yes") ? $"{unit} is a transient unit" : null;
     }
 
-    private static string? CheckKind(HostStatusReport host, HostOperation operation, IEnumerable<HostOperation> before)
+    private string? CheckKind(HostStatusReport host, HostOperation operation, IEnumerable<HostOperation> before)
     {
         if (operation.Kind == HostOperationKind.EnterDirectory)
             return host.FindFile(operation.Target) is null ? $"the directory {operation.Target} does not exist yet" : null;
@@ -80,11 +82,30 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
             return $"{operation.Target} is a device, socket or pipe";
         if (!operation.KeepsSourceLink)
             return null;
+        if (CanRestoreDirectories && host.FindName(operation.Source) is null or { IsDirectory: true } && IsToNewName(host, operation, before))
+            return null;
         if (host.FindName(operation.Source) is { } source)
-            return source.IsDirectory ? $"{operation.Source} is a directory, and Cavra restores only files" : null;
+            return source.IsDirectory ? $"{operation.Source} is a directory that Cavra could not put back" : null;
         var isNewFile = before.Where(other => other.Target == operation.Source)
             .Any(other => other is { Kind: not HostOperationKind.MakeDirectory, KeepsSourceLink: false });
         return isNewFile ? null : $"{operation.Source} cannot be examined yet, and may be a directory";
+    }
+
+    private static bool IsToNewName(HostStatusReport host, HostOperation operation, IEnumerable<HostOperation> before)
+    {
+        if (operation.Kind == HostOperationKind.Move && FindDevice(host, operation.Source) != FindDevice(host, operation.Target))
+            return false;
+        if (before.Any(other => other.Kind == HostOperationKind.Move && other.Source == operation.Target))
+            return true;
+        return host.FindFile(HostPaths.GetParent(operation.Target)) is not null && host.FindName(ListChangedPaths(operation).Last()) is null;
+    }
+
+    /// <summary>Omits the operations on a moved or copied directory and on its old name, which root restores through descriptors.</summary>
+    private IEnumerable<HostOperation> ListFileOperations(HostStatusReport host)
+    {
+        var directories = operations.Where(operation => operation.KeepsSourceLink && host.FindName(operation.Source) is { IsDirectory: true })
+            .SelectMany(operation => new[] { operation.Source, operation.Target }).ToHashSet(StringComparer.Ordinal);
+        return operations.Where(operation => !directories.Contains(operation.Target));
     }
 
     /// <summary>Lists the files whose content the host would copy.</summary>

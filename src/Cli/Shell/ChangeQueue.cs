@@ -24,8 +24,11 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
     internal async Task AddAsync(ApiCommandContext call, QueuedChange change)
     {
         ThrowIfFull();
+        var restoresTrees = await RollbackChecker.CanRestoreTreesAsync(call, submitter, change.Request);
         if (RollbackChecker.AppearsRestorable(change.Request))
-            await ChooseRollbackAsync(call, change.Request);
+            await ChooseRollbackAsync(call, change.Request, restoresTrees);
+        else if (restoresTrees)
+            change.Request.Rollback = AutomaticRollback.OptionalKeyword;
         change.Effect = await DescribeEffectAsync(call, change.Request);
         _items.Add(change);
     }
@@ -65,12 +68,13 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
     }
 
     // The server infers a rollback only in prod, but :undo should work everywhere.
-    private async Task ChooseRollbackAsync(ApiCommandContext call, CommandOfHandRequest request)
+    private async Task ChooseRollbackAsync(ApiCommandContext call, CommandOfHandRequest request, bool restoresTrees)
     {
-        request.Rollback = AutomaticRollback.Keyword;
-        var isAccepted = (await submitter.PreviewAsync(call, request)).Startable;
+        request.Rollback = restoresTrees ? AutomaticRollback.OptionalKeyword : AutomaticRollback.Keyword;
+        var earlier = _items.Select(item => item.Request);
+        var isAccepted = restoresTrees || (await submitter.PreviewAsync(call, request)).Startable;
         if (isAccepted)
-            request.NoRollback = await RollbackChecker.FindObstacleAsync(call, submitter, request, _items.Select(item => item.Request));
+            request.NoRollback = await RollbackChecker.FindObstacleAsync(call, submitter, request, earlier, restoresTrees);
         if (!isAccepted || request.NoRollback is not null)
             request.Rollback = null;
     }
@@ -82,6 +86,8 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
             throw CliFailureException.WithCode(refusal.Code, refusal.Detail);
         if (preview.Problems.Count > 0)
             return "needs :rollback COMMAND or :no-rollback REASON";
+        if (request.Rollback == AutomaticRollback.OptionalKeyword && preview.Steps[^1].Effect.Reversal == "partial")
+            return "can be undone, if the host can save it";
         var guard = preview.Steps[^1].Fields.Any(field => field.Name == "guard") ? ", guarded against a lockout" : "";
         return request.NoRollback is { } reason ? $"cannot be undone: {reason}" : preview.Steps[^1].ReadEffect().ToLabel() + guard;
     }

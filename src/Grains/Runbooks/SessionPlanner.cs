@@ -90,7 +90,8 @@ internal sealed class SessionPlanner(
     /// <summary>Plans the request's ad hoc command.</summary>
     public async Task<PlanReply> PlanCommandAsync(PlanRequest request, string registryStamp)
     {
-        if (!CanSaveOnHosts && request.Command!.GetAllCommands().Any(c => c is { Rollback: AutomaticRollback.Keyword, Cluster: null }))
+        if (!CanSaveOnHosts && request.Command!.GetAllCommands()
+            .Any(c => c is { Rollback: AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword, Cluster: null }))
             return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format.Level)] };
         var runbook = AdHocRunbookBuilder.BuildRunbook(await JoinRowChangesAsync(request.Command!, registryStamp), out var invalid, format.Level);
         if (runbook is null) return new() { Problems = [invalid!] };
@@ -319,6 +320,8 @@ internal sealed class SessionPlanner(
             AllowsExtendedSql = format.Level >= FormatLevel.Ninth,
             CanProbeHosts = format.Level >= FormatLevel.Ninth,
             ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
+            AllowsTreeUndo = format.Level >= FormatLevel.Ninth,
+            HasExternalPolicy = secondEvaluator.IsConfigured,
             OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },
             SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,
             InputsJson = request.InputsJson,

@@ -187,6 +187,7 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
             CertifiedCall.Preview => "previews",
             CertifiedCall.Limited => "limits",
             CertifiedCall.Change => "saves",
+            CertifiedCall.UndoCheck => "checks_undo",
             CertifiedCall.Check => "checks",
             CertifiedCall.Sources => "inspects",
             _ => null,

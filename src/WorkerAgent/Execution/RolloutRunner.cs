@@ -138,6 +138,7 @@ internal sealed class RolloutRunner(
             Host = host!.Name,
             State = succeeded ? StepState.Succeeded : StepState.Failed,
             Outcome = result.Outcome,
+            IsUndoRefused = result.IsUndoRefused,
             IsUnchanged = result.IsUnchanged,
             Reason = result.Reason,
             ExitCode = result.ExitCode,

@@ -148,6 +148,9 @@ internal sealed record StepExecutionResult
     /// <summary>Whether a lockout guard has already closed the host's record of the attempt.</summary>
     internal bool IsRecorded { get; init; }
 
+    /// <inheritdoc cref="HostProgress.IsUndoRefused"/>
+    internal bool IsUndoRefused { get; init; }
+
     /// <summary>Whether an automatic preview may not show every change.</summary>
     internal bool HasPreviewGap { get; init; }
 

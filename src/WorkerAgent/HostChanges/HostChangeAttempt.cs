@@ -22,9 +22,12 @@ internal sealed class HostChangeAttempt
         _client = client;
         _step = client.Invocation.Step;
         _preview = _step.ApprovedPreview as HostPreview;
-        _effects = HostCommandAnalyzer.Analyze(_step.Planned!, ConnectorCallFactory.CreateCall(_step, client.Invocation.Host, null).Command);
+        _effects = HostCommandAnalyzer.AnalyzeSaved(_step.Planned!, ConnectorCallFactory.CreateCall(_step, client.Invocation.Host, null).Command);
         _hints = new(_step.Planned!.HostChange!, _effects);
     }
+
+    private bool CanRunUnsaved => _step is { ChangeScope.CanRunUnsaved: true, Planned.HostChange.IsUndoOptional: true }
+        && _saved is not null && UndoChecker.IsRefusal(_saved);
 
     /// <summary>Saves, runs the command and records, with as few calls as the host allows.</summary>
     internal async Task<StepExecutionResult> RunAsync(Func<Task<StepExecutionResult>> runCommand, CancellationToken cancellationToken)
@@ -32,7 +35,7 @@ internal sealed class HostChangeAttempt
         await using var saveCall = _hints.ShouldQuiesce || _step.Planned!.Guard is not null ? null : _client.CreateSaveCall(_hints.Text);
         _saveCall = saveCall;
         if (await SaveAsync(cancellationToken) is { } refusal)
-            return refusal;
+            return CanRunUnsaved ? await RunUnsavedAsync(runCommand) : refusal;
         if (!_hints.ShouldQuiesce)
             return await CompleteAsync(await runCommand());
         var result = await QuiesceAsync(cancellationToken) ?? await CompleteAsync(await runCommand());
@@ -81,6 +84,14 @@ internal sealed class HostChangeAttempt
         StepReason.ConnectionLost => "the connection was lost before the command started, so nothing was changed. Retry the step",
         _ => $"nothing was changed, because no automatic rollback is possible: {failure.Detail}. To run it anyway, give it a rollback command or mark it as irreversible (--no-rollback)",
     };
+
+    private async Task<StepExecutionResult> RunUnsavedAsync(Func<Task<StepExecutionResult>> runCommand)
+    {
+        await _client.Invocation.Pump.WriteStatusAsync(
+            _step.Redactor.MaskText($"{_client.Invocation.Host!.Name}: {UndoChecker.FormatRefusal(_saved!.Result.Detail)}\n"));
+        var result = await runCommand();
+        return result with { IsUndoRefused = result.Outcome != StepOutcome.NotRun };
+    }
 
     private string DescribeOutcome(StepExecutionResult result)
     {

@@ -34,6 +34,12 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
             ExitCode = 0,
             HasPreviewGap = true,
         };
+        if (result.IsUndoRefused)
+        {
+            await invocation.WriteOutputAsync(UndoChecker.FormatRefusal(result.Detail) + "\n");
+            return await invocation.CompletePreviewAsync(withoutDiff, $"{HostPreview.NoDiffText}\n");
+        }
+
         // The cause can contain sizes and times, so the approval does not cover it.
         var cause = invocation.Step.Redactor.MaskText($" ({result.Detail ?? "the host was not inspected"})".ReplaceLineEndings(" "));
         return await invocation.CompletePreviewAsync(withoutDiff, $"{HostPreview.NoDiffText}{cause}\n", [cause]);
@@ -68,8 +74,9 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         catch (PreviewException error)
         {
             var reason = cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.ExpectationFailed;
-            var detail = step.Redactor.MaskText(error.Message);
-            return report.Result with { Outcome = StepOutcome.Failed, Reason = reason, ExitCode = null, Detail = detail };
+            var isRefused = error.IsUndoRefusal && step.Planned.HostChange!.IsUndoOptional;
+            var detail = step.Redactor.MaskText(isRefused ? error.Cause ?? error.Message : error.Message);
+            return report.Result with { Outcome = StepOutcome.Failed, Reason = reason, ExitCode = null, Detail = detail, IsUndoRefused = isRefused };
         }
     }
 

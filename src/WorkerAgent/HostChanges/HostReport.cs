@@ -76,7 +76,7 @@ internal sealed partial class HostReport
     private FileExtras ReadExtra(string tag, string path, FileExtras extra) => _lines[tag].Any(line => line[0] == path) ? extra : FileExtras.None;
 
     [GeneratedRegex("""
-        ^( end | last | unchanged | reverted | (error|note|warning|acl|capabilities|attributes|uncertain|busy)\t.+
+        ^( end | last | unchanged | reverted | (error|note|warning|acl|capabilities|attributes|uncertain|busy|tree|mounts)\t.+
         | device\t[^\t]+\t[0-9]+ | space\t[^\t]+(\t[0-9]{1,18}){2} | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
         | verdict\t(none|confirmed|reverted|failed)
         | (clock|changed\t[^\t]+)\t[-0-9]{10}\ [.:0-9]{8,18}

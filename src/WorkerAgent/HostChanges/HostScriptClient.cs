@@ -58,6 +58,13 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
         return RunAsync(call with { Step = step, Purpose = CertifiedCall.Guard }, cancellationToken);
     }
 
+    /// <summary>Reports whether the previewed step could be saved.</summary>
+    internal Task<HostReport> CheckUndoAsync(string hints, CancellationToken cancellationToken)
+    {
+        var script = HostChangeScript.CreateUndoCheckStep(invocation.Step.Planned!, invocation.Host!);
+        return RunAsync(CreateCall($"check {hints}", script) with { Purpose = CertifiedCall.UndoCheck }, cancellationToken);
+    }
+
     private async Task<HostReport> RunAsync(CommandInvocation request, CancellationToken cancellationToken)
     {
         using var output = new MemoryStream();
@@ -82,7 +89,7 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     /// <summary>Adds each changed path to the run's evidence.</summary>
     internal async Task ReportChangesAsync(HostReport earlier, HostReport later)
     {
-        foreach (var (before, after) in earlier.ListFiles("before").Zip(later.ListFiles("after")))
+        foreach (var (before, after) in earlier.ListFiles("before").Zip(later.ListFiles("after")).Distinct())
         {
             if (before.File.IsUnchangedIn(after.File))
                 continue;

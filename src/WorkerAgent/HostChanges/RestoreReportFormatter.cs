@@ -44,6 +44,7 @@ internal static class RestoreReportFormatter
         var originals = report.GetFiles("original");
         var files = report.GetFiles("current").Select(entry => (entry.Key, entry.Value, originals.GetValueOrDefault(entry.Key, entry.Value)));
         var services = report.GetLines("rename").Select(line => $"rename {line[0]} back to {line[1]}")
+            .Concat(report.GetLines("tree").Select(line => line[0]))
             .Concat(report.GetLines("remove").Select(line => $"delete the link {line[0]}"))
             .Concat(report.GetLines("create").Select(line => $"create the link {line[0]}"))
             .Concat(report.GetLines("service").Select(line => $"{(line is [_, "inactive", not "stop"] ? "start" : line[2])} service {line[0]}"));

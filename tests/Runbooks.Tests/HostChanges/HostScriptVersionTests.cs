@@ -18,8 +18,8 @@ public sealed class HostScriptVersionTests
 
     /// <summary>Update these hashes only until this version is released.</summary>
     [Theory]
-    [InlineData("inspect", "fe586f7e182defbaf24b261a851d8909907c7a9505e25499c7c4a63faf0e17c3")]
-    [InlineData("previewed", "f80cf145c9596876a3cde66758c48791d2842e2bd9b6f242d41be8877ed5863e")]
+    [InlineData("inspect", "f1aa0106f66869ba8c3f45b925c9d6d9a7d3550ecae027508ede5b008d958df0")]
+    [InlineData("previewed", "f3cd83b1ca10d8f7ea112471b7d56933f246e9b1ee042579b877d4c6d91f4ebf")]
     [InlineData("observe", "f7f48f50b12b145b535dabb7ebd6b212d89c3d185919113d6595f1e993ac758f")]
     public void Certificate_CurrentScript_IsThePinnedOne(string use, string hash)
     {

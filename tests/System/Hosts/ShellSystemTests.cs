@@ -58,18 +58,36 @@ public sealed class ShellSystemTests : IClassFixture<NginxHostFixture>
     public async Task Queue_HostCouldNotSaveACommand_SaysSoFirstAndRunsToItsEnd()
     {
         await _site.RunOnWebAsync("""
-            mkdir -p /work/app /work/data; chown deploy /work/data; touch /work/app/a /work/data/b; truncate -s 65M /work/big
+            mkdir -p /work/app /work/merged/app /work/data; chown deploy /work/data; touch /work/app/a /work/data/b; truncate -s 65M /work/big
             printf '[Service]\nType=oneshot\nExecStart=/bin/touch /work/done\n' >/etc/systemd/system/job.service
             """);
         await using var terminal = await OpenAsync();
         await terminal.EnterAsync("cd /work", "/work$");
-        string[] commands = ["cp -a app copy", "mv copy moved", "rm big", "rm data/b", "systemctl start job"];
+        string[] commands = ["cp -a app merged", "rm big", "rm data/b", "systemctl start job"];
         foreach (var command in commands)
             (await terminal.EnterAsync("sudo " + command, "queued]")).ShouldMention("cannot be undone");
 
         await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":submit", Waiting)), "completed");
 
-        (await _site.RunOnWebAsync("find /work -type f | sort")).ShouldBe("/work/app/a\n/work/done\n/work/moved/a");
+        (await _site.RunOnWebAsync("find /work -type f | sort")).ShouldBe("/work/app/a\n/work/done\n/work/merged/app/a");
+    }
+
+    [Fact]
+    public async Task Undo_QueueWithDirectoriesAndWildcards_RestoresThem()
+    {
+        const string State = "find /srv/site -printf '%p %m %u\\n' | sort";
+        var start = await _site.RunOnWebAsync($"mkdir -p /srv/site/app; touch /srv/site/app/a.bk; {State}");
+        await using var terminal = await OpenAsync();
+        await terminal.EnterAsync("cd /srv/site", "/srv/site$");
+        string[] commands = ["cp -a app copy", "mv copy moved", "rm app/*.bk", "chown -R nobody: app"];
+        foreach (var command in commands)
+            (await terminal.EnterAsync("sudo " + command, "queued]")).ShouldMention("can be undone");
+        await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":submit", Waiting)), "completed");
+        await terminal.WaitForAsync("/srv/site$");
+
+        await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":undo", Waiting)), "completed");
+
+        (await _site.RunOnWebAsync(State)).ShouldBe(start);
     }
 
     [Fact]

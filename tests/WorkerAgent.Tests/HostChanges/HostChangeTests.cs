@@ -35,7 +35,7 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
     [SshHostsTheory]
     [InlineData("gnu", "mkfifo p", "echo x > @/p", "pipe")]
     [InlineData("gnu", "truncate -s 65M big", "rm @/big", "64 MiB")]
-    [InlineData("gnu", "mkdir d", "mv @/d @/e", "directory")]
+    [InlineData("busybox", "mkdir d", "mv @/d @/e", "directory")]
     [InlineData("gnu", "ln -s /etc/sudoers s", "echo x >> @/s", "/etc/sudoers")]
     [InlineData("gnu", "mkdir d; ln -s ../a d/x; chown 59213 d", "echo x > @/d/x", "other than root")]
     [InlineData("gnu", "mkdir -m 1777 d; touch d/x; chown 59213 d/x", "rm @/d/x", "other than root")]

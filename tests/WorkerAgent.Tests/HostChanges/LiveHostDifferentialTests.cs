@@ -10,7 +10,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;
 /// <c>CAVRA_LIVE_DIFFERENTIAL=COUNT:SEED</c> selects the sequences. Each has its own seed, counted from the first.
 /// </summary>
 [Trait("Tier", "Slow")]
-public sealed class LiveHostDifferentialTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
+public sealed partial class LiveHostDifferentialTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     private const int MaxHosts = 5;
 
@@ -20,8 +20,7 @@ public sealed class LiveHostDifferentialTests(SandboxFixture sandbox) : IClassFi
     [SshHostsFact]
     public async Task GeneratedSequences_EqualPlainSshAndRollbackDoesNoHarm()
     {
-        var setting = (Environment.GetEnvironmentVariable("CAVRA_LIVE_DIFFERENTIAL") ?? "6:1").Split(':')
-            .Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToList();
+        var setting = ReadSetting("6:1");
         var seeds = new ConcurrentQueue<int>(Enumerable.Range(setting[1], setting[0]));
 
         await Task.WhenAll(Enumerable.Range(0, Math.Clamp(setting[0] / 10, 1, MaxHosts)).Select(_ => RunOnNewHostAsync(seeds)));
@@ -30,6 +29,9 @@ public sealed class LiveHostDifferentialTests(SandboxFixture sandbox) : IClassFi
         Assert.True(_faults.IsEmpty, $"{_faults.Count} faults\n{string.Join("\n\n", _faults.Take(20))}");
         _outcomes.Count(outcome => outcome is "restored" or "unchanged").ShouldBeGreaterThanOrEqualTo(setting[0] / 2);
     }
+
+    private static List<int> ReadSetting(string fallback) => [.. (Environment.GetEnvironmentVariable("CAVRA_LIVE_DIFFERENTIAL") ?? fallback)
+        .Split(':').Select(number => int.Parse(number, CultureInfo.InvariantCulture))];
 
     private async Task RunOnNewHostAsync(ConcurrentQueue<int> seeds)
     {

@@ -54,7 +54,7 @@ PERL
   reset)
     systemctl stop "${units[@]}"
     systemctl reset-failed
-    rm -rf /srv/live /var/lib/cavra-saved /run/acknowledged /etc/nginx/*
+    rm -rf /srv/live /srv/live.old /srv/.cavra-kept-* /var/lib/cavra-saved /run/acknowledged /etc/nginx/*
     mkdir -p /srv/live
     echo original >/srv/live/data
     echo backup >/srv/live/backup

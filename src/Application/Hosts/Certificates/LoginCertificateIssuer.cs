@@ -108,6 +108,12 @@ public sealed partial class LoginCertificateIssuer(
             return new(guard, guard.Command, host, request.Nonce) { Become = guard.Become };
         }
 
+        if (request.Call == CertifiedCall.UndoCheck && HostChangeScript.CanCheckUndo(step, host))
+        {
+            var check = HostChangeScript.CreateUndoCheckStep(step, host);
+            return new(check, check.Command, host, request.Nonce) { Become = check.Become };
+        }
+
         if (!isRollback && CreateProbedStep(step, request.Call) is { } probed)
             return new(probed, probed.Command, host, request.Nonce) { Become = probed.Become };
 

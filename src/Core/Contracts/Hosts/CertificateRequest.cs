@@ -37,4 +37,7 @@ public enum CertifiedCall
 
     /// <summary>The script that runs the step's command on its approved matches only.</summary>
     Limited,
+
+    /// <summary>The script with which a preview checks that its step can be undone.</summary>
+    UndoCheck,
 }

@@ -9,6 +9,9 @@ public sealed record PlannedHostChange
     /// <summary>The capability of a worker that previews and restores files and services on hosts, and undoes finished runs.</summary>
     public const string Capability = "host-changes";
 
+    /// <summary>The capability of a worker that saves patterns and trees, and can run a step whose undo is refused.</summary>
+    public const string TreeCapability = "host-trees";
+
     /// <summary>The files and services, in the order in which the command uses them.</summary>
     [Id(0)] public ImmutableArray<HostChangeItem> Items { get; init; } = [];
 
@@ -20,6 +23,15 @@ public sealed record PlannedHostChange
 
     /// <summary>Set if the preview lists what the command matches, instead of a diff.</summary>
     [Id(290), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedProbe? Probe { get; init; }
+
+    /// <summary>Whether the items' paths can be relative, start with <c>~</c> or have wildcards, and can stand for whole trees.</summary>
+    [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsExpandedOnHost { get; init; }
+
+    /// <summary>Whether the step can run without an undo on a host that cannot save the items.</summary>
+    [Id(301), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsUndoOptional { get; init; }
+
+    /// <summary>Whether policy must treat the step as irreversible.</summary>
+    [JsonIgnore] public bool MayBeIrreversible => IsUndoOptional && IsExpandedOnHost;
 
     /// <summary>Seconds for which hosts keep the saved copies.</summary>
     [Id(3)] public int LifetimeSeconds { get; init; }
@@ -60,6 +72,9 @@ public sealed record HostChangeScope(string RunKey)
 
     /// <summary>For a rollback, the hosts on which the step may never have started, so that saved copies need not exist.</summary>
     [Id(2)] public ImmutableArray<string> UnconfirmedHosts { get; init; } = [];
+
+    /// <summary>Whether the command runs even if a host refuses to save its files.</summary>
+    [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool CanRunUnsaved { get; init; }
 
     /// <summary>For a rollback, the failed check to repeat afterward.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? CheckStep { get; init; }

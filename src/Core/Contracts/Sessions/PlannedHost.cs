@@ -134,6 +134,10 @@ public sealed record HostProgress
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUnchanged { get; init; }
 
+    /// <summary>True if the command ran on this host without an undo. For a preview, true if its step would.</summary>
+    [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUndoRefused { get; init; }
+
     /// <summary>True if the step's latest rollback failed on this host. The detail then says why.</summary>
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RollbackFailed { get; init; }

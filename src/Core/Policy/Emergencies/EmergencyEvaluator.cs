@@ -95,7 +95,7 @@ public static class EmergencyEvaluator
         var hostCount = AffectedHostResolver.ListForSteps(plan, mutatingSteps).Count();
         if (hostCount > rule.MaxHosts)
             return $"The run changes {hostCount} hosts, but the limit for an emergency change is {rule.MaxHosts} (emergency rule {rule.Id}).";
-        if (mutatingSteps.Find(s => s.Irreversible || s.Rollback is null) is { } irreversibleStep)
+        if (mutatingSteps.Find(s => s.Irreversible || s.Rollback is null || s.HostChange is { IsUndoOptional: true }) is { } irreversibleStep)
             return $"Step {irreversibleStep.Number} ({irreversibleStep.Name}) has no rollback. An emergency change must be reversible.";
         if (mutatingSteps.Find(s => !scope.CoversStep(s, isMutating: true)) is not { } uncoveredStep)
             return null;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
@@ -17,14 +18,15 @@ internal static class AutomaticRollbackInferrer
             return null;
         var inferred = steps
             .Where(entry => !entry.Step.IsPreview && StepFailureRules.LacksRollback(entry.Step, entry.Planned.Phase, entry.Step.Destructive, profile))
-            .Where(entry => HostChangePlanner.CanInferRollback(entry.Planned, request.Policy))
+            .Where(entry => HostChangePlanner.CanInferRollback(entry.Planned, request))
             .Select(entry => entry.Step).ToHashSet(ReferenceEqualityComparer.Instance);
         var runbook = request.Runbook;
+        var rollback = AutomaticRollback.Command with { IsOptional = runbook.RunbookId == AdHocCommand.RunbookId };
         return inferred.Count == 0
             ? null
             : runbook with { Prechecks = AddTo(runbook.Prechecks), Steps = AddTo(runbook.Steps), Postchecks = AddTo(runbook.Postchecks) };
 
         ImmutableArray<RunbookStep> AddTo(ImmutableArray<RunbookStep> phase) =>
-            [.. phase.Select(step => inferred.Contains(step) ? step with { Rollback = AutomaticRollback.Command, RequiresRollback = true } : step)];
+            [.. phase.Select(step => inferred.Contains(step) ? step with { Rollback = rollback, RequiresRollback = true } : step)];
     }
 }

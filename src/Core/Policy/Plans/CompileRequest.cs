@@ -68,6 +68,12 @@ public sealed record CompileRequest
     /// <summary>The requester's active read grants, which let a preview switch users. Plans that have any must not be cached.</summary>
     public ImmutableArray<Grant> ReadGrants { get; init; } = [];
 
+    /// <summary>Whether all servers can read plans that need <see cref="PlannedHostChange.TreeCapability"/>.</summary>
+    public bool AllowsTreeUndo { get; init; } = true;
+
+    /// <summary>Whether an external policy engine will decide on the plan.</summary>
+    public bool HasExternalPolicy { get; init; }
+
     /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
     public bool OmitsLateRowPreviews { get; init; }
 
@@ -124,6 +130,7 @@ public sealed record CompileRequest
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
         digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews).WriteBoolean(CanProbeHosts);
+        digest.WriteBoolean(AllowsTreeUndo);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard);
         return digest.WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();

@@ -17,9 +17,9 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
     private bool _hasAutomaticRollback;
 
     /// <summary>Returns whether an automatic rollback would cover every effect of a step that has no rollback.</summary>
-    public static bool CanInferRollback(PlannedStep step, PolicyData policy) =>
+    public static bool CanInferRollback(PlannedStep step, CompileRequest request) =>
         step is { Rollback: null, Irreversible: false, Omitted: null, IsDryRun: false, Hosts.IsDefaultOrEmpty: false }
-        && Analyze(step, policy) is { Problem: null } effects
+        && AnalyzeForUndo(step, request) is { Problem: null } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
         && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
 
@@ -28,9 +28,9 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         Analyze(step, policy) is { PreviewProblem: null } effects && InstalledSourceFinder.ChangesOnlyStableFiles(effects.Operations);
 
     /// <summary>Returns why a step on hosts cannot use <c>rollback: auto</c> without <c>files</c>, as a clause, or null.</summary>
-    public static string? ExplainMissingRollback(PlannedStep step, PolicyData policy)
+    public static string? ExplainMissingRollback(PlannedStep step, CompileRequest request)
     {
-        var effects = Analyze(step, policy);
+        var effects = AnalyzeForUndo(step, request);
         return effects.Problem ?? FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]);
     }
 
@@ -71,7 +71,8 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         if (planned.Undo is not null)
             return planned with { HostChange = new() { Account = planned.Become } };
 
-        var effects = Analyze(planned, request.Policy);
+        var readsTrees = planned.Rollback is { Automatic: true } && step.Files.IsEmpty;
+        var effects = readsTrees ? AnalyzeForUndo(planned, request) : Analyze(planned, request.Policy);
         var listed = InputSubstitution.SubstituteInputs(step.Files, inputs);
         var accounts = ListAccounts(effects).DefaultIfEmpty(planned.Become).ToList();
         var change = new PlannedHostChange
@@ -83,11 +84,13 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
                 .. effects.Operations.SelectMany(HostChangeItems.ListRead).Distinct(),
             ],
             Account = accounts.Contains("root") || (!listed.IsEmpty && UsesSudoForRoot(planned)) ? "root" : accounts[0],
+            IsExpandedOnHost = effects.IsExpandedOnHost,
             IsPartial = effects.Problem is not null,
             IsDiffOptional = step.Preview is not null && request.Runbook.RunbookId == AdHocCommand.RunbookId,
             LifetimeSeconds = (int)request.SavedCopyLifetime.TotalSeconds,
             Probe = HostProbePlanner.CreateProbe(planned, effects, request),
         };
+        change = change with { IsUndoOptional = OptionalUndoRule.Applies(step, change, request) };
         if (FindDenial(planned, effects, change, hasList: !listed.IsEmpty) is { } denial)
             _denials[planned.Number] = denial;
         _hasAutomaticRollback |= planned.Rollback is { Automatic: true };
@@ -108,6 +111,10 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
 
     private static HostCommandEffects Analyze(PlannedStep step, PolicyData policy) =>
         HostCommandAnalyzer.Analyze(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false), policy.Tools);
+
+    private static HostCommandEffects AnalyzeForUndo(PlannedStep step, CompileRequest request) => request.AllowsTreeUndo
+        ? HostCommandAnalyzer.AnalyzeForUndo(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false), request.Policy.Tools)
+        : Analyze(step, request.Policy);
 
     /// <summary>Returns the command that policy and approvers see for a preview, which reads the same files as the login user.</summary>
     private static StepCommand CreateReadCommand(PlannedStep step, PlannedHostChange change) => step.Undo is not null ? step.Command : new()
@@ -157,7 +164,8 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         if (!accounts.Contains("root"))
             return accounts.Count > 1 ? "it makes changes as several users" : null;
         return effects.Operations.FirstOrDefault(operation => operation is { Kind: HostOperationKind.ChangeOwner, User: not (null or "root" or "0") }
-            && items.Any(item => item.IsChangedPath && HostPaths.IsBelow(item.Target, operation.Target))) is { } handover
+            && items.Any(item => item.IsChangedPath && !ExpandedChangeItems.IsTree(item) && HostPaths.IsBelow(item.Target, operation.Target)))
+            is { } handover
             ? $"it gives {handover.Target} to {handover.User}, after which root cannot safely restore the files in it"
             : null;
     }

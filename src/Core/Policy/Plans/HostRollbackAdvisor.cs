@@ -10,11 +10,11 @@ internal static class HostRollbackAdvisor
     /// <summary>Returns a sentence with a leading space for a refusal, or an empty string.</summary>
     public static string AdviseOnMissingRollbacks(List<PlannedStep> steps, CompileRequest request)
     {
-        var covered = steps.Where(step => HostChangePlanner.CanInferRollback(step, request.Policy)).Take(MaxListedSteps).ToList();
+        var covered = steps.Where(step => HostChangePlanner.CanInferRollback(step, request)).Take(MaxListedSteps).ToList();
         if (covered.Count > 0 && request.SavedCopyLifetime > TimeSpan.Zero)
             return $" 'rollback: auto' would work for step {string.Join(", ", covered.Select(step => step.Number))}.";
         return request.InfersRollbacks && steps is [{ Hosts.IsDefaultOrEmpty: false } only]
-            && HostChangePlanner.ExplainMissingRollback(only, request.Policy) is { } problem
+            && HostChangePlanner.ExplainMissingRollback(only, request) is { } problem
             ? $" Cavra cannot roll it back automatically, because {problem}."
             : "";
     }
@@ -24,7 +24,7 @@ internal static class HostRollbackAdvisor
     {
         var numbers = plan.Steps.Where(step => step is { Irreversible: true } or { Rollback.Command.Argv: ["true" or "/bin/true" or "echo", ..] })
             .Take(MaxListedSteps)
-            .Where(step => HostChangePlanner.CanInferRollback(step with { Irreversible = false, Rollback = null }, request.Policy))
+            .Where(step => HostChangePlanner.CanInferRollback(step with { Irreversible = false, Rollback = null }, request))
             .Select(step => step.Number).ToList();
         return numbers.Count == 0 || plan.Environment != TargetEnvironment.Prod
             ? []

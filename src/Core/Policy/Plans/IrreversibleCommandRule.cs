@@ -26,7 +26,7 @@ internal static class IrreversibleCommandRule
         if (runbook.RunbookId != AdHocCommand.RunbookId || !request.Policy.GetApprovalSettings(request.Profile).CanApproveIrreversibleAlone)
             return null;
         var numbers = PlanValidator.FindMissingRollbacks(request, steps, profile)
-            .Where(step => !IsMistypedSql(step) && !HostChangePlanner.CanInferRollback(step, request.Policy))
+            .Where(step => !IsMistypedSql(step) && !HostChangePlanner.CanInferRollback(step, request))
             .Select(step => step.Number).ToHashSet();
         if (numbers.Count == 0)
             return null;

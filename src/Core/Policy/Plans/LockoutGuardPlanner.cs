@@ -32,7 +32,7 @@ internal static class LockoutGuardPlanner
         return step with
         {
             Guard = new(step.Guard?.TimeoutSeconds ?? PlannedGuard.DefaultTimeoutSeconds) { Activation = activation },
-            HostChange = change,
+            HostChange = change with { IsUndoOptional = false },
             Rollback = step.Rollback with { Become = change.Account },
         };
     }

@@ -38,6 +38,9 @@ public sealed record PolicyQuestion
     /// <summary>Whether the step is irreversible in a profile that requires rollbacks.</summary>
     public bool LacksMandatoryRollback { get; init; }
 
+    /// <summary>Whether the step lacks its rollback only on a host that cannot save its files.</summary>
+    public bool IsUndoOptional { get; init; }
+
     /// <summary>The command that rolls the step back. Null if there is none, or if the rollback is automatic or manual.</summary>
     internal StepCommand? RollbackCommand { get; init; }
 
@@ -98,7 +101,9 @@ public sealed record PolicyQuestion
         BlastRadius = step.BlastRadius,
         Destructive = step.Destructive,
         Copy = step.Copy,
-        LacksMandatoryRollback = step.Irreversible && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
+        IsUndoOptional = step.HostChange is { IsUndoOptional: true },
+        LacksMandatoryRollback = step is { Irreversible: true } or { IsDryRun: false, HostChange.MayBeIrreversible: true }
+            && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
         RollbackCommand = step.Rollback is { Automatic: false, Ask: null } rollback
             ? StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, rollback.Command)
             : null,
@@ -211,7 +216,7 @@ public static class PolicyEvaluator
         if (hasUnknownProgram && EmptyRollbackRule.FindHit(question, data) is { } emptyRollback)
             hits.Add((RuleEffect.TwoKeys, emptyRollback));
         if (question.LacksMandatoryRollback)
-            hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hasUnknownProgram));
+            hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hasUnknownProgram, question.IsUndoOptional));
         if (SensitiveReadRule.FindHit(question, facts, data) is { } sensitiveRead)
             hits.Add((RuleEffect.Approval, sensitiveRead));
         if (question.Copy is { Upload: null })
@@ -229,12 +234,13 @@ public static class PolicyEvaluator
         return new([.. facts.Commands, .. equivalents], facts.Opaque, facts.Functions);
     }
 
-    private static (RuleEffect, RuleHit) DecideOnIrreversibleStep(PolicySettings settings, bool hasUnknownProgram) =>
+    private static (RuleEffect, RuleHit) DecideOnIrreversibleStep(PolicySettings settings, bool hasUnknownProgram, bool isUndoOptional) =>
         !settings.CanApproveIrreversibleAlone
             ? (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals in a profile that requires rollbacks."))
         : hasUnknownProgram && !settings.CanApproveUnknownChangesAlone
             ? (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals if Cavra does not know its program."))
-        : (RuleEffect.Approval, new RuleHit(IrreversibleApprovalRule, "The step cannot be rolled back."));
+        : (RuleEffect.Approval, new RuleHit(
+            IrreversibleApprovalRule, isUndoOptional ? "The step's undo depends on what its host can save." : "The step cannot be rolled back."));
 
     /// <summary>
     /// Formats the reason for a matched rule. A denial also names the rule's file and line so that an administrator can change it.

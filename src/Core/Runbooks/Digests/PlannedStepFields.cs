@@ -21,6 +21,7 @@ public static class PlannedStepFields
     [
         .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability, FileCopy.Capability,
         PlannedProbe.Capability,
+        PlannedHostChange.TreeCapability,
         .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
     ];
 

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks.HostChanges;
 
 /// <summary>Reads the operations of one call of a program that changes files. Any option that is not listed here could touch other files.</summary>
 /// <param name="toPath">Converts an operand to an absolute path.</param>
-internal sealed class FileCommandReader(string program, ParsedCommandArguments arguments, Func<ShellWord, string> toPath)
+internal sealed class FileCommandReader(string program, ParsedCommandArguments arguments, Func<ShellWord, string> toPath, bool readsTrees)
 {
     private static readonly FrozenDictionary<string, ReadOnlyCommandSyntax> Syntaxes = new Dictionary<string, ReadOnlyCommandSyntax>
     {
@@ -26,28 +26,35 @@ internal sealed class FileCommandReader(string program, ParsedCommandArguments a
         ["sed"] = new("nErsuz =e ~i --expression= --in-place? --regexp-extended --follow-symlinks", "* ..."),
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    // Each long option above starts with the letter of its short form, except for this one.
-    private readonly ILookup<char, ShellWord> _options =
-        arguments.Options.ToLookup(option => option.Name == "--follow-symlinks" ? 'L' : option.Name.TrimStart('-')[0], option => option.Value);
+    private static readonly FrozenDictionary<string, ReadOnlyCommandSyntax> RecursiveSyntaxes = Syntaxes
+        .Where(entry => entry.Key is "cp" or "chmod" or "chown" or "chgrp")
+        .ToFrozenDictionary(entry => entry.Key, entry => AddRecursion(entry.Key, entry.Value), StringComparer.Ordinal);
+
+    private readonly ILookup<char, ShellWord> _options = arguments.Options.ToLookup(option => ToLetter(option.Name), option => option.Value);
 
     /// <summary>Returns a reader for the call, or null if the program is not one that changes files.</summary>
     /// <exception cref="UnsupportedShellException">The arguments could have other effects.</exception>
-    public static FileCommandReader? Create(string program, IReadOnlyList<ShellWord> words, Func<ShellWord, string> toPath)
+    public static FileCommandReader? Create(string program, IReadOnlyList<ShellWord> words, Func<ShellWord, string> toPath, bool readsTrees = false)
     {
         if (!Syntaxes.TryGetValue(program, out var syntax))
             return null;
+        if (readsTrees)
+            syntax = RecursiveSyntaxes.GetValueOrDefault(program, syntax);
         if (words.Any(word => word.Dynamic))
-            throw new UnsupportedShellException($"an argument of {program} that is computed at run time or has a wildcard or ~");
+            throw new UnsupportedShellException($"an argument of {program} that is computed at run time");
         if (program == "chmod" && words is [{ Text: ['-', 'r' or 'w' or 'x' or 's' or 't', ..] }, ..])
             words = [new ShellWord("--"), .. words];
         return syntax.MatchArguments(words, out var parsed) switch
         {
-            ReadOnlyMatchResult.ReadOnly => new(program, parsed, toPath),
+            ReadOnlyMatchResult.ReadOnly => new(program, parsed, toPath, readsTrees),
             ReadOnlyMatchResult.UnknownOption =>
                 throw new UnsupportedShellException($"'{program} {parsed.LastExaminedWord.Text}', which can change more than the named files"),
             _ => throw new UnsupportedShellException($"{program} with too few arguments"),
         };
     }
+
+    /// <summary>Returns whether an operand that names a link to a directory means the directory.</summary>
+    public static bool EntersLink(ShellWord operand) => Path.GetFileName(operand.Text) is "" or ".";
 
     /// <param name="input">The program's standard input, or null if it is unknown.</param>
     public IEnumerable<HostOperation> ReadOperations(ContentSource? input) => program switch
@@ -74,10 +81,23 @@ internal sealed class FileCommandReader(string program, ParsedCommandArguments a
         return input is null || _options.Contains('i') ? null : input with { Filters = input.Filters.Add(BuildSedFilter()) };
     }
 
+    private static ReadOnlyCommandSyntax AddRecursion(string program, ReadOnlyCommandSyntax syntax) =>
+        new($"{syntax.Options} --recursive {(program == "cp" ? "rR" : "R")}", syntax.Operands);
+
+    private static char ToLetter(string option) => option switch
+    {
+        "--follow-symlinks" => 'L',
+        "--recursive" => 'R',
+        _ => option.TrimStart('-')[0],
+    };
+
     private string? GetValue(char option) => _options[option].LastOrDefault().Text;
 
-    private HostOperation CreateOperation(HostOperationKind kind, ShellWord target) =>
-        new(kind, toPath(target)) { Switches = string.Concat(_options.Select(option => option.Key)) };
+    private HostOperation CreateOperation(HostOperationKind kind, ShellWord target) => new(kind, toPath(target))
+    {
+        Switches = string.Concat(_options.Select(option => option.Key)),
+        FollowsLink = kind != ChangeOwner || !"hR".Any(_options.Contains) || EntersLink(target),
+    };
 
     private IEnumerable<HostOperation> ReadTargets(HostOperationKind kind, int skipped = 0) =>
         arguments.Operands.Skip(skipped).Select(operand => CreateOperation(kind, operand));
@@ -98,6 +118,13 @@ internal sealed class FileCommandReader(string program, ParsedCommandArguments a
         foreach (var source in (directory is null ? operands[..^1] : operands).Where(operand => operand.Text.Length > 0))
         {
             var name = Path.GetFileName(source.Text.TrimEnd('/'));
+            if (readsTrees)
+            {
+                var target = directory is null ? operands[^1] : _options['t'].LastOrDefault(new ShellWord(directory));
+                yield return ReadExpandedPlacement(kind, source, name, target);
+                continue;
+            }
+
             if (name is "" or "." or ".." || (kind != Symlink && source.Text.EndsWith('/')))
                 throw new UnsupportedShellException($"{program} on the directory {source.Text}");
             var destination = directory ?? operands[^1].Text;
@@ -111,6 +138,19 @@ internal sealed class FileCommandReader(string program, ParsedCommandArguments a
                 ? new(Write, operation.Target) { Content = new("") }
                 : operation;
         }
+    }
+
+    /// <summary>The host decides whether the target is a directory, because <c>mv a/ b/</c> can also be a rename.</summary>
+    private HostOperation ReadExpandedPlacement(HostOperationKind kind, ShellWord source, string name, ShellWord target)
+    {
+        var operation = CreateOperation(kind, target);
+        var entersLink = kind == Copy && EntersLink(source);
+        var hasUnknownName = name is "" or ".." or ['~', ..] || (name == "." && kind != Copy)
+            || (PathPatternReader.HasWildcard(name) && (entersLink || !source.IsPattern));
+        if (hasUnknownName || (operation.Has("Dn") && kind is not (Copy or Move) && (operation.Has("t") || EntersLink(target))))
+            throw new UnsupportedShellException($"{program} with {source.Text} and {target.Text}, whose result Cavra cannot name");
+        var path = kind == Symlink && !source.IsPattern ? source.Text : toPath(source);
+        return operation with { Source = entersLink ? path + "/." : path, Name = name == "." || operation.Has("T") ? "" : name };
     }
 
     private IEnumerable<HostOperation> ReadInstall()

@@ -9,6 +9,8 @@ public static class HostChangeItems
     /// <summary>Lists what must be saved before the operation. <c>item</c> in <c>save.sh</c> defines the actions.</summary>
     public static IEnumerable<HostChangeItem> ListSaved(HostOperation operation)
     {
+        if (operation.IsExpandedOnHost)
+            return [ExpandedChangeItems.ToItem(operation)];
         var target = operation.Target;
         var source = operation.KeepsSourceLink ? operation.Source : "";
         var placement = new HostChangeItem("replace", target, operation.Name, source, operation.KeepsTargetLink);
@@ -36,7 +38,7 @@ public static class HostChangeItems
     {
         IEnumerable<string> paths = operation.Kind switch
         {
-            Copy or Install => [operation.Source],
+            Copy or Install when !operation.IsExpandedOnHost => [operation.Source],
             Write when operation.Edit?.Source is { } source => [source],
             _ => operation.Content?.Files ?? [],
         };
@@ -48,6 +50,9 @@ public static class HostChangeItems
     internal static IEnumerable<HostChangeItem> ListServices(PlannedHostChange change) =>
         change.Items.Where(item => item is { Action: HostChangeItem.Service, Name: not "daemon-reload" });
 
+    /// <summary>Returns whether nobody knows before the step runs if it can be undone.</summary>
+    internal static bool IsUndoUnchecked(PlannedStep step) => step is { HostChange.IsUndoOptional: true, Preview: null };
+
     /// <summary>Tells approvers what a step's automatic rollback covers.</summary>
     internal static ImmutableArray<string> Describe(PlannedStep step)
     {
@@ -55,9 +60,10 @@ public static class HostChangeItems
             return [];
         return
         [
-            .. change.Items.Where(item => item.IsChangedPath).Select(item => item.Target).Distinct(StringComparer.Ordinal),
+            .. change.Items.Where(item => item.IsChangedPath).SelectMany(ExpandedChangeItems.Describe).Distinct(StringComparer.Ordinal),
             .. ListServices(change).Select(item => $"the state of the service {item.Target}").Distinct(StringComparer.Ordinal),
             .. change.IsPartial ? ["Only these are restored. Any other effect of the step remains."] : Array.Empty<string>(),
+            .. IsUndoUnchecked(step) ? ["If a host cannot save these, the command runs there without an undo."] : Array.Empty<string>(),
         ];
     }
 
@@ -66,6 +72,8 @@ public static class HostChangeItems
         .. step.HostChange is not { } change ? [] : change.Items.Select(HostChangeScript.FormatItem)
             .Append(FormattableString.Invariant($"{change.Account} {change.IsPartial} {change.LifetimeSeconds}")),
         .. step.HostChange is { IsDiffOptional: true } ? ["optional diff"] : Array.Empty<string>(),
+        .. step.HostChange is { IsExpandedOnHost: true } ? ["expanded on host"] : Array.Empty<string>(),
+        .. step.HostChange is { IsUndoOptional: true } ? ["optional undo"] : Array.Empty<string>(),
         .. (step.Undo?.ListRuns() ?? []).Select(run => $"undo {run.Format()}"),
         .. step.Undo is { Assumed.IsDefault: false } ? step.Undo.Assumed.Select(run => $"after {run.Format()}") : [],
         .. step.Undo is { Restarts.IsDefault: false } ? step.Undo.Restarts.Select(item => $"repeat {item.Name} {item.Target}") : [],

@@ -61,6 +61,7 @@ internal sealed class HostChangeKind : ChangeKind
     {
         null => Reversal.Unknown,
         { IsPartial: true } => Reversal.Partial,
+        _ when HostChangeItems.IsUndoUnchecked(step) => Reversal.Partial,
         var change when HostChangeItems.ListServices(change).Any() => Reversal.State,
         _ => Reversal.Exact,
     };

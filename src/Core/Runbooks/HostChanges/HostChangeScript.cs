@@ -39,6 +39,23 @@ public static class HostChangeScript
         Command = new() { Argv = [$"{HostScriptVersion.Sources}main 2>/dev/null\nsay end"], Shell = true },
     };
 
+    /// <summary>Returns whether a preview step has patterns or trees to check, and may use the account that saves them.</summary>
+    public static bool CanCheckUndo(PlannedStep step, PlannedHost host) => step is { IsDryRun: true, HostChange: { Probe: { } probe } change }
+        && (change.IsExpandedOnHost || change.IsUndoOptional)
+        && (probe.IsPrivileged || (change.Account ?? host.User) == host.User);
+
+    /// <summary>Creates the SSH step that reports why a host would refuse to save the previewed step.</summary>
+    public static PlannedStep CreateUndoCheckStep(PlannedStep step, PlannedHost host)
+    {
+        var settings = $"run_key='' requests=check login={ShellQuoting.QuoteAlways(host.User)} max_bytes={HostPaths.MaxSavedBytes}\n";
+        var script = $"{settings}{HostScriptVersion.Check}{FormatItems(step.HostChange!, host)}\nmain 2>/dev/null\nsay end";
+        return CreateStep(step, "", host, isRollback: false) with
+        {
+            Become = step.HostChange!.Account,
+            Command = new() { Argv = [script], Shell = true },
+        };
+    }
+
     /// <summary>Creates the call whose certificate allows the scripts of this release's workers and of the previous one's.</summary>
     public static ConnectorCall CreateCertifiedCall(PlannedStep step, string runKey, PlannedHost host, bool isRollback, string nonce)
     {
@@ -95,13 +112,18 @@ public static class HostChangeScript
         var script = string.Create(CultureInfo.InvariantCulture, $$"""
             run_key={{ShellQuoting.QuoteAlways(directory)}} step={{step.Number}} requests='{{requests}}'
             lifetime={{change.LifetimeSeconds}} max_bytes={{HostPaths.MaxSavedBytes}} automatic={{(step.Rollback is { Automatic: true } ? "yes" : "no")}}
-            {{functions}}{{FormatOtherRuns(step.Undo, host)}}list_items() {
-            {{string.Concat(change.Items.Select(item => $"item {FormatItem(item)}\n"))}}:
-            }
+            {{functions}}{{FormatOtherRuns(step.Undo, host)}}{{FormatItems(change, host)}}
             main
             say end
             """);
         return new() { Argv = [script], Shell = true };
+    }
+
+    private static string FormatItems(PlannedHostChange change, PlannedHost host)
+    {
+        var function = change.IsExpandedOnHost ? "expand_item" : "item";
+        var login = change.IsExpandedOnHost ? $"login={ShellQuoting.QuoteAlways(host.User)}\n" : "";
+        return $"{login}list_items() {{\n{string.Concat(change.Items.Select(item => $"{function} {FormatItem(item)}\n"))}:\n}}";
     }
 
     /// <summary>Sets the lists that <c>restore.sh</c> describes. They are in the text, so that a login certificate covers them.</summary>
@@ -127,6 +149,8 @@ public static class HostChangeScript
         if (isRollback || step.Undo is not null)
             return (step.IsDryRun ? "survey" : "restore", version.Journal + version.Services + version.Restore);
         var saving = version.Journal + version.Save;
+        if (step.HostChange!.IsExpandedOnHost || step.HostChange.Items.Any(item => item.Source.Length > 0))
+            saving += version.Trees;
         // A step is restored at once if it cannot start after its services have stopped, or if it differs from its preview.
         if (version.CanQuiesce && step.HostChange!.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "stop" }))
             return ("save quiesce record restore", saving + version.Services + version.Restore);

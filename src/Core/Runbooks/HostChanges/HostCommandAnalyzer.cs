@@ -13,6 +13,7 @@ public sealed class HostCommandAnalyzer
     private const int MaxNestedShells = 3;
     private static readonly string[] SystemFolders = ["/bin", "/sbin", "/usr/bin", "/usr/sbin"];
     private readonly List<HostOperation> _operations = [];
+    private readonly HashSet<string> _pathPatterns = new(StringComparer.Ordinal);
     private readonly StrictShellParseResult _script;
     private readonly ShellWordExpander _expander;
     private Context _context;
@@ -42,6 +43,26 @@ public sealed class HostCommandAnalyzer
     public static HostCommandEffects AnalyzeTyped(string text, string? directory, string? account) =>
         Analyze(new StepCommand { Argv = [AdHocScript.Header + text], Shell = true }, new Context(directory, account, [], 0));
 
+    /// <summary>Analyzes an ad hoc command as typed, with the patterns and trees that a host can save.</summary>
+    public static HostCommandEffects AnalyzeTypedForUndo(string text, string? directory, string? account)
+    {
+        var command = new StepCommand { Argv = [AdHocScript.Header + text], Shell = true };
+        return AddTrees(AnalyzeTyped(text, directory, account), command, new(directory ?? PathPatternReader.StartDirectory, account, [], 0));
+    }
+
+    /// <summary>Analyzes one form of a step's command in the way in which its saved items were planned.</summary>
+    public static HostCommandEffects AnalyzeSaved(PlannedStep step, StepCommand command) => step.HostChange is { IsExpandedOnHost: true }
+        ? AnalyzeTrees(command, CreateTreeContext(step, []))
+        : Analyze(step, command);
+
+    /// <summary>Also accepts the patterns and trees that a host can save. No diff can be calculated for them.</summary>
+    internal static HostCommandEffects AnalyzeForUndo(PlannedStep step, StepCommand command, ImmutableArray<DeclaredTool> tools)
+    {
+        var effects = Analyze(step, command, tools);
+        var isScript = StepConnectorRegistry.GetForStep(step).SupportsScripts && FileEditCommand.Parse(command) is null;
+        return isScript ? AddTrees(effects, command, CreateTreeContext(step, tools)) : effects;
+    }
+
     internal static HostCommandEffects Analyze(PlannedStep step, StepCommand command, ImmutableArray<DeclaredTool> tools) =>
         StepConnectorRegistry.GetForStep(step).SupportsScripts
             ? Analyze(command, step.WorkingDirectory, step.Become, tools)
@@ -56,6 +77,26 @@ public sealed class HostCommandAnalyzer
             return effects;
         var problem = $"a URL names an action ({action})";
         return effects with { Problem = problem, PreviewProblem = problem };
+    }
+
+    private static Context CreateTreeContext(PlannedStep step, ImmutableArray<DeclaredTool> tools) =>
+        new(step.WorkingDirectory == "/work" ? PathPatternReader.StartDirectory : step.WorkingDirectory, step.Become, tools, 0);
+
+    private static HostCommandEffects AddTrees(HostCommandEffects literal, StepCommand command, Context context)
+    {
+        if (literal.Problem is null)
+            return literal;
+        var effects = AnalyzeTrees(command, context);
+        if (effects.Problem is not null)
+            return literal with { Problem = effects.Problem };
+        var hasAction = ActionRequestFinder.FindAction(command, context.Tools) is not null;
+        return hasAction ? literal : effects with { PreviewProblem = literal.PreviewProblem };
+    }
+
+    private static HostCommandEffects AnalyzeTrees(StepCommand command, Context context)
+    {
+        var effects = Analyze(command, context with { ReadsTrees = true });
+        return effects with { Operations = ExpandedChangeItems.JoinNewDirectories(effects.Operations) };
     }
 
     private static HostCommandEffects CreateUnknown(string problem) => new([], problem, problem);
@@ -124,6 +165,7 @@ public sealed class HostCommandAnalyzer
         {
             var content = output.IsStandardOutput && statement is { IsCompound: false, Outputs.Count: 1 } ? ReadOutput(statement) : null;
             var path = ToPath(ExpandWord(output.Path));
+            RefuseWildcard(path);
             Add(new(HostOperationKind.Write, path) { Switches = output.Appends ? "a" : "", Content = content }, _context.Account);
         }
 
@@ -147,7 +189,7 @@ public sealed class HostCommandAnalyzer
 
     private void ReadChange(ShellStatement statement, string program, IReadOnlyList<ShellWord> arguments, string? account)
     {
-        if (program is "sh" or "bash" && arguments is [{ Text: "-c" }, { Dynamic: false } code] && _context.Depth < MaxNestedShells)
+        if (program is "sh" or "bash" && arguments is [{ Text: "-c" }, { Dynamic: false, IsPattern: false } code] && _context.Depth < MaxNestedShells)
         {
             var script = new StepCommand { Argv = [$"#!/bin/{program}\n{code.Text}"], Shell = true };
             var inner = Analyze(script, _context with { Account = account, Depth = _context.Depth + 1 });
@@ -159,11 +201,22 @@ public sealed class HostCommandAnalyzer
             return;
         }
 
-        var operations = FileCommandReader.Create(program, arguments, ToPath)?.ReadOperations(program == "tee" ? ReadInput(statement) : null)
+        var input = program == "tee" ? ReadInput(statement) : null;
+        _pathPatterns.Clear();
+        var operations = FileCommandReader.Create(program, arguments, ToPath, _context.ReadsTrees)?.ReadOperations(input)
+            ?? (_context.ReadsTrees ? TreeCommandReader.Read(program, arguments, ToPath) : null)
             ?? ServiceCommandReader.Read(program, arguments)
             ?? throw new UnsupportedShellException($"a call of {program} whose changes Cavra does not know");
         foreach (var operation in operations.ToList())
             Add(operation, account);
+        if (arguments.Any(word => word.IsPattern && !_pathPatterns.Contains(word.Text)))
+            throw new UnsupportedShellException($"a wildcard or ~ in an argument of {program} that is not a path");
+    }
+
+    private void RefuseWildcard(string path)
+    {
+        if (_context.ReadsTrees && PathPatternReader.HasWildcard(path))
+            throw new UnsupportedShellException($"a wildcard in the destination {path}");
     }
 
     private void Add(HostOperation operation, string? account)
@@ -175,20 +228,29 @@ public sealed class HostCommandAnalyzer
         // The step's files do not exist on the host yet when it checks for links and directories.
         if (HostPaths.IsStepFile(operation.Target) || (operation.KeepsSourceLink && HostPaths.IsStepFile(operation.Source)))
             throw new UnsupportedShellException("the step's own files other than as the source of cp or install");
+        if (operation.Source.Length > 0 || operation.Kind is HostOperationKind.Extract or HostOperationKind.EnterDirectory)
+            RefuseWildcard(operation.Target);
+        var usesStepFiles = HostPaths.IsStepFile(operation.Target + "/")
+            || (HostPaths.IsStepFile(operation.Source) && PathPatternReader.HasWildcard(operation.Source));
+        if (_context.ReadsTrees && usesStepFiles)
+            throw new UnsupportedShellException("a wildcard or a directory among the step's own files");
         var isStop = operation is { Kind: HostOperationKind.Service, Name: "stop" };
         _isAtStart &= isStop || operation is { Kind: HostOperationKind.EnterDirectory } or { Kind: HostOperationKind.Service, Name: "disable" };
-        _operations.Add(operation with { Account = account, IsLeadingStop = isStop && _isAtStart });
+        _operations.Add(operation with { Account = account, IsLeadingStop = isStop && _isAtStart, IsExpandedOnHost = _context.ReadsTrees });
     }
 
     private void EnterDirectory(ShellStatement statement, string program, IReadOnlyList<ShellWord> arguments)
     {
         var isCertain = program == "cd" && statement is { IsNested: false, IsPiped: false, Joiner: null };
-        var directory = isCertain && arguments is [{ Dynamic: false } operand] ? HostPaths.Normalize(operand.Text) : null;
+        var directory = isCertain && arguments is [{ Dynamic: false } operand] ? FindPath(operand) : null;
         _context = _context with { Directory = directory };
         _isAtStart &= directory is not null;
         if (directory is not null)
             Add(new(HostOperationKind.EnterDirectory, directory), _context.Account);
     }
+
+    private string? FindPath(ShellWord word) =>
+        _context.ReadsTrees && word.Text is [not '-', ..] ? PathPatternReader.ToPath(word, _context.Directory) : HostPaths.Normalize(word.Text);
 
     private (string Program, IReadOnlyList<ShellWord> Arguments, string? Account) ExpandCall(UnexpandedCommand command)
     {
@@ -204,14 +266,29 @@ public sealed class HostCommandAnalyzer
             ? Path.GetFileName(word.Text)
             : throw new UnsupportedShellException($"a call of {(word.Dynamic ? "a program" : word.Text)} whose changes Cavra does not know");
 
+    private ShellWord ExpandWord(UnexpandedWord word)
+    {
+        var value = ExpandConstant(word);
+        if (!value.Dynamic || !_context.ReadsTrees)
+            return value;
+        return PathPatternReader.ReadWord(word, _context.Account, ExpandConstant) ?? value;
+    }
+
     /// <summary>Returns the word's only possible value, or else a dynamic word.</summary>
-    private ShellWord ExpandWord(UnexpandedWord word) =>
+    private ShellWord ExpandConstant(UnexpandedWord word) =>
         _expander.ExpandArguments([word]).Take(2).ToList() is [[var only]] ? only : new("", Dynamic: true);
 
     private string ToPath(ShellWord word)
     {
         if (word.Dynamic || word.Text is "" or "-")
-            throw new UnsupportedShellException("a path that is computed at run time or has a wildcard or ~");
+            throw new UnsupportedShellException("a path that is computed at run time");
+        if (_context.ReadsTrees)
+        {
+            _pathPatterns.Add(word.Text);
+            return PathPatternReader.ToPath(word, _context.Directory)
+                ?? throw new UnsupportedShellException($"the path {word.Text}, which has '..', a quoted wildcard or an unknown directory");
+        }
+
         return HostPaths.Normalize(word.Text.StartsWith('/') || _context.Directory is null ? word.Text : $"{_context.Directory}/{word.Text}")
             ?? throw new UnsupportedShellException($"the path {word.Text}, which is not a plain absolute path (write the full path, or set 'cwd')");
     }
@@ -228,7 +305,7 @@ public sealed class HostCommandAnalyzer
             return arguments.Any(word => word.Dynamic) ? null : program switch
             {
                 ":" or "true" => new(""),
-                "echo" => ReadEcho(texts),
+                "echo" when !arguments.Any(word => word.IsPattern) => ReadEcho(texts),
                 "printf" => new("") { Filters = [["printf", .. texts]] },
                 "cat" when texts.Count == 0 => ReadInput(statement),
                 "cat" when !texts.Exists(text => text.StartsWith('-')) => new("") { Files = [.. arguments.Select(ToPath)] },
@@ -254,14 +331,17 @@ public sealed class HostCommandAnalyzer
 
     private ContentSource? ReadInput(ShellStatement statement) => statement switch
     {
-        { InputText: { } text } => ExpandWord(text) is { Dynamic: false } known ? new(known.Text) : null,
+        { InputText: { } text } => ExpandConstant(text) is { Dynamic: false } known ? new(known.Text) : null,
         { InputFile: { } file } =>
-            ExpandWord(file) is { Dynamic: false } word && HostPaths.Normalize(word.Text) is { } path ? new("") { Files = [path] } : null,
+            ExpandWord(file) is { Dynamic: false } word && FindPath(word) is { } path ? new("") { Files = [path] } : null,
         { Command.Producer: { } producer } =>
             _script.Statements.Find(other => other.Command == producer) is { Outputs: [] } source ? ReadOutput(source) : null,
         _ => null,
     };
 
     /// <param name="Directory">The working directory, or null if it is unknown.</param>
-    private sealed record Context(string? Directory, string? Account, ImmutableArray<DeclaredTool> Tools, int Depth);
+    private sealed record Context(string? Directory, string? Account, ImmutableArray<DeclaredTool> Tools, int Depth)
+    {
+        public bool ReadsTrees { get; init; }
+    }
 }

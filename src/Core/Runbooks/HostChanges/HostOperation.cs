@@ -18,6 +18,8 @@ public enum HostOperationKind
     ChangeOwner,
     EnterDirectory,
     Service,
+    Extract,
+    MakeParents,
 }
 
 /// <summary>One change that a command makes to one file or service.</summary>
@@ -49,11 +51,17 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
     /// <summary>The edit whose patch a write applies, in place of <see cref="Content"/>.</summary>
     public FileEditCommand? Edit { get; init; }
 
+    /// <summary>Whether the paths are patterns, as <see cref="PathPatternReader"/> defines them.</summary>
+    public bool IsExpandedOnHost { get; init; }
+
+    /// <summary>Whether a change of the mode or owner applies to what the target links to.</summary>
+    public bool FollowsLink { get; init; } = true;
+
     /// <summary>Whether this stops a service, and the command does nothing but that beforehand.</summary>
     public bool IsLeadingStop { get; init; }
 
     /// <summary>Whether a symbolic link as the source is itself copied, moved or linked.</summary>
-    public bool KeepsSourceLink => Kind is HostOperationKind.Move or HostOperationKind.HardLink || (Kind == HostOperationKind.Copy && Has("aPd"));
+    public bool KeepsSourceLink => Kind is HostOperationKind.Move or HostOperationKind.HardLink || (Kind == HostOperationKind.Copy && Has("aPdrR"));
 
     /// <summary>Whether a target that links to a directory is replaced instead of entered.</summary>
     public bool KeepsTargetLink => Kind is HostOperationKind.HardLink or HostOperationKind.Symlink && Has("n");
@@ -78,4 +86,6 @@ public sealed record HostCommandEffects(ImmutableArray<HostOperation> Operations
 {
     /// <summary>Whether the command can succeed without having tried every operation.</summary>
     public bool CanSkipOperations { get; init; }
+
+    public bool IsExpandedOnHost => Operations.Any(operation => operation.IsExpandedOnHost);
 }

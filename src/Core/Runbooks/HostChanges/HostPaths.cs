@@ -13,6 +13,9 @@ public static class HostPaths
     /// <summary>The maximum total size of the files that one step saves on one host.</summary>
     public const int MaxSavedBytes = 64 * 1024 * 1024;
 
+    /// <summary>The maximum number of entries whose owner and mode one step saves on one host.</summary>
+    public const int MaxTreeEntries = 200_000;
+
     public const string ProtectedReason = "belongs to the host's SSH, sudo, network or kernel configuration, which a rollback depends on";
 
     /// <summary>Shell patterns. Each also covers the paths below it.</summary>

@@ -23,9 +23,10 @@ public sealed record HostScriptVersion(string Inspect, string Journal, string Sa
         Load("files", "journal", "record"),
         Load("items", "save") + Protection,
         Load("units", "services"),
-        Load("conflicts", "keep", "paths", "plan", "activate", "restore"))
+        Load("trees", "conflicts", "tree-conflicts", "keep", "paths", "directories", "permissions", "plan", "activate", "restore"))
     {
         CanQuiesce = true,
+        Trees = Load("trees", "tree-items", "patterns") + $"max_items={HostPaths.MaxItems} max_entries={HostPaths.MaxTreeEntries}\n",
     };
 
     public static HostScriptVersion Level8 { get; } = new(
@@ -42,6 +43,11 @@ public sealed record HostScriptVersion(string Inspect, string Journal, string Sa
     internal static string Observe { get; } = Load("files", "units", "observe");
 
     internal static string Sources { get; } = Load("files", "sources");
+
+    internal static string Check { get; } = Current.Journal + Current.Save + Current.Trees + Load("units", "check");
+
+    /// <summary>What saving needs for patterns and directories.</summary>
+    internal string Trees { get; private init; } = "";
 
     /// <summary>Whether the script can stop services before it saves their files.</summary>
     internal bool CanQuiesce { get; private init; }

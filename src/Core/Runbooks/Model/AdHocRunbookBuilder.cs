@@ -40,6 +40,7 @@ public static class AdHocRunbookBuilder
                 RunbookId = AdHocCommand.RunbookId,
                 Steps =
                 [.. runbook.Steps.Zip(command.GetAllCommands(), (step, source) => RestoreForeignTemplates(step, source, formatLevel))
+                    .Zip(command.GetAllCommands(), MarkOptionalRollback)
                     .Zip(command.GetAllCommands(), FileCopyCommand.AddToStep)]
             };
         var errors = loaded.Problems
@@ -74,6 +75,9 @@ public static class AdHocRunbookBuilder
 
     /// <summary>An edit's label stands in for it, because the lines of a file are neither shell code nor templates.</summary>
     private static string ToValidatedText(string text) => FileEditCommand.Parse(text)?.Label ?? text;
+
+    private static RunbookStep MarkOptionalRollback(RunbookStep step, AdHocCommand command) =>
+        command.Rollback == AutomaticRollback.OptionalKeyword ? step with { Rollback = step.Rollback! with { IsOptional = true } } : step;
 
     private static bool IsReplacedForValidation(string text) => InputTemplateParser.HasTemplate(text) || FileEditCommand.Parse(text) is not null;
 
@@ -209,7 +213,7 @@ public static class AdHocRunbookBuilder
         WriteOptionalString(json, "timeout", command.Timeout);
         if (command.IsGuarded)
             json.WriteBoolean("guard", true);
-        if (command.Rollback == AutomaticRollback.Keyword)
+        if (command.Rollback is AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword)
         {
             json.WriteString("rollback", AutomaticRollback.Keyword);
         }

@@ -10,6 +10,9 @@ public static class AutomaticRollback
     /// <summary>The value of a step's <c>rollback</c> field. It is also displayed in place of a rollback command.</summary>
     public const string Keyword = "auto";
 
+    /// <summary>The <c>rollback</c> of an ad hoc command that asks, in any environment, for the one that Cavra infers in prod.</summary>
+    public const string OptionalKeyword = "auto-if-possible";
+
     internal static readonly TextShape Shape = new(
         "Set to 'auto' to restore the files, services, Kubernetes objects or rows that the step changed.",
         32 * 1024, $"^{Keyword}$", "'auto', or a mapping such as {command: [...]}");

@@ -25,6 +25,7 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
             {
                 case HostOperationKind.Write: await WriteAsync(operation, cancellationToken); break;
                 case HostOperationKind.Edit: await EditAsync(operation, cancellationToken); break;
+                case HostOperationKind.Copy or HostOperationKind.Move when IsOnDirectory(operation): PlaceDirectory(operation); break;
                 case HostOperationKind.Copy: Copy(operation); break;
                 case HostOperationKind.Install: Install(operation); break;
                 case HostOperationKind.Move: Move(operation); break;
@@ -175,6 +176,20 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
         Create(path, HostFileKind.File, original.Mode);
         SetContent(path, content, original with { Digest = null });
         Preserve(path, original);
+    }
+
+    private bool IsOnDirectory(HostOperation operation) => (operation.Kind == HostOperationKind.Move || operation.Has("a"))
+        && tree[tree.Resolve(operation.Source, false)].Kind == HostFileKind.Directory;
+
+    private void PlaceDirectory(HostOperation operation)
+    {
+        var change = new DirectoryChange(tree.Resolve(operation.Source, false), FindDestination(operation), operation.Kind == HostOperationKind.Move);
+        if (tree[change.Destination].Exists || !tree[HostPaths.GetParent(change.Destination)].Exists)
+            throw new PreviewException($"{change.Destination} is not a new name in an existing directory") { IsUndoRefusal = true };
+        var source = tree[change.Source];
+        Create(change.Destination, HostFileKind.Directory, source.Mode);
+        Preserve(change.Destination, source);
+        tree.PlaceDirectory(change, change.IsRename || _user.IsRoot ? source : tree[change.Destination] with { Mode = null });
     }
 
     private void Copy(HostOperation operation)

@@ -9,6 +9,7 @@ internal sealed class HostFileTree
     private readonly Dictionary<string, Inode> _inodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _inspectedDirectories = new(StringComparer.Ordinal);
     private readonly HashSet<string> _changedPaths = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _placedDirectories = new(StringComparer.Ordinal);
     private HashSet<string>? _placedByStep;
 
     internal HostFileTree(Dictionary<string, HostFile> files)
@@ -30,9 +31,13 @@ internal sealed class HostFileTree
 
     internal IEnumerable<string> ChangedPaths => _changedPaths;
 
+    internal List<DirectoryChange> DirectoryChanges { get; } = [];
+
     /// <summary>Returns the state of a resolved path.</summary>
     internal HostFile this[string path] => _inodes.GetValueOrDefault(path)?.File switch
     {
+        _ when _placedDirectories.Contains(HostPaths.GetParent(path)) =>
+            throw new PreviewException($"{path} is in a directory that is not there yet"),
         { Kind: HostFileKind.Blocked } blocked => throw new PreviewException($"for the login user, {blocked.Digest}") { IsInaccessible = true },
         { } file => file,
         _ when _inspectedDirectories.Contains(HostPaths.GetParent(path)) =>
@@ -50,6 +55,7 @@ internal sealed class HostFileTree
             inode.File = login.CanRead(inode.File) ? inode.File : inode.File with { Content = null, Digest = null };
         UpdatePrivacy();
         _changedPaths.Clear();
+        DirectoryChanges.Clear();
         _placedByStep = new(StringComparer.Ordinal);
     }
 
@@ -95,10 +101,28 @@ internal sealed class HostFileTree
 
     internal void Link(string path, string existingPath) => Link(path, _inodes[existingPath]);
 
+    /// <summary>Puts a directory with unknown content at its destination.</summary>
+    internal void PlaceDirectory(DirectoryChange change, HostFile directory)
+    {
+        _inodes[change.Destination] = new(directory);
+        _changedPaths.Remove(change.Destination);
+        _placedDirectories.Add(change.Destination);
+        DirectoryChanges.Add(change);
+        if (!change.IsRename)
+            return;
+        foreach (var path in _inodes.Keys.Where(path => (path + "/").StartsWith(change.Source + "/", StringComparison.Ordinal)).ToList())
+        {
+            _inodes[path] = new(HostFile.Absent);
+            _inspectedDirectories.Remove(path);
+            _placedDirectories.Remove(path);
+        }
+    }
+
     /// <summary>Anticipates a host's refusal to save, so that nobody approves a step that cannot start.</summary>
     internal void ThrowIfOthersCanSwapChanges()
     {
-        foreach (var path in _changedPaths.Order(StringComparer.Ordinal))
+        var directories = DirectoryChanges.SelectMany(change => new[] { change.Source, change.Destination });
+        foreach (var path in _changedPaths.Except(directories, StringComparer.Ordinal).Order(StringComparer.Ordinal))
         {
             for (var child = path; child != "/"; child = HostPaths.GetParent(child))
             {
@@ -107,7 +131,10 @@ internal sealed class HostFileTree
                     || ((parent.Mode & UnixFileMode.StickyBit) != 0 && this[child].User.Id == 0);
                 if (parent.User.Id != 0 || !isProtected)
                     throw new PreviewException($"root cannot safely restore {path}, because users other than root can replace files in "
-                        + $"{HostPaths.GetParent(child)}. Run the step as a user who owns the files");
+                        + $"{HostPaths.GetParent(child)}. Run the step as a user who owns the files")
+                    {
+                        IsUndoRefusal = true,
+                    };
             }
         }
     }

@@ -48,13 +48,17 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
             if (user.IsRoot && limits is not null)
                 tree.ThrowIfOthersCanSwapChanges();
             var after = tree.TakeSnapshot();
-            var files = tree.ChangedPaths.Select(path => CompareFile(path, before, after[path])).ToList();
+            var remaining = before.ExceptBy(tree.DirectoryChanges.Where(change => change.IsRename).Select(change => change.Source), file => file.Key)
+                .ToDictionary(StringComparer.Ordinal);
+            var files = tree.ChangedPaths.Select(path => CompareFile(path, remaining, after[path])).ToList();
             limits?.CheckFiles(files);
+            limits?.CheckDirectories(tree.DirectoryChanges);
             var renames = ConcurrentWriteFilter.IgnoreUntouchedContent(operations, before, after);
             files = ConcurrentWriteFilter.OmitRenames(files, renames);
             var services = operations.Where(operation => operation.Kind == HostOperationKind.Service)
                 .Select(operation => $"{operation.Name} service {operation.Target}");
-            var otherChanges = renames.Select(rename => $"rename {rename.Source} to {rename.Destination}").Concat(services);
+            var otherChanges = renames.Select(rename => $"rename {rename.Source} to {rename.Destination}")
+                .Concat(tree.DirectoryChanges.Select(change => change.Description)).Concat(services);
             var text = FileChangeFormatter.Format(files, otherChanges, step.Redactor.MaskText);
             return new(text, before, after) { Fingerprint = FileChangeFormatter.ComputeFingerprint(files) };
         }

@@ -9,5 +9,11 @@ internal sealed class PreviewException(string message) : Exception(message)
     /// <summary>Whether a path leads through a link that the same step makes.</summary>
     internal bool IsOwnLink { get; init; }
 
+    /// <summary>Whether the command could run, but its host would refuse to save it.</summary>
+    internal bool IsUndoRefusal { get; init; }
+
+    /// <summary>The reason for that refusal, if the message adds advice for runbooks.</summary>
+    internal string? Cause { get; init; }
+
     internal static PreviewException ForFailure(string path, string problem) => new($"the command would fail, because {path} {problem}");
 }

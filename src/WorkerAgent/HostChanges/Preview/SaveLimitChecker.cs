@@ -20,6 +20,19 @@ internal sealed class SaveLimitChecker(HostReport report, HostAccounts accounts,
             throw Refuse(refusal[2]);
     }
 
+    internal void CheckDirectories(IEnumerable<DirectoryChange> changes)
+    {
+        foreach (var (source, destination, isRename) in changes)
+        {
+            if (accounts.UsesBusyBox)
+                throw Refuse("a directory can be restored only with GNU tools");
+            if (isRename && report.GetLines("mounts").Any(line => line[0] == source))
+                throw Refuse($"another file system is mounted in {source}");
+            if (isRename && FindDevice(source) != FindDevice(destination))
+                throw Refuse($"the directory {source} would move to another file system");
+        }
+    }
+
     internal void CheckFiles(List<(string Path, HostFile Before, HostFile After)> files)
     {
         long total = 0;
@@ -38,7 +51,11 @@ internal sealed class SaveLimitChecker(HostReport report, HostAccounts accounts,
     }
 
     private static PreviewException Refuse(string problem) =>
-        new($"Cavra could not restore this change: {problem}. Write a preview and a rollback command, or mark the step as irreversible");
+        new($"Cavra could not restore this change: {problem}. Write a preview and a rollback command, or mark the step as irreversible")
+        {
+            IsUndoRefusal = true,
+            Cause = problem,
+        };
 
     private void CheckAccess(string path, HostFile before, HostFile after)
     {

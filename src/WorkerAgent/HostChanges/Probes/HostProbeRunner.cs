@@ -42,6 +42,14 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         var result = await ListAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         var matches = result.Preview as HostMatches ?? new([], [$"no list is available: {result.Detail}".ReplaceLineEndings(" ")]);
+        if (await UndoChecker.FindRefusalAsync(new(commands, invocation), cancellationToken) is { } refusal)
+        {
+            matches = matches with { Warnings = [refusal, .. matches.Warnings] };
+            result = result with { IsUndoRefused = true };
+            if (_probe.IsPrivileged)
+                await invocation.WriteOutputAsync(refusal + "\n");
+        }
+
         if (_probe.IsPrivileged)
             matches = matches with { Salt = await _store.GetSaltAsync(cancellationToken) };
         try

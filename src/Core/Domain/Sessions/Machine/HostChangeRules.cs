@@ -20,7 +20,7 @@ internal static class HostChangeRules
         if (step.IsDryRun)
             return scope with { Steps = [.. neighbors.Where(number => number > step.Number && session.Steps[number - 1].IsAhead)] };
         if (!isRollback)
-            return scope;
+            return scope with { CanRunUnsaved = RefusedUndoRules.CanRunUnsaved(session, step) };
         var progress = session.Steps[step.Number - 1];
         return scope with
         {

@@ -15,6 +15,7 @@ internal static class RollbackStepSelector
         step != failedStep || rollback.Conditions.IsDefaultOrEmpty || rollback.Conditions.Contains("failure", StringComparer.Ordinal));
 
     public static bool CanRollBack(Session session, int step) => session.Plan.Steps[step - 1].Rollback is { } rollback
+        && !RefusedUndoRules.HasRunUnsaved(session, session.Plan.Steps[step - 1])
         && (rollback.Ask is null ? session.Steps[step - 1].MayHaveActed : session.Steps[step - 1].State == StepState.Succeeded);
 
     private static ImmutableArray<int> SelectSteps(Session session, Func<int, RollbackAction, bool> predicate)

@@ -81,7 +81,7 @@ internal static partial class SessionFold
         foreach (var (step, fields) in RepeatedStepMerger.MergeRepeatedSteps(steps))
         {
             var worstPreview = repetitions[step.Repeat?.First ?? step.Number].Max(one => RunChangeAnalyzer.GetPreviewCoverage(session, one));
-            var effect = StepEffectAnalyzer.Describe(step, worstPreview);
+            var effect = RefusedUndoRules.Apply(StepEffectAnalyzer.Describe(step, worstPreview), session, step);
             yield return ApprovalStep.FromPlannedStep(step, fields, effect) with { Rollback = step.GetDisplayRollback() };
         }
     }

@@ -133,6 +133,7 @@ internal static partial class SessionFold
                     ShellChanges = ShellStateFold.KeepForRetry(session.Plan.Steps[s.Number - 1], s),
                     State = StepState.Pending,
                     ActedBefore = s.MayHaveActed,
+                    WasUnsavedBefore = RefusedUndoRules.HasRunUnsaved(session, session.Plan.Steps[s.Number - 1]),
                     FollowsUnknownOutcome = s is { State: StepState.Failed, Outcome: StepOutcome.Unknown },
                     HostsChangedBefore = s.MayHaveActed ? [.. StepHostFold.ListChangedHosts(session.Plan.Steps[s.Number - 1], s)] : [],
                     Reason = null,

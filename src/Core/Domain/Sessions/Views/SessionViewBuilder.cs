@@ -120,6 +120,7 @@ internal static class SessionViewBuilder
         return view with
         {
             Detail = step.Detail,
+            Effect = RefusedUndoRules.Apply(view.Effect!, session, planned),
             IsUnchanged = step.IsUnchanged,
             Hosts = StepHostFold.GetAllHostProgress(planned, step.Hosts),
             Outputs = step.Outputs.IsEmpty ? default : step.Outputs,

@@ -81,7 +81,7 @@ internal static class FileCallReader
             Arguments = [destination, .. call.Arguments],
             PathStarts = call.PathStarts.Add(destination.PathStart),
             Impacts = [new(HostImpacts.Content, destination.PathStart), .. isMove ? call.Impacts : []],
-            IsObvious = !isRecursive && operands.All(path => path.Literal is ['/', ..]),
+            IsObvious = !isRecursive && operands.All(path => path.Literal is ['/', ..]) && operands[0].Literal is not [.., '/'],
         };
     }
 

@@ -32,8 +32,9 @@ predict() {
 
 look_at() {
   stamp=predicted size=0
-  predict "$1" || describe "$1"
+  predict "$1" || describe_located "$1"
   if predict "$inode"; then stamp=predicted; fi
+  assume_permissions "$1"
 }
 
 # merge_field SAVED AFTER PRESENT
@@ -138,13 +139,14 @@ is_assumed() {
 }
 
 find_conflicts() {
-  local added name doubts=''
+  local added name doubts='' newer_trees=''
   conflicts='' conflict_paths='' conflict_keys='' predictions=''
   for entry in $assumed $entries; do
     [ ! -e "$entry/restored" ] || continue
     added=''
     for_each_record check_record
     predictions=$added$predictions
+    for_each_tree check_tree
     [ -e "$entry/ended" ] || doubts=$doubts${newline}interrupted$tab$entry_step
     if [ -e "$entry/uncertain" ] && read -r name <"$entry/uncertain"; then doubts=$doubts${newline}uncertain$tab$name; fi
     if is_assumed; then conflicts='' conflict_paths='' conflict_keys='' doubts=''; fi
@@ -187,7 +189,7 @@ say_change() {
     contains "$paths" "$path" || return 0
     say current "$path" "$saved_state" "$saved_stamp" "$saved_details"
   else
-    describe "$path"
+    describe_located "$path"
     if is_file_in_use; then say warning "$path stays as it is, because others have added to it"; return; fi
     if ! contains "$paths" "$path" && is_plain_rename; then return; fi
     say current "$path" "$state" "$stamp" "$details"
@@ -198,17 +200,18 @@ say_change() {
       say original "$path" "$saved_state" "$saved_stamp" "$saved_details"
     fi
     paths=$paths$newline$path
-    if is_busy; then say busy "$path"; else say_public_content "$path" "$state" "$details"; fi
+    if is_busy; then say busy "$path"; else say_public_content "$located" "$state" "$details"; fi
   fi
   [ ! -e "$record.empty" ] || { [ ! -e "$record.link" ] || say_public_content "$record.link" "$saved_state" "$saved_details"; return; }
   say_public_content "$record.copy" "$saved_state" "$saved_details"
 }
 
 say_changes() {
-  local paths=''
+  local paths='' newer_trees=''
   for entry in $entries $assumed; do
     [ ! -e "$entry/restored" ] || continue
     for_each_record say_change
+    say_trees
     list_enablement_changes
   done
   say_services

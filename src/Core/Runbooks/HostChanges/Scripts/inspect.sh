@@ -48,6 +48,11 @@ say_acls() {
   done
 }
 
+say_mounts() {
+  resolve "$1" keep
+  if cut -d ' ' -f 5 /proc/self/mountinfo 2>/dev/null | sed 's/\\040/ /g; s,.*,:&/,' | grep -qF ":$resolved/"; then say mounts "$resolved"; fi
+}
+
 # look_up passwd|group NAME
 look_up() {
   local entry IFS=:
@@ -68,6 +73,7 @@ item() {
     *)
       resolve "$2" follow
       [ -z "$3" ] || resolve "$2/$3" follow
+      [ ! -d "$4" ] || say_mounts "$4"
       ;;
   esac
 }

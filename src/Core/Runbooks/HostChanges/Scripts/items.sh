@@ -8,24 +8,30 @@ writes='' is_chained=''
 count=0
 # The files whose content the step may put into others.
 sources=''
+# See trees.sh, which a step gets only if it can change a directory.
+trees='' tree_paths=''
+# The directories that the step has moved away so far.
+vacated=''
 
 visit() {
   if contains "$relinked" "$1"; then
     fail "the step makes or replaces the link $1 and then uses it. Split it into two steps"
   fi
-  [ -L "$1" ] || return 0
+  [ -z "$tree_paths" ] || refuse_within_trees "${1%/*}" "$1"
+  [ -L "$1" ] && [ -z "${is_tree_path-}" ] || return 0
   examine "$1"
   refuse_if_blocked "$1"
 }
 
 refuse_if_blocked() {
   [ "$kind" = blocked ] || return 0
-  [ "$me" != 0 ] || fail "root cannot safely restore $1, because $digest. Run the step as a user who owns the files"
+  [ "$me" != 0 ] || fail "root cannot safely restore $1, because $digest. Run the step as a user who owns the files" \
+    'root cannot safely restore files that other users can replace. Run the step as their owner'
   fail "cannot save $1, because $digest"
 }
 
 add_path() {
-  if is_protected "$1"; then fail "$1 $protected_reason"; fi
+  if is_protected "$1"; then fail "$1 $protected_reason" "one of its paths $protected_reason"; fi
   # The step may create the missing parents too.
   if [ -n "${1%/*}" ] && [ ! -e "${1%/*}" ] && ! contains "$saved" "${1%/*}"; then add_path "${1%/*}"; fi
   saved=$saved$newline$1
@@ -42,6 +48,7 @@ read_device() {
 # save_path PATH write|chmod|replace
 save_path() {
   local number=0 path='' use IFS="$newline"
+  if contains "$tree_paths" "$1"; then save_tree_path "$1"; return; fi
   contains "$saved" "$1" || add_path "$1"
   for path in $saved; do
     number=$((number + 1))
@@ -68,6 +75,12 @@ is_link_source() {
   [ -L "$resolved" ] || contains "$relinked" "$resolved"
 }
 
+# Succeeds if the resolved path will be a directory at this point of the step.
+is_directory() {
+  if contains "$vacated$relinked" "$1"; then return 1; fi
+  contains "$made$tree_paths" "$1" || { [ -d "$1/" ] && [ ! -L "$1" ]; }
+}
+
 # save_destination ACTION PATH SOURCE
 save_destination() {
   local path
@@ -92,7 +105,7 @@ save_destination() {
 save_placement() {
   if [ -n "$3" ]; then
     resolve "$2" "$5"
-    if contains "$made" "$resolved" || { [ -d "$resolved/" ] && [ ! -L "$resolved" ]; }; then
+    if is_directory "$resolved"; then
       save_destination "$1" "$resolved/$3" "$4"
       resolve "$2" keep
       # An earlier command may have removed the link that leads to the directory.
@@ -110,7 +123,7 @@ save_directory() {
       fail "the step replaces the link $resolved with a directory. Split it into two steps"
     fi
     resolve "$path" follow
-    if [ ! -d "$resolved/" ]; then
+    if [ ! -d "$resolved/" ] || contains "$vacated" "$resolved"; then
       made=$made$newline$resolved
       save_path "$resolved" chmod
     fi
@@ -137,6 +150,7 @@ save_listed() {
 item() {
   hint=${hints%%,*} hints=${hints#*,}
   hint=${hint:-c}
+  if [ -n "${has_tree_functions-}" ] && save_if_directory "$@"; then return; fi
   case $1 in
     write | chmod) resolve "$2" follow; save_path "$resolved" "$1" ;;
     replace | copy | symlink) save_placement "$@"; sources=$sources${4:+$newline$4} ;;

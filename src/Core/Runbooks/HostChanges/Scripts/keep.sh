@@ -79,6 +79,12 @@ move_file() {
 
 # take_back CHANGE PATH SOURCE KIND MODE OWNER
 take_back() {
+  if [ "$1" = tree ]; then
+    # The rest is a call, whose failure exits with 0.
+    shift
+    [ "$("$@"; echo complete)" = complete ] || exit 1
+    return
+  fi
   path=$2
   examine "$path"
   [ "$kind" != blocked ] || exit 1

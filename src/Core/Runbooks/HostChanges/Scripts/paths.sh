@@ -13,11 +13,14 @@ check_restorable() {
   read_change || return 0
   read_old_state "$saved_state"
   [ "$old_kind" = file ] || return 0
+  locate "${holder:-$path}"
   if [ ! -e "$record.empty" ]; then
     [ "$(sha256sum <"$record.copy")" = "$old_digest  -" ] || fail "$path was not restored: its saved copy $record.copy is damaged"
-  elif [ ! -e "$record.live" ] || { [ ! -f "$holder" ] && contains "$conflict_paths" "$path" && [ ! -e "$returning" ]; }; then
+  elif [ ! -e "$record.live" ] || { [ ! -f "$located" ] && contains "$conflict_paths" "$path" && [ ! -e "$returning" ]; }; then
     fail "$path was not restored: its content was not copied, and the file is no longer where the step should have left it"
   fi
+  locate "$path"
+  local path="$located"
   [ -d "${path%/*}/" ] || [ "$me" != 0 ] || fail "$path was not restored: the directory ${path%/*} is missing"
   if [ "$me" = 0 ] && [ ! -L "$path" ] && [ ! -w "$path" ] && { [ -e "$path" ] || [ ! -w "${path%/*}/" ]; }; then
     fail "$path was not restored: it is immutable, or on a read-only file system"
@@ -149,6 +152,8 @@ put_file_back() {
   [ "$kind" = directory ] || fail "$path was not restored: the directory ${path%/*} is missing"
   if [ -e "$returning" ]; then move_file "$returning" "$path"; else replace_file "$record"; fi
   describe "$path"
+  # An older step's permissions apply to the copy too.
+  case $saved_stamp in - | "$inode"@*) ;; *) say "${saved_stamp%@*}" "$inode" >>"${entry%/*}/copies" ;; esac
 }
 
 restore_file() {
@@ -233,6 +238,7 @@ restore_enablement() {
 
 # Directories come first, because their permissions decide what can be done in them.
 restore_entry() {
+  [ ! -e "$entry/trees.after" ] || restore_trees
   for_each_record restore_if_directory
   for_each_record fetch_moved_file
   for_each_record restore_unless_directory

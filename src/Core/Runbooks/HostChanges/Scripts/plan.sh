@@ -152,13 +152,14 @@ plan_service() {
 }
 
 plan_services() {
-  local actions entry restores='' repeated=''
+  local actions entry restores='' repeated='' newer_trees=''
   services='' named='' affected='' healthy=''
   for_each list_restart "$restarts"
   actions=$(list_service_actions)
   [ -n "$actions" ] || return 0
   for entry in $entries; do
     [ -e "$entry/restored" ] || for_each_record classify_restored_path
+    for_each_tree classify_tree
   done
   read_running_units
   for_each name_service "$actions"

@@ -101,6 +101,7 @@ record_entry() {
     record_path
   done
   for_each trace_departure "$departures"
+  [ ! -e "$entry/trees" ] || record_trees
   [ ! -e "$entry/units" ] || record_services
   [ ! -e "$entry/enabled" ] || record_enablement
   if [ -n "$is_intact" ]; then mark intact; fi

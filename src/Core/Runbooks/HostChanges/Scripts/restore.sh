@@ -89,7 +89,7 @@ prepare_record() {
 
 # Checks all that can be checked while nothing has changed.
 prepare_restore() {
-  local pending_paths='' path=''
+  local pending_paths='' path='' newer_trees=''
   for entry in $entries; do
     [ ! -e "$entry/restored" ] || continue
     # An operator has confirmed that the interrupted command has ended.
@@ -99,6 +99,7 @@ prepare_restore() {
       plan_services
     fi
     for_each_record prepare_record
+    for_each_tree prepare_tree
   done
   for_each check_before_stop "$services"
 }
@@ -107,6 +108,7 @@ end_failed_restore() {
   # The connection may be gone, and the services must come back all the same.
   trap '' HUP PIPE TERM
   local IFS=" $tab$newline"
+  exec 7<&- 8<&-
   [ -z "$staged" ] || rm -rf -- "$staged"
   [ -z "$services" ] || recover_services
 }

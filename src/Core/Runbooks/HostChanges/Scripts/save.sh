@@ -5,12 +5,12 @@ total=0 step_file=step
 
 # One copy is saved, and a rollback stages another.
 check_limits() {
-  local directory
+  local directory excess="the files to save exceed the limit of $((max_bytes / 1048576)) MiB"
   total=$((total + size))
-  [ "$total" -le "$max_bytes" ] || fail "with $1, the files to save exceed the limit of $((max_bytes / 1048576)) MiB"
+  [ "$total" -le "$max_bytes" ] || fail "with $1, $excess" "$excess"
   [ "$size" -gt 65536 ] || return 0
   for directory in "$entry" "${1%/*}"; do
-    has_space "$directory" $((size * 2)) || fail "too little space in $directory to save and restore $1 ($size bytes)"
+    has_space "$directory" $((size * 2)) || fail "too little space in $directory to save and restore $1 ($size bytes)" 'too little space'
   done
 }
 
@@ -154,8 +154,10 @@ save() {
   trap 'rm -rf -- "$entry"' EXIT
   [ "$number" != 1 ] || set_expiry "$run"
   list_items
+  [ -z "$trees" ] || check_trees
   number=0
   for_each save_record "$saved"
+  [ -z "$trees" ] || save_trees
   for_each note_private_copies "$sources"
   # Recording needs space even if the step fills the disk.
   printf "%$((32768 + count * 12288))s" '' 2>/dev/null >"$entry/reserve" || mark reserve

@@ -66,7 +66,7 @@ quiesce() {
   open_entry "$1"
   write_lines "$entry/step" "$step 0"
   set +f
-  rm -f -- "$entry"/[0-9]*
+  rm -f -- "$entry"/[0-9]* "$entry"/trees*
   set -f
   write_lines "$entry/units" "$(grep "${tab}s\$" "$entry/units")"
   for_each stop_leading_service "$(cat -- "$entry/units")"

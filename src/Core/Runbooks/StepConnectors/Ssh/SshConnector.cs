@@ -75,6 +75,8 @@ public sealed class SshConnector : StepConnector
         if (step.HostChange?.Probe is not null)
             capabilities = capabilities.Add(PlannedProbe.Capability);
         capabilities = capabilities.AddRange(ListOptionCapabilities(step));
+        if (step.HostChange is { IsExpandedOnHost: true } or { IsUndoOptional: true })
+            capabilities = capabilities.Add(PlannedHostChange.TreeCapability);
         if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
             capabilities = capabilities.Add(LoginProfileCapability);
         return !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))

@@ -1,0 +1,43 @@
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges;
+
+/// <summary>Asks a host during a preview whether it could save the patterns and trees of the previewed step.</summary>
+internal static class UndoChecker
+{
+    /// <summary>Returns whether the host refused a request, or the shell for it. Another attempt would end in the same way.</summary>
+    internal static bool IsRefusal(HostReport report) =>
+        report.HasFailed && (report.Has("error") || report.Result.Reason == StepReason.BecomeRefused);
+
+    internal static string FormatRefusal(string? reason) => $"cannot be undone: {reason}";
+
+    /// <summary>Returns the warning for approvers, or null if the host has no objection.</summary>
+    /// <exception cref="StepStartException">The step must not run without its rollback.</exception>
+    internal static async Task<string?> FindRefusalAsync(HostScriptClient client, CancellationToken cancellationToken)
+    {
+        var step = client.Invocation.Step;
+        if (!HostChangeScript.CanCheckUndo(step.Planned!, client.Invocation.Host!))
+            return null;
+        var owner = step.LaterSteps.First(later => later.Preview?.PreviewStepId == step.Planned!.StepId);
+        var earlier = step.LaterSteps.Where(later => later.Number < owner.Number && later.HostChange is not null);
+        // The check would refuse the protected files that a guard covers.
+        if (owner.Guard is not null || UsesVacatedPath(owner, earlier))
+            return null;
+        var hints = new HostUseHints(owner.HostChange!, HostCommandAnalyzer.AnalyzeSaved(owner, owner.Command));
+        var report = await client.CheckUndoAsync(hints.Text, cancellationToken);
+        if (!IsRefusal(report))
+            return null;
+        var refusal = step.Redactor.MaskText(FormatRefusal(report.Result.Detail)).ReplaceLineEndings(" ");
+        if (owner.HostChange!.IsUndoOptional)
+            return refusal;
+        throw new StepStartException(
+            StepReason.ExpectationFailed, $"the step {refusal}. Give it a rollback command, or mark it as irreversible (--no-rollback)");
+    }
+
+    /// <summary>The host still has what an earlier step will move away.</summary>
+    private static bool UsesVacatedPath(PlannedStep owner, IEnumerable<PlannedStep> earlier) => earlier
+        .SelectMany(step => HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations)
+        .Any(operation => operation.Kind == HostOperationKind.Move && owner.HostChange!.Items.Any(item => item.Target == operation.Source));
+}
