@@ -33,6 +33,8 @@ internal sealed record RequiredSudoRule(long StepNumber, bool IsRollback, string
                 rules.Add(new RequiredSudoRule(step.StepNumber, true, owner, new StepCommand { Argv = ["auto"], Shell = true }, []));
             else
                 AddIfEscalated(step.Rollback.Command, step.Rollback.Become, isRollback: true);
+            if (host.User != "root" && step.Fields.Any(field => field.Name == "guard"))
+                rules.Add(new RequiredSudoRule(step.StepNumber, true, "root", new StepCommand { Argv = ["guard"], Shell = true }, []));
 
             void AddIfEscalated(ApiValue command, string account, bool isRollback)
             {

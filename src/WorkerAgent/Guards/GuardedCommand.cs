@@ -25,7 +25,7 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
         var startedAt = time.GetTimestamp();
         var result = await runCommand();
         var endedAt = time.GetTimestamp();
-        var cause = result.Detail;
+        var cause = DescribeFailedCommand(result);
         if (SelectConfirmation(result) is { } request)
         {
             var confirmation = await ConfirmAsync(request, endedAt, cancellationToken);
@@ -51,6 +51,15 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
             _ => GuardClient.CreateUnknown($"{cause}"),
         };
     }
+
+    /// <summary>The usual texts say that the command may still be running, but the guard ends it.</summary>
+    private static string? DescribeFailedCommand(StepExecutionResult failure) => failure.Reason switch
+    {
+        StepReason.Timeout => "the command timed out",
+        StepReason.Cancelled => "the command was stopped",
+        StepReason.ConnectionLost => "the connection was lost",
+        _ => failure.Detail,
+    };
 
     private static string? DescribeFailedConfirmation(StepExecutionResult failure) => failure.Reason switch
     {

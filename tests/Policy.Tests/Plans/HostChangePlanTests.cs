@@ -96,6 +96,15 @@ public sealed class HostChangePlanTests
     }
 
     [Fact]
+    public void Compile_PreviewedChangeToAccess_KeepsItsPreviewAndGetsAGuard()
+    {
+        var compiled = Compile(FormatStep("sudo sed -i s/yes/no/ /etc/ssh/sshd_config", "preview: auto"), infers: true);
+
+        compiled.Problems.ShouldBeEmpty();
+        compiled.Plan!.Steps.Select(step => step.Guard is not null).ShouldBe([false, true]);
+    }
+
+    [Fact]
     public void Compile_GuardedRollbackWithASecret_IsDenied() =>
         Compile(FormatStep("ufw enable", "rollback: {command: ufw disable}, guard: true, credentials: [{id: cred-a, env: TOKEN}]"))
             .Plan!.Steps[0].Decision.Rules[0].Id.ShouldBe("guard.unsupported");

@@ -48,8 +48,7 @@ internal static class LockoutGuardPlanner
 
     /// <summary>A step without a rollback counts, because one may be inferred for it.</summary>
     private static bool IsGuardedAutomatically(PlannedStep step, ImmutableArray<HostChangeItem> items) =>
-        step is { Connector: StepConnectorRegistry.DefaultWithHosts, Irreversible: false }
-        && step is { Rollback.Automatic: true } or { Rollback: null, Preview: null }
+        step is { Connector: StepConnectorRegistry.DefaultWithHosts, Irreversible: false, Rollback: null or { Automatic: true } }
         && (step.Guard is not null || items.Any(AccessFiles.NeedsGuard));
 
     private static string? FindProblem(PlannedStep step, CompileRequest request) => step switch

@@ -6,7 +6,8 @@ set -u
 export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
 umask 077
 record=/var/lib/cavra-saved/guard-$key
-output=$live-$key.log
+# A written rollback could print secrets, so its output stays in memory.
+if [ "$rollback_kind" = auto ]; then output=$record/output; else output=$live-$key.log; fi
 service=cavra-guard.service boot_service=cavra-guard-boot.service
 boot_unit=/etc/systemd/system/$boot_service boot_link=/etc/systemd/system/multi-user.target.wants/$boot_service
 entry_seconds=60 record_lifetime=604800
