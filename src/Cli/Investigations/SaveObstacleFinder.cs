@@ -36,7 +36,7 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
         var isRoot = operations.Any(operation => operation.Account == "root" || (operation.Account is null && host.IsRootLogin));
         if (operations.SelectMany(HostChangeItems.ListSaved).Any(AccessFiles.NeedsGuard) && host.FindFile(AccessFiles.SystemdDirectory) is null)
             return AccessFiles.NoSystemdReason;
-        isRoot &= AccessFiles.FindKeyOwner(operations) is null;
+        isRoot &= !CanKeyOwnerSave(host);
         var obstacles = Services.Select(operation => CheckService(host, operation))
             .Concat(operations.Select((operation, index) => CheckKind(host, operation, earlier.Concat(operations.Take(index)))))
             .Concat(isRoot ? ListFileOperations(host).SelectMany(ListChangedPaths).Select(path => CheckParents(host, path)) : [])
@@ -125,6 +125,16 @@ internal sealed class SaveObstacleFinder(IReadOnlyList<HostOperation> operations
         var shared = ListParts(path).Skip(1).FirstOrDefault(part => IsGivenAway(HostPaths.GetParent(part))
             || host.FindFile(HostPaths.GetParent(part))?.CanOthersReplace(host.FindName(part)?.Owner) == true);
         return shared is null ? null : $"root cannot safely restore files in {HostPaths.GetParent(shared)}, where other users can replace them";
+    }
+
+    /// <summary>The owner cannot save what root has created, as it does while it sets up an account.</summary>
+    private bool CanKeyOwnerSave(HostStatusReport host)
+    {
+        if (AccessFiles.FindKeyOwner(operations) is not { } owner)
+            return false;
+        bool IsKeyPath(string path) => path.StartsWith($"/home/{owner}/.ssh", StringComparison.Ordinal);
+        var isNew = earlier.Any(operation => operation is { Kind: HostOperationKind.MakeDirectory, Account: "root" } && IsKeyPath(operation.Target));
+        return !isNew && !operations.SelectMany(ListPaths).SelectMany(ListParts).Any(path => IsKeyPath(path) && host.FindFile(path)?.Owner == 0);
     }
 
     private bool IsGivenAway(string directory) =>

@@ -21,6 +21,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         step is { Rollback: null, Irreversible: false, Omitted: null, IsDryRun: false, Hosts.IsDefaultOrEmpty: false }
         && AnalyzeForUndo(step, request) is { Problem: null } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
+        && (request.CanGuard || !effects.Operations.SelectMany(HostChangeItems.ListSaved).Any(HostPaths.IsProtected))
         && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
 
     /// <summary>Returns whether a step changes files in a way that can be previewed, and that will look the same after the approval.</summary>
@@ -151,7 +152,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         if (items.Count(item => item.IsChangedPath || item.Action == HostChangeItem.Service) > HostPaths.MaxItems
             || items.Length > HostPaths.MaxItems * 3)
             return $"it uses more than {HostPaths.MaxItems} files and services";
-        if (LockoutGuardPlanner.FindProtectedItem(step, items) is { } vital)
+        if (LockoutGuardPlanner.FindProtectedItem(step, effects, items) is { } vital)
             return $"{vital.Target} {HostPaths.ProtectedReason}";
         if (items.FirstOrDefault(IsInvalidListedPath) is { } invalid)
             return $"{invalid.Target} under 'files' is not a plain absolute path";

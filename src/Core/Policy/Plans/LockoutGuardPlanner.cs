@@ -12,10 +12,17 @@ internal static class LockoutGuardPlanner
     private const string Rule = "guard.unsupported";
 
     /// <summary>Returns the first item that an automatic rollback of the step cannot cover even with a guard, or null.</summary>
-    public static HostChangeItem? FindProtectedItem(PlannedStep step, ImmutableArray<HostChangeItem> items)
+    public static HostChangeItem? FindProtectedItem(PlannedStep step, HostCommandEffects effects, ImmutableArray<HostChangeItem> items)
     {
         var isGuarded = IsGuardedAutomatically(step, items);
-        return items.FirstOrDefault(item => HostPaths.IsProtected(item) && !(isGuarded && AccessFiles.Covers(item)));
+        var isSavedByRoot = effects.Operations.Any(each => each.Account == "root") && AccessFiles.FindKeyOwner(effects.Operations) is null;
+        return items.FirstOrDefault(item => HostPaths.IsProtected(item) && !IsCovered(item));
+
+        bool IsCovered(HostChangeItem item)
+        {
+            var isUnsafeForRoot = HostPaths.IsBelow(item.Target, "/home") && !ExpandedChangeItems.IsTree(item);
+            return isGuarded && AccessFiles.Covers(item) && !(isSavedByRoot && isUnsafeForRoot);
+        }
     }
 
     /// <summary>Completes a step whose host change is planned.</summary>

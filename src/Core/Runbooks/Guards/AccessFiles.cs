@@ -59,8 +59,15 @@ public static class AccessFiles
     {
         if (items.Any(item => Changes(item, ReadAtRestart)))
             return "restart";
-        var last = items.LastOrDefault(item => Changes(item, ReadAtReload) || (areAllPerformed && IsActivation(item)));
+        var last = items.LastOrDefault(item => MayChangeSettings(item) || (areAllPerformed && IsActivation(item)));
         return last is { IsChangedPath: true } ? "reload" : null;
+    }
+
+    private static bool MayChangeSettings(HostChangeItem item)
+    {
+        var isPattern = (item.Target + item.Name).AsSpan().ContainsAny("*?[") && HostPaths.IsBelow(item.Target + "/", "/etc/ssh");
+        var isWholeDirectory = item is { Target: "/etc/ssh/sshd_config.d", Action: not "mkdir" };
+        return Changes(item, ReadAtReload) || (item.IsChangedPath && (isPattern || isWholeDirectory));
     }
 
     private static bool IsActivation(HostChangeItem item) => IsSshService(item) && item.Name is "reload" or "restart";
@@ -70,7 +77,8 @@ public static class AccessFiles
         foreach (var item in HostChangeItems.ListSaved(operation))
         {
             var owner = item.Target.Split('/') is ["", "home", var name, ".ssh", ..] && IsUserName(name) ? name : null;
-            var keepsOwner = operation.User is null || operation.User == owner;
+            var keepsOwner = operation.Kind is not (HostOperationKind.ChangeOwner or HostOperationKind.MakeDirectory)
+                && (operation.User ?? owner) == owner;
             yield return operation.Account == "root" && keepsOwner ? owner : null;
         }
     }
