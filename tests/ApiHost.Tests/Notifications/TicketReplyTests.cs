@@ -47,7 +47,7 @@ public sealed class TicketReplyTests
         delivered.Status.ShouldBe(202, delivered.Text);
         var session = delivered["alerts"][0].GetProperty("session_id").GetInt64();
         await worker.AcceptNextAssignmentAsync();
-        (await systems.WaitForNotesAsync(IssueId, 1))[0].ShouldMention($"webhook ... wants to run ... in dev ... {session} for OPS-7, step 1");
+        (await systems.WaitForNotesAsync(IssueId, 1))[0].ShouldMention("webhook jira ... rb-gated in dev ... slow");
         (await tenant.Operator.PostAsync($"/api/v1/executions/{session}/cancel", new { reason = "seen" })).Status.ShouldBe(200);
         var comments = await systems.WaitForNotesAsync(IssueId, 2);
         comments[1].ShouldContain($"Cancelled: run {session}");

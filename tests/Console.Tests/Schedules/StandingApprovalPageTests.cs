@@ -52,6 +52,7 @@ public sealed class StandingApprovalPageTests(ConsoleFixture fixture)
         await CheckAsync(requester, "console-scheduled-run");
 
         await RevokeAsync(approver);
+        await RequestForGroupAsync(requester);
         _problems.ShouldBeEmpty();
     }
 
@@ -78,6 +79,20 @@ public sealed class StandingApprovalPageTests(ConsoleFixture fixture)
         await page.GetByLabel("Reason").FillAsync("It fills up at night");
         _problems.AddRange(await PageQualityChecker.FindAccessibilityViolationsAsync(page, "'dialog'", "the request form"));
         await ClickAsync(requester, "Request");
+    }
+
+    private async Task RequestForGroupAsync(BrowserUser requester)
+    {
+        await requester.Page.GotoAsync("/approvals");
+        await ClickAsync(requester, "Request standing approval", "console-operator-approvals");
+        var form = requester.Page.Locator("dialog");
+        await form.GetByText("Reset the cache").ClickAsync();
+        await form.GetByLabel("Environment").SelectOptionAsync("prod");
+        await form.GetByLabel("Name", new() { Exact = true }).FillAsync("sre");
+        await form.GetByLabel("Allowed values of cache").FillAsync("pages");
+        await form.GetByLabel("Max runs").FillAsync("5");
+        await ClickAsync(requester, "Request");
+        await requester.Page.GetByText("5 runs in 1 hour").WaitForAsync();
     }
 
     private async Task ScheduleRunAsync(BrowserUser requester)

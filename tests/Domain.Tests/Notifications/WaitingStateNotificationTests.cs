@@ -54,7 +54,7 @@ public class WaitingStateNotificationTests
         WorkerState.Idle, WorkerState.Assigned, WorkerState.Executing,
         ProposalState.Accepted, ProposalState.Declined,
         // A read that its grant no longer covers asks for approval.
-        GrantState.Active, GrantState.Suspended, GrantState.Expired, GrantState.Revoked,
+        GrantState.Active, GrantState.Suspended, GrantState.Expired, GrantState.Revoked, GrantState.Ended,
         // The result of a request. A proposed preset waits as an open proposal.
         PresetChoiceState.Unchanged, PresetChoiceState.Active, PresetChoiceState.Proposed,
         LeaseState.Granted, LeaseState.Leased, LeaseState.Revoked, LeaseState.Failed, LeaseState.Expired, LeaseState.RevocationAsked,
