@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grants;
@@ -44,7 +45,10 @@ public sealed class RunWindowTests
         Preview(Open(run), "new");
 
         run.DispatchedSteps.ShouldBe([1, 1]);
-        run.Scenario.Current.OpenApproval.ShouldNotBeNull().Request.Rules[0].Id.ShouldBe("window.changed");
+        var approval = run.Scenario.Current.OpenApproval.ShouldNotBeNull();
+        approval.Request.Rules[0].Id.ShouldBe("window.changed");
+        ApprovalProjection.BuildOutboxRows(approval, [new ApprovalEvent.Opened(approval.Request)])[0].PayloadJson
+            .ShouldContain(approval.Request.Rules[0].Reason);
         Approve(run).Succeed().Succeed().Scenario.State.ShouldBe(SessionState.Completed);
     }
 

@@ -64,6 +64,26 @@ public sealed class ApprovalFindingsQueryTests(StorageFixture fixture) : IClassF
         (finding.StepNumber, finding.State, finding.ExitCode, finding.Output).ShouldBe((1, StepState.Failed, 7, "no such host"));
     }
 
+    [Theory]
+    [InlineData(EventTypes.StepCompleted, "new")]
+    [InlineData(EventTypes.StepFailed, "old\nnew")]
+    public async Task ListInbox_RepeatedStep_OmitsTheOutputThatItReplaced(string firstResult, string expected)
+    {
+        var create = CreateFirstCommit(NextSessionId(), tenant: new("repeated"));
+        await fixture.Storage.Journal.AppendCommitAsync(create);
+        var (old, current) = (CreateOutputEvent(0, 1, "stdout", "old\\n"), CreateOutputEvent(0, 1, "stdout", "new\\n"));
+        var first = old with { EventType = firstResult, Payload = """{"attempt":1}""" };
+        var second = old with { EventType = EventTypes.StepCompleted, Payload = """{"attempt":2}""" };
+        await fixture.Storage.Journal.AppendCommitAsync(
+            CreateNextCommit(create, old, first, current, second) with { Steps = [CreateStepRow(1, StepState.Succeeded, 0) with { Attempt = 2 }] });
+        var approval = CreatePendingApproval(create.Session, 1, new("repeated"));
+        await fixture.Storage.Approvals.SaveApprovalAsync(approval with { Request = approval.Request with { StepNumbers = [2] } }, [], []);
+
+        var item = (await ListInboxAsync(new("repeated"), new(Session: create.Session))).ShouldHaveSingleItem();
+
+        item.Findings!.Steps.ShouldHaveSingleItem().Output.ShouldBe(expected);
+    }
+
     [Fact]
     public async Task ListInbox_LongOrPerHostOutput_KeepsEndWithHostPrefixes()
     {

@@ -1,9 +1,11 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Notifications;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
@@ -81,7 +83,7 @@ internal static class ApprovalProjection
             json.WriteString("quorum", request.Quorum);
             if (request.GrantScope is { } scope) json.WriteString("grant_summary", scope.Summary);
             if (request.GrantScope?.Kind is { } kind) json.WriteString("grant_kind", kind.ToWireName());
-            if (!request.Rules.IsDefault && request.Rules.FirstOrDefault(rule => rule.Id == Grant.NotCoveredRuleId) is { } notCovered)
+            if (!request.Rules.IsDefault && request.Rules.FirstOrDefault(ExplainsLostGrant) is { } notCovered)
                 json.WriteString("grant_problem", notCovered.Reason);
             json.WriteStartArray("step_numbers");
             foreach (var step in request.StepNumbers) json.WriteNumberValue(step);
@@ -98,4 +100,6 @@ internal static class ApprovalProjection
 
         return new OutboxRow(type, $"{type}:{request.ApprovalId.Value}", Encoding.UTF8.GetString(buffer.GetBuffer().AsSpan(0, (int)buffer.Length)));
     }
+
+    private static bool ExplainsLostGrant(RuleHit rule) => rule.Id == Grant.NotCoveredRuleId || rule.Id == WindowRules.ResultsChanged.Id;
 }

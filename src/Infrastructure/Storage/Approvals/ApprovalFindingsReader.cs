@@ -26,6 +26,13 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
 
     private const string IsOutputEventSql = $"event_type = '{EventTypes.StepOutput}' AND chunk_type IN ('stdout', 'stderr')";
 
+    // A step that had succeeded is repeated on every host, which replaces its output. A retry after a failure skips some hosts.
+    private const string ReplacedUntilSql = $"""
+        SELECT COALESCE(max(e.event_id), 0) FROM execution_steps s JOIN execution_events e USING (tenant_id, session_id, step_number)
+        WHERE s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number = step.step_number AND s.attempt > 1
+            AND CASE WHEN e.event_type = '{EventTypes.StepCompleted}' THEN (e.payload ->> 'attempt')::integer < s.attempt END
+        """;
+
     // Loads payloads only for the last output chunks: enough to fill the excerpt, including the chunk in which it starts. For a long
     // preview, loads the first chunks instead, because they contain its totals and deletions. After a retry, those would be out of date.
     private static readonly string SelectFindingsSql = $"""
@@ -68,6 +75,7 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
                 FROM (
                     SELECT event_id, output_bytes FROM execution_events
                     WHERE session_id = gate.session_id AND tenant_id = $1 AND step_number = step.step_number AND {IsOutputEventSql}
+                        AND event_id > ({ReplacedUntilSql})
                     ORDER BY event_id DESC LIMIT {MaxChunks}
                 ) l
             ) c

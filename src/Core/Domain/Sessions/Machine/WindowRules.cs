@@ -9,7 +9,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Determines where a run stands in relation to its <see cref="RunWindow"/>.</summary>
 internal static class WindowRules
 {
-    private static readonly RuleHit ResultsChanged =
+    public static RuleHit ResultsChanged { get; } =
         new("window.changed", "The checks and previews were repeated at the start time, and their results differ from what was approved.");
 
     /// <summary>Returns the run's window until the run has started, and then null.</summary>
