@@ -20,6 +20,8 @@ internal static class StandingGrantRules
         if (context.Policy?.GetApprovalSettings(session.Plan.EnvironmentProfile) is { AllowsStandingApprovals: false })
             return "The policy no longer allows standing approvals.";
         if (HasFailed(session)) return "A step has failed.";
+        if (session.Steps.Take(steps[0] - 1).FirstOrDefault(step => IsBypassed(step, session.Plan.Steps[step.Number - 1])) is { } bypassed)
+            return $"Step {bypassed.Number} was skipped.";
         if (!session.Takeovers.IsEmpty) return "The run takes over another run's lock.";
         if (grant.Votes.FirstOrDefault(vote => AnswerDependencyAnalyzer.DescribeConflict(session, vote.By, steps) is not null) is { } involved)
             return $"{involved.By} approved it, and has influenced these steps.";
@@ -90,10 +92,15 @@ internal static class StandingGrantRules
 
     private static bool HasFailed(Session session) => session.Steps.Any(step => IsFailure(step, session.Plan.Steps[step.Number - 1]));
 
+    /// <summary>The approvers agreed to the whole runbook, in which a later step may rely on one that could not start.</summary>
+    private static bool IsBypassed(StepProgress step, PlannedStep planned) => step.State == StepState.Failed && !IsOptionalRead(planned);
+
+    private static bool IsOptionalRead(PlannedStep planned) => planned is { IsProvenReadOnly: true, OnFailure: OnFailure.Continue };
+
     /// <summary>A step that was never sent, a read that may fail, and an attempt that the runbook retries unasked do not count.</summary>
     private static bool IsFailure(StepProgress step, PlannedStep planned)
     {
-        if (!step.Dispatched || planned is { IsProvenReadOnly: true, OnFailure: OnFailure.Continue }) return false;
+        if (!step.Dispatched || IsOptionalRead(planned)) return false;
         return step.State is StepState.Failed or StepState.RolledBack || step.Gate == RetryGate.Human;
     }
 }
