@@ -58,6 +58,7 @@ internal sealed class NewSessionRowSet : ChangedSessionRowSet
         AddTextColumn("source_name", p => GetStaticRow(p).Origin?.Name);
         AddTextColumn("source_reason", p => GetStaticRow(p).Origin?.Reason);
         AddBigintColumn("parent_id", p => GetStaticRow(p).ParentId?.Value);
+        AddBooleanColumn("is_grant_request", p => p.Commit.Plan?.RequestedGrant is not null);
         AddBigintColumn("scope_id", p => p.ScopeId);
     }
 

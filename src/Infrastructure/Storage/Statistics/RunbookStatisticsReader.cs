@@ -17,7 +17,7 @@ internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunb
     private const int MaxSessionsForStepStats = 1000;
 
     private static readonly string FromSessionsSql = $"""
-        FROM execution_sessions WHERE tenant_id = $1 AND runbook_id = $2 AND created_at >= $3 AND environment = ANY($4)
+        FROM execution_sessions WHERE tenant_id = $1 AND runbook_id = $2 AND created_at >= $3 AND environment = ANY($4) AND NOT is_grant_request
             AND {AccessScopeSql.BuildCondition("$5")}
         """;
 
@@ -66,7 +66,8 @@ internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunb
             (count(*) FILTER (WHERE state = 'completed'))::int, (count(*) FILTER (WHERE state = 'failed'))::int
         FROM unnest($2::text[]) AS wanted (id) CROSS JOIN LATERAL (
             SELECT session_id, state, created_at FROM execution_sessions
-            WHERE tenant_id = $1 AND runbook_id = wanted.id AND environment = ANY($3) AND {AccessScopeSql.BuildCondition("$4")}
+            WHERE tenant_id = $1 AND runbook_id = wanted.id AND environment = ANY($3) AND NOT is_grant_request
+                AND {AccessScopeSql.BuildCondition("$4")}
             ORDER BY created_at DESC, session_id DESC LIMIT 20) recent
         GROUP BY wanted.id
         """;
