@@ -9,7 +9,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Approvals;
 
-/// <summary>Says whether a saved schedule or webhook has a standing approval, or how to request one.</summary>
+/// <summary>Says whether a run, schedule or webhook has a standing approval, or how to request one.</summary>
 public sealed class GrantOfferBuilder(
     GrantRequestService requests,
     GrantHolderReader holders,
@@ -31,6 +31,18 @@ public sealed class GrantOfferBuilder(
             // The change is already saved, and its response can have a secret that is shown only once.
             return [];
         }
+    }
+
+    /// <summary>Returns a warning if a run that started now would pass the approvals in its plan under a grant, or null.</summary>
+    public async Task<string?> DescribeCoverageAsync(PlanRequest request, PlanReply planned, CancellationToken cancellationToken)
+    {
+        var start = new SessionStartRequest(request) { Origin = request.Origin };
+        if (!StandingGrantMatcher.CanUseGrant(start, planned.Plan!) || requests.CheckPolicy(request.Actor.Tenant) is not null) return null;
+        if (await matcher.FindAsync(start, planned, cancellationToken) is not (var grant, null)) return null;
+        var now = time.GetUtcNow();
+        return grant.IsInForce(now) && grant.GetUses(now).Recent.Length < grant.Scope.Runs!.MaxRuns
+            ? $"The standing approval {grant.GrantId} covers this run, so it makes its changes without waiting for an approver."
+            : null;
     }
 
     private async Task<ImmutableArray<GrantOffer>> ListOffersAsync(TenantId tenant, string name, CancellationToken cancellationToken)

@@ -24,8 +24,7 @@ public sealed class StandingGrantMatcher(
     {
         var plan = planned.Plan!;
         if (start.Request.Undo is { } undo) await SuspendUndoneAsync(start.Request.Actor.Tenant, undo);
-        if (start.Request is not { Command: null, Undo: null, Emergency: null, Shadow: false } || plan.RequestedGrant is not null) return planned;
-        if (start.Origin?.Window is not null || plan.PolicyPreset is null || plan.Gates.All(gate => gate.Automatic)) return planned;
+        if (!CanUseGrant(start, plan)) return planned;
         if (await FindAsync(start, planned, cancellationToken) is not var (grant, problem)) return planned;
 
         // The grant must stay ended if the change is reverted.
@@ -33,6 +32,12 @@ public sealed class StandingGrantMatcher(
         plan = plan with { Digest = "", GrantMatch = new(grant.GrantId, problem) };
         return planned with { Plan = plan with { Digest = PlanJson.ComputeDigest(plan) } };
     }
+
+    internal static bool CanUseGrant(SessionStartRequest start, SessionPlan plan) =>
+        start.Request is { Command: null, Undo: null, Emergency: null, Shadow: false }
+        && start.Origin?.Window is null
+        && plan is { RequestedGrant: null, PolicyPreset: not null }
+        && plan.Gates.Any(gate => !gate.Automatic);
 
     /// <summary>Returns the grant that decides on a run, with the reason if it does not fit, or null if the requester has none.</summary>
     internal async Task<(Grant Grant, string? Problem)?> FindAsync(SessionStartRequest start, PlanReply planned, CancellationToken cancellationToken)

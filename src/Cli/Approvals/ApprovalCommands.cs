@@ -97,7 +97,7 @@ internal static class ApprovalCommands
         return call.Printer.PrintResponse(
             response,
             $"run {vote.RunId}: step {vote.Step} {(vote.IsApproved ? "approved" : "rejected")}; "
-                + $"now {StateNameFormatter.FormatSessionState(response.State)}{FormatQuorumProgress(response, vote.Step)}"
+                + $"now {StateNameFormatter.FormatRunState(response)}{FormatQuorumProgress(response, vote.Step)}"
                 + FormatGrant(response, vote));
     }
 

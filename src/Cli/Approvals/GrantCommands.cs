@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.Approvals;
 /// <summary>Implements <c>cavra grant</c>.</summary>
 internal static class GrantCommands
 {
-    internal static Command Create(CliContext context) => new("grant", "List and revoke approvals for a period of reads")
+    internal static Command Create(CliContext context) => new("grant", "Request, list and revoke approvals for future runs and reads")
     {
         CreateListCommand(context),
         CreateShowCommand(context),
@@ -57,7 +57,8 @@ internal static class GrantCommands
                 ("approved by", $"{FormatApprovers(grant)}, in run {grant.SessionId}"),
                 ("granted", call.Printer.FormatTime(grant.GrantedAt)),
                 ("time left", FormatTimeLeft(call, grant)),
-                ("revoked by", grant.RevokedBy));
+                ("revoked by", grant.RevokedBy),
+                ("to renew", GrantRequestCommand.FormatRenewal(grant.Scope)));
             return ExitCodes.Ok;
         });
     }
@@ -65,7 +66,7 @@ internal static class GrantCommands
     private static Command CreateRevokeCommand(CliContext context)
     {
         var id = CreateIdArgument();
-        return new Command("revoke", "End a grant, so that reads need approval again") { id }.WithApiHandler(context, "approver", async call =>
+        return new Command("revoke", "End a grant, so that its runs ask again") { id }.WithApiHandler(context, "approver", async call =>
         {
             var grant = await call.Client.Grants[call.GetValue(id)!].Revoke.PostAsync(call.CancellationToken);
             return call.Printer.PrintResponse(grant, $"{grant.GrantId}: {grant.State}");

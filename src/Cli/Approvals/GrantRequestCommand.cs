@@ -6,6 +6,8 @@ using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tokens;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
+using static Cavra.Actors.Grants.GrantedRuns;
 
 namespace Cavra.Actors.Cli.Approvals;
 
@@ -34,6 +36,25 @@ internal sealed class GrantRequestCommand
         if (offer.GrantId.Length > 0) return $"approved in advance by {offer.GrantId}";
         if (offer.Problem.Length > 0) return $"cannot be approved in advance: {offer.Problem}";
         return offer.NextCommand.Split(' ', 2) is [_, var arguments] ? $"to approve future runs once: {CliExecutable.Name} {arguments}" : "";
+    }
+
+    /// <summary>Returns the command that requests a standing approval again, or an empty string for another kind of grant.</summary>
+    internal static string FormatRenewal(GrantScope scope)
+    {
+        var runs = scope.Runs;
+        if (!runs.Exists || scope.Holder.Split(':', 2) is not [var kind, var name]) return "";
+        List<string> words = ["--" + kind, name];
+        var definesItsRuns = kind is "schedule" or "hook";
+        if (!definesItsRuns) words.AddRange(["--runbook", runs.RunbookId, "--env", scope.Environment]);
+        foreach (var input in runs.Variants.SelectMany(variant => variant.Inputs.Properties).GroupBy(input => input.Key, StringComparer.Ordinal))
+        {
+            var values = input.Select(value => $"{input.Key}={value.Value.Text}").Distinct(StringComparer.Ordinal).ToList();
+            if (definesItsRuns && values.Count == 1) continue;
+            foreach (var value in values) words.AddRange(["--allow", value]);
+        }
+
+        words.AddRange(["--limit", $"{runs.MaxRuns}/{FormatPeriod((int)runs.PerSeconds)}", "--for", FormatPeriod((int)runs.Seconds)]);
+        return $"{CliExecutable.Name} grant request {string.Join(' ', words.Select(word => ShellQuoting.Quote(word)))}";
     }
 
     private static (int? Runs, long? Seconds) ParseLimit(string? text)

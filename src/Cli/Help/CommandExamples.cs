@@ -110,6 +110,7 @@ internal static class CommandExamples
         "policy suggest --command \"/opt/shop/clear-cache\" --hosts web-1",
         "policy proposal list",
         "policy proposal accept pol-3f9a1c2b7d4e",
+        "grant request --schedule nightly --for 90d",
         "grant list --all",
         "grant show grant-42-1",
         "grant revoke grant-42-1",

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
@@ -20,7 +21,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// <summary>Handles <c>POST /api/v1/executions/preview</c>. Returns the plan for review without creating a session.</summary>
 internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionReader targetActions, ServiceAccountAuthorizer accountLimits,
     VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, IClusterFormat format, TimeProvider time,
-    IInputFileStore files)
+    IInputFileStore files, GrantOfferBuilder grants)
 {
     /// <summary>
     /// Reads the same body as the create endpoint, plus an optional draft runbook. The idempotency key is ignored because a preview changes
@@ -81,6 +82,8 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
         warnings = warnings.AddRange(await PlaybookWarningFinder.FindAsync(context, files, plan));
         if (!reply.Problems.Any(problem => problem.Code == ApiError.KubeClusterInvalid))
             warnings = warnings.AddRange(MissingClusterDetector.GetWarnings(plan));
+        if (reply.Problems.IsEmpty && await grants.DescribeCoverageAsync(request, reply, context.RequestAborted) is { } coverage)
+            warnings = warnings.Insert(0, coverage);
         var sheet = PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings);
         return await workerAcceptance.ApplyAsync(sheet, plan, actor.Tenant);
     }
