@@ -38,6 +38,49 @@ public sealed class StandingApprovalTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task Request_DoesNotCountAsARunOfItsRunbook()
+    {
+        await using var scenario = await StandingScenario.CreateAsync(fixture);
+
+        var grant = await scenario.GrantAsync();
+        await scenario.ShouldRunAsync(await scenario.StartAsync(), grant);
+
+        (await scenario.Teams.Member.GetAsync($"/api/v1/runbooks/{Runbook}/statistics"))["total"].GetProperty("runs").GetInt32().ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Preview_WarnsOnlyIfTheRunWouldNotWait()
+    {
+        await using var scenario = await StandingScenario.CreateAsync(fixture);
+        var grant = await scenario.GrantAsync(ForGroup(limit: 1));
+
+        (await PreviewAsync("app"))["warnings"].ToString().ShouldContain(grant);
+        (await PreviewAsync("cron")).Text.ShouldNotContain(grant);
+        await scenario.ShouldRunAsync(await scenario.StartAsync(), grant);
+        (await PreviewAsync("app")).Text.ShouldNotContain(grant);
+
+        Task<TestApiResponse> PreviewAsync(string unit) =>
+            Expect(scenario.Teams.Member.PostAsync("/api/v1/executions/preview", new { runbook_id = Runbook, inputs = new { unit } }));
+    }
+
+    [Fact]
+    public async Task DeniedStepIsSkipped_TheRestAsks()
+    {
+        await using var scenario = await StandingScenario.CreateAsync(fixture, string.Join("\n  - ", Restart, Restart));
+        var (tenant, member) = (scenario.Teams.Tenant, scenario.Teams.Member);
+        await scenario.GrantAsync();
+        var queued = await Expect(member.PostAsync("/api/v1/executions", new { runbook_id = Runbook, inputs = new { unit = "app" } }));
+        await tenant.AcceptPolicyAsync(StandingScenario.Policy + "requirements: [{id: freeze, when: environment == 'prod', deny: Frozen}]");
+        var run = await scenario.AssignAsync(queued.Json);
+        await member.WaitForStateAsync(run, "paused");
+        await tenant.AcceptPolicyAsync(StandingScenario.Policy);
+
+        await Expect(member.PostAsync($"/api/v1/executions/{run}/directive", new { directive = "resume", reason = "without step 1" }));
+
+        await scenario.ShouldAskAsync(run, "Step 1 ... skipped");
+    }
+
+    [Fact]
     public async Task RejectedRequest_EndsWithoutAGrant()
     {
         await using var scenario = await StandingScenario.CreateAsync(fixture);

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Tests.Support;
 using static Cavra.Actors.ApiHost.Tests.Approvals.StandingScenario;
 using static Cavra.Actors.ApiHost.Tests.Teams.TwoTeams;
@@ -34,6 +35,59 @@ public sealed class StandingBindingTests(ApiFixture fixture)
         await scenario.ShouldAskAsync(await scenario.StartAsync(), reason);
         await EditHostAsync(scenario);
         (await scenario.GetStateAsync(grant)).ShouldBe(state);
+    }
+
+    [Fact]
+    public async Task FolderChanges_GrantEnds()
+    {
+        const string Source = $$"""
+            runbook_id: {{Runbook}}
+            title: Play
+            environments: [prod]
+            steps: [{name: Play, connector: ansible, folder: play, hosts: pay-1, command: [site.yml], irreversible: true}]
+            """;
+        await using var scenario = await StandingScenario.CreateAsync(fixture);
+        await SaveAsync([1]);
+        var grant = await scenario.GrantAsync(new { group = "payments", runbook_id = Runbook, seconds = 3600 });
+        (await scenario.GetStateAsync(grant)).ShouldBe("active");
+
+        await SaveAsync([2]);
+
+        (await scenario.GetStateAsync(grant)).ShouldBe("ended");
+
+        async Task SaveAsync(byte[] folder)
+        {
+            using var body = ArtifactTestSession.CreateBinaryContent(folder);
+            await Expect(scenario.Teams.Lead.SendAsync(HttpMethod.Post, "/api/v1/input-files?name=folder.tar", body));
+            var digest = Convert.ToHexStringLower(SHA256.HashData(folder));
+            await Expect(scenario.Teams.Lead.PutAsync($"/api/v1/runbooks/{Runbook}?folder=play:{digest}", Source, "application/yaml"));
+        }
+    }
+
+    [Theory]
+    [InlineData("other.invalid", "cred-db")]
+    [InlineData("db.invalid", "cred-other")]
+    public async Task DatabaseAddressOrLoginChanges_RunAsks(string newAddress, string newLogin)
+    {
+        await using var scenario = await StandingScenario.CreateAsync(fixture);
+        foreach (var id in new[] { "cred-read", "cred-db", "cred-other" })
+        {
+            using var password = ArtifactTestSession.CreateBinaryContent("not a password"u8.ToArray());
+            await Expect(scenario.Teams.Lead.SendAsync(HttpMethod.Put, $"/api/v1/credentials/{id}?scope=prod", password));
+        }
+
+        await SaveAsync("db.invalid", "cred-db");
+        await scenario.SaveAsync("""{name: Reset, database: pay-db, sql: "UPDATE jobs SET tries = 0 WHERE id = 1", irreversible: true}""");
+        var grant = await scenario.GrantAsync();
+        (await scenario.Site.CompleteAsync(await scenario.StartAsync(), host: null)).GetProperty("grant").ToString().ShouldContain(grant);
+
+        await SaveAsync(newAddress, newLogin);
+
+        await scenario.ShouldAskAsync(await scenario.StartAsync(), "has ended");
+
+        Task SaveAsync(string address, string login) => Expect(scenario.Teams.Lead.PutAsync(
+            "/api/v1/databases/pay-db",
+            new { environment = "prod", url = $"postgresql://{address}/pay", read_credential = "cred-read", write_credential = login }));
     }
 
     [Fact]

@@ -56,6 +56,7 @@ public sealed partial class HostRollbackSystemTests
             (await _site.RunCliAsync("evidence", "control", control, "routine.zip", "--proof")).ShouldContain($"grant-{request}-1");
         var shown = await _site.RunCliAsync("grant", "show", $"grant-{request}-1");
         foreach (var line in new[] { "server=web-1", "uses ... 1/3", $"recent runs ... {run}" }) shown.ShouldMention(line);
+        shown.ShouldMention($"grant request --group operator --runbook {runbook} --env prod --allow ... server=web-1 ... --limit 3/1h --for 1d");
     }
 
     private async Task<long> StartWithCliAsync(string command)
@@ -70,7 +71,7 @@ public sealed partial class HostRollbackSystemTests
     {
         var run = await StartWithCliAsync($"run start {runbook} -i server=web-1 --at {time}");
         await _site.WaitForAsync(run, "waiting_for_approval");
-        await _site.RunCliAsync("approve", $"{run}");
+        (await _site.RunCliAsync("approve", $"{run}")).ShouldNotContain("queued");
         return run;
     }
 }
