@@ -23,6 +23,7 @@ public sealed class HostProbePlanTests
     [InlineData("tar czf /backup/a.tgz /srv/a && rm -r /srv/a", "Estimate Limited")]
     [InlineData("unzip -q /tmp/a.zip -d /srv/a; chmod -R a+r /srv/a", "Compared Estimate")]
     [InlineData("systemctl stop app; rm -r /srv/a/*", "Estimate")]
+    [InlineData("systemctl stop app; rm /srv/a/journal*", "Estimate")]
     [InlineData("find /srv -name '*.tmp' | xargs rm", "Estimate")]
     [InlineData("find /srv -exec poolctl {} \\; -delete", "Estimate")]
     [InlineData("sudo sh -c 'rm /srv/a/*; echo done'", "Estimate")]

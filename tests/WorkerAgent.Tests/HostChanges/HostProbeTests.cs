@@ -57,6 +57,7 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("echo 1 >l.1; echo 2 >l.2; echo 3 >l.3", "rm @/l.[2-9]", "mv l.3 l.4; mv l.2 l.3; mv l.1 l.2", "l.2", true)]
     [InlineData("touch -d 2020-01-01 a b", "find @ -mtime +7 -delete", "touch b; touch -d 2020-01-01 c", "b c", true)]
     [InlineData("mkdir d safe; touch d/a safe/a", "sudo rm -f @/d/*", "mv d e; ln -s safe d", "d e e/a safe safe/a", true)]
+    [InlineData("touch a a.1 a.2 b", "rm @/a.* @/a @/b", "echo grown | tee -a a a.1 b", "a.1", true)]
     [InlineData("mkdir d; touch d/a", "rm -rf @/d && touch @/next", "touch d/new", "d d/new", false)]
     public async Task Deletion_HostChanges_KeepsAndReportsTheRest(string setup, string command, string change, string left, bool succeeds)
     {

@@ -42,15 +42,23 @@ internal static class FileCallReader
     {
         if (arguments is not { Operands: [_, ..] paths })
             return null;
-        var flags = paths.Any(path => path.HasWildcard) ? "d" : "dn";
+        var namedCount = paths.Count(path => !path.HasWildcard);
+        var hasWildcard = namedCount < paths.Length;
+        var flags = namedCount == 0 ? "d" : "dn";
         flags += arguments.Has("f", "--force") ? "f" : "";
         flags += arguments.Has("v", "--verbose") ? "v" : "";
+        if (hasWildcard && namedCount > 0)
+        {
+            paths = [.. paths.OrderBy(path => path.HasWildcard)];
+            flags += namedCount.ToString(CultureInfo.InvariantCulture);
+        }
+
         var flatScan = arguments.Has("d", "--dir") ? "entries" : "files";
         return CreateCall("delete", IsRecursive(arguments) ? "trees" : flatScan, paths, HostImpacts.Deletion, flags) with
         {
             Enforcement = MatchEnforcement.Limited,
             // A service writes its data while it stops. Keeping only those files would leave it with half of its state.
-            DependsOn = HostImpacts.Content | (IsRecursive(arguments) ? HostImpacts.Service | HostImpacts.Signal : HostImpacts.None),
+            DependsOn = HostImpacts.Content | (hasWildcard || IsRecursive(arguments) ? HostImpacts.Service | HostImpacts.Signal : HostImpacts.None),
         };
     }
 

@@ -5,7 +5,7 @@
 # arguments of find, it is found, found-files or found-trees.
 # FLAGS has these letters:
 #   d  A deletion. A file is the same only if its size and modification time are too.
-#   n  The paths have no wildcards. Each may have grown, and keeping one is a failure.
+#   n  The paths have no wildcards. Each may have grown, and keeping one is a failure. A number after the letters limits this to the first paths.
 #   f  A missing path is no failure.
 #   v  Print the paths.
 #   l  The command follows the links that are found.
@@ -21,6 +21,7 @@ read_record='
     for (i = 10; i <= NF; i++) path = path "\t" $i
   }
   $0 == "failed" { has_failed = 1; next }
+  $0 == "wildcards" { sub(/n/, "", flags); next }
   flags ~ /d/ && path ~ /(^|\/)\.\.?\/*$/ { next }
   path in seen { next }
   total++ < max { seen[path] }
@@ -83,13 +84,24 @@ scan_paths() {
   print_paths "$@" | (cd / && xargs -0r /bin/sh -c "exec find $follow \"\$@\" -ignore_readdir_race $tests -printf \"\$0\"" "$record")
 }
 
+scan_operands() {
+  named=${flags##*[!0-9]}
+  while [ "${named:-0}" -gt 0 ]; do
+    scan_paths "$1" || printf 'failed\0'
+    shift
+    named=$((named - 1))
+  done
+  [ -z "$named" ] || printf 'wildcards\0'
+  scan_paths "$@"
+}
+
 # Prints a record for each match, and the record "failed" if some could be missing.
 scan_records() {
   case $scan in
     found) find "$@" -printf "$record" ;;
     found-files) find "$@" ! -type d -printf "$record" ;;
     found-trees) find "$@" -exec /bin/sh -c "$is_undeletable$scan_found_trees" "$record" {} + ;;
-    *) scan_paths "$@" ;;
+    *) scan_operands "$@" ;;
   esac || printf 'failed\0'
 }
 
@@ -194,7 +206,7 @@ plan_deletion() {
     '"$read_record"'
     !(key in approved) {
       gsub(/[[:cntrl:]]/, "?", path)
-      print "keep " q path q
+      print "keep " q path q " " ($1 == "f" ? $4 : 0)
       if (is_named) has_failed = 1
       next
     }
@@ -225,7 +237,7 @@ run_deletion='
   )
   keep() {
     printf "kept, because it is new or has changed since the preview: %s\n" "$1" >&2
-    echo kept
+    echo "kept $2"
   }
 '
 
@@ -241,12 +253,14 @@ limit_files() {
       scan_records "$@" | LC_ALL=C sed -z "s/'/'\\\\''/g; s/\\n/'\"\$newline\"'/g" | tr '\0' '\n'
     } | plan_deletion
   } | /bin/sh | awk '
-    { count[$0]++ }
+    { count[$1]++; kept_bytes += $2 }
     END {
       printf "deleted: %d", count["deleted"]
       if (count["kept"]) printf ", kept: %d", count["kept"]
+      if (kept_bytes >= 1048576) printf " (%.0f MiB)", kept_bytes / 1048576
       if (count["gone"]) printf ", approved but gone, changed or no longer matching: %d", count["gone"]
       print ""
+      if (kept_bytes) print "to free the space of a file that keeps growing, empty it with truncate -s 0, or name it in rm without wildcards"
       exit count["failed"] || !count["complete"]
     }' >&2 || status=1
   return $status
