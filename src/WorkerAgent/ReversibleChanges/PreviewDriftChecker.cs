@@ -47,6 +47,9 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
         if (ComputeDigests(current).Contains(approvedValues.First(v => v.Name == _preview!.Found).Value, StringComparer.Ordinal))
             return null;
 
+        if (planned.HostChange is { Probe: not null } change)
+            return CreateListDrift(change) with { ReusedLogin = current.ReusedLogin };
+
         await pump.WriteStatusAsync($"what would change now{(host is null ? "" : " on " + host)}:\n{current.StdoutTail.TrimEnd('\n')}\n");
         if (_preview!.IsAuto)
             await pump.WriteStatusAsync("the difference can be in a value that is masked or not shown here\n");
@@ -72,6 +75,13 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
             h => changed.GetValueOrDefault(h.Name)
                 ?? StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, $"not started because the preview changed on {changed.Keys.First()}"),
             StringComparer.Ordinal);
+    }
+
+    private static StepExecutionResult CreateListDrift(PlannedHostChange change)
+    {
+        var remedy = change.IsDiffOptional ? "use `cavra do --no-diff`" : "remove the step's preview";
+        return StepExecutionResult.CreateNotRun(
+            StepReason.DigestMismatch, $"not started, because its list has changed and needs a new approval. If it keeps changing, {remedy}");
     }
 
     private async ValueTask ForwardEvidenceAsync(OutputChunk chunk)

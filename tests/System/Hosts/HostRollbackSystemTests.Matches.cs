@@ -58,6 +58,27 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Fact]
+    public async Task Matches_ListKeepsChanging_AsksThreeTimes()
+    {
+        await _site.RunOnWebAsync("mkdir -p /srv/busy; touch /srv/busy/a /srv/busy.old");
+        using var http = _site.Installation.CreateClient();
+        using var started = await http.PostAsJsonAsync("/api/v1/commands", JsonNode.Parse("""
+            {"command": "sudo rm /srv/busy.*; sudo chmod -R g+w /srv/busy/", "hosts": ["web-1"], "diff": true}
+            """));
+        var run = JsonNode.Parse(await started.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>();
+
+        for (var round = 0; round < 3; round++)
+        {
+            await _site.WaitForAsync(run, "waiting_for_approval");
+            await _site.RunOnWebAsync($"touch /srv/busy/{round}");
+            await _site.RunCliAsync("approve", $"{run}");
+        }
+
+        (await _site.WaitForAsync(run, "failed")).ToString().ShouldContain("--no-diff");
+        (await _site.RunCliAsync("run", "logs", $"{run}")).ShouldContain("their space stays in use");
+    }
+
+    [Fact]
     public async Task Diff_AfterUnknownProgram_IsAnEstimate()
     {
         await _site.RunOnWebAsync("mkdir -p /srv; seq 3 >/srv/order");

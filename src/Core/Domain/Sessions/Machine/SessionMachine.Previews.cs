@@ -22,7 +22,7 @@ internal static partial class SessionMachine
             || FindPreviewStepNumber(session, number) is not { } preview)
             return false;
         var isUpgraded = progress.WorkerRelease is { } release && session.Steps[preview - 1].WorkerRelease != release;
-        var canListAgain = session.Plan.Steps[number - 1].HostChange?.Probe is not null && progress.Attempt < MaxListAttempts;
+        var canListAgain = session.Plan.Steps[number - 1].HostChange?.Probe is not null && session.Steps[preview - 1].Attempt < MaxListAttempts;
         if (!isUpgraded && !canListAgain)
             return false;
         foreach (var repeated in new[] { number, preview })
