@@ -61,6 +61,17 @@ public sealed class AptChangeTests(SandboxFixture sandbox, PackageHost host) : I
     }
 
     [SshHostsFact]
+    public async Task Sudo_PreservesTheEnvironment_AptGetsIt()
+    {
+        await using var rig = await host.CreateRigAsync(sandbox);
+        await host.RunAsync("""echo "DPkg::Pre-Invoke { \"printenv SSH_CONNECTION\"; };" >/etc/apt/apt.conf.d/test""");
+        await PreviewAsync(rig, "sudo -E apt remove thumbs");
+        rig.Matches.Lists[0].Enforcement.ShouldBe(MatchEnforcement.Limited);
+
+        (await rig.RunAsync(2)).Outcome.ShouldBe(StepOutcome.Succeeded, rig.Output);
+    }
+
+    [SshHostsFact]
     public async Task Repository_ChangesAfterTheLastSimulation_AptStopsBeforeAnyOtherHook()
     {
         await using var rig = await host.CreateRigAsync(sandbox, "/packages race");

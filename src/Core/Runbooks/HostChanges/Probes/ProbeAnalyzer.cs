@@ -177,6 +177,7 @@ public sealed class ProbeAnalyzer
             EnterDirectory = _enterDirectory!,
             BecomeProgram = typed.BecomeProgram,
             Account = typed.Account,
+            KeepsEnvironment = typed.KeepsEnvironment,
         };
     }
 

@@ -77,6 +77,9 @@ internal sealed record ProbeSite
     public string? BecomeProgram { get; init; }
 
     public string? Account { get; init; }
+
+    /// <inheritdoc cref="TypedCall.KeepsEnvironment"/>
+    public bool KeepsEnvironment { get; init; }
 }
 
 /// <summary>The calls in a command that have a list.</summary>

@@ -62,7 +62,9 @@ public static class ProbeScript
     private static string FormatCall(int index, ProbeCall call, string verb)
     {
         var line = string.Join(' ', call.Arguments.Select(word => word.Code).Prepend($"{verb}_{call.Function}"));
-        var shell = call.Site.BecomeProgram is { } program ? $"{program} -n -u {call.Site.Account} /bin/sh -s" : "/bin/sh -s";
+        // Variables can make a program run other code, so they are passed on only after the approval.
+        var options = call.Site.KeepsEnvironment && verb == "limit" ? "-n -E" : "-n";
+        var shell = call.Site.BecomeProgram is { } program ? $"{program} {options} -u {call.Site.Account} /bin/sh -s" : "/bin/sh -s";
         return call.IsExpandedAsAccount
             ? FormattableString.Invariant($"cavra_send {index} {ShellQuoting.QuoteAlways(call.Site.EnterInnerDirectory + line)} | {shell}")
             : FormattableString.Invariant($"cavra_send {index} '\"$@\"' | {shell} -- {line}");

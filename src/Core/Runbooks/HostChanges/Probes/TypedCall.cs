@@ -13,6 +13,9 @@ internal sealed record TypedCall(string Program, ImmutableArray<ProbeWord> Argum
 
     public string? BecomeProgram { get; init; }
 
+    /// <summary>Whether the call uses <c>sudo -E</c>.</summary>
+    public bool KeepsEnvironment { get; init; }
+
     /// <summary>The names of the environment variables that the script sets.</summary>
     public ImmutableArray<string> Variables { get; init; } = [];
 
@@ -49,7 +52,13 @@ internal sealed record TypedCall(string Program, ImmutableArray<ProbeWord> Argum
             return this;
         if (BecomeInvocation.Parse(Program, ToShellWords()) is not { } sudo || FromWords(Arguments[sudo.CommandIndex..]) is not { } inner)
             return null;
-        return inner with { Account = sudo.Account, BecomeProgram = Program, Variables = [.. Variables, .. sudo.AssignedVariables] };
+        return inner with
+        {
+            Account = sudo.Account,
+            BecomeProgram = Program,
+            KeepsEnvironment = Arguments[..sudo.CommandIndex].Any(word => word.Literal is "-E" or "-nE" or "-En" or "--preserve-env"),
+            Variables = [.. Variables, .. sudo.AssignedVariables],
+        };
     }
 
     private TypedCall? UnwrapEnvironment()
