@@ -161,8 +161,8 @@ public sealed class HostChangePlanTests
     [InlineData("date > /srv/a")]
     [InlineData("grep -q x /srv/a || echo x >> /srv/a")]
     [InlineData("#!/bin/bash\n[[ -e /srv/a ]] && echo x >> /srv/a")]
-    public void Compile_ResultDependsOnTheHost_RefusesThePreview(string command) =>
-        Compile(FormatStep(command, "preview: auto, rollback: auto")).Plan!.Steps[1].Decision.Rules[0].Id.ShouldBe("preview.auto-unsupported");
+    public void Compile_ResultDependsOnTheHost_CalculatesNoDiff(string command) =>
+        Compile(FormatStep(command, "preview: auto, rollback: auto")).Plan!.Steps[1].HostChange!.Probe.ShouldNotBeNull();
 
     [Theory]
     [InlineData(200, true)]

@@ -121,6 +121,17 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     }
 
     [SshHostsFact]
+    public async Task UnknownCommand_WarnsAndRunsAsTyped()
+    {
+        await using var rig = await PreviewAsync("true", "mkfifo @/pipe");
+        rig.Output.ShouldContain("cannot preview this command");
+
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+
+        (await rig.ShellAsync(ListFiles)).Trim().ShouldBe("pipe");
+    }
+
+    [SshHostsFact]
     public async Task Deletion_LongList_PassesThroughSeveralPages()
     {
         await using var rig = await PreviewAsync("seq -f %0200g 4000 | xargs touch", "sudo find @ -type f -delete");

@@ -13,9 +13,7 @@ internal static class HostProbePlanner
     /// <summary>What policy and approvers see as the command of such a preview.</summary>
     private static readonly StepCommand DisplayedCommand = new() { Argv = ["ls"] };
 
-    public static bool CanList(PlannedStep step) =>
-        step is { Terminal: null, Copy: null } && StepConnectorRegistry.GetForStep(step).SupportsScripts
-        && ProbeAnalyzer.Analyze(step.Command).NeedsList;
+    public static bool CanList(PlannedStep step) => CanProbe(step) && ProbeAnalyzer.Analyze(step.Command).NeedsList;
 
     /// <summary>Returns whether a list takes the place of a diff. The diff of an ad hoc command must also look the same after the approval.</summary>
     public static bool PrefersList(HostCommandEffects effects, Runbook runbook) => effects.PreviewProblem is not null
@@ -23,9 +21,15 @@ internal static class HostProbePlanner
 
     public static PlannedProbe? CreateProbe(PlannedStep step, HostCommandEffects effects, CompileRequest request)
     {
-        if (!request.CanProbeHosts || step.Preview is not { IsAuto: true } || !PrefersList(effects, request.Runbook) || !CanList(step))
+        if (!request.CanProbeHosts || step.Preview is not { IsAuto: true } || !PrefersList(effects, request.Runbook) || !CanProbe(step))
             return null;
-        var isPrivileged = step.Become is not null || ProbeAnalyzer.Analyze(step.Command).SwitchesUser;
+        var command = ProbeAnalyzer.Analyze(step.Command);
+        if (!command.NeedsList && request.Runbook.RunbookId == AdHocCommand.RunbookId)
+            return null;
+        // This preview only tells approvers that there is none, which takes no privileges.
+        if (command.Calls.IsEmpty && !effects.IsExpandedOnHost)
+            return new() { Command = step.Command };
+        var isPrivileged = step.Become is not null || command.SwitchesUser;
         return new() { Command = step.Command, Become = step.Become, IsPrivileged = isPrivileged };
     }
 
@@ -47,6 +51,9 @@ internal static class HostProbePlanner
         var preview = steps[index].Planned with { HostChange = change with { Probe = probe }, Command = DisplayedCommand, Files = owners[0].Files };
         steps[index] = (probe.IsPrivileged ? AddBecomeSettings(preview, owners) : preview, steps[index].Step);
     }
+
+    private static bool CanProbe(PlannedStep step) =>
+        step is { Terminal: null, Copy: null } && StepConnectorRegistry.GetForStep(step).SupportsScripts;
 
     // A guard must run the command unchanged. A long list in the environment would keep the host from removing the step's input files.
     private static bool IsEstimate(ProbeCall call, PlannedStep owner, List<HostImpact> impacts) =>

@@ -26,7 +26,9 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
                 warnings.Add(redactor.MaskText($"no list of the {call.Unit} to {call.Action}: {problem ?? DescribeFailure()}"));
         }
 
-        if (command.HasOtherChanges)
+        if (command.Calls.IsEmpty)
+            warnings.Add("Cavra cannot preview this command, so it runs as typed");
+        else if (command.HasOtherChanges)
             warnings.Add("other parts of the command are not previewed");
         return new([.. lists], [.. warnings]);
     }
