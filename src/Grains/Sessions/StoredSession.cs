@@ -123,7 +123,8 @@ internal sealed partial class StoredSession(
         {
             { Origin.Window: not null } => new() { SessionId = session.Id },
             { Plan.GrantMatch: { } match } => new() { GrantId = match.GrantId },
-            { Plan.GrantScope: not null } => new() { Holder = session.RequestedBy, OpenAt = decisionContext.Now },
+            _ when session.Plan.GrantScope is not null || GrantRules.HasGrantedPreview(session) =>
+                new() { Holder = session.RequestedBy, OpenAt = decisionContext.Now },
             _ => null,
         };
         if (filter is null) return decisionContext;
@@ -142,7 +143,7 @@ internal sealed partial class StoredSession(
     public async ValueTask<Refusal?> RefuseIfGrantEndedAsync()
     {
         if (Current is not { Run: { Started: false, Key.IsRollback: false } attempt } session) return null;
-        if (session.Grant is null && session.Origin?.Window is null) return null;
+        if (session.Grant is null && session.Origin?.Window is null && !GrantRules.HasGrantedPreview(session)) return null;
         if (WindowRules.IsStartingLate(session, context.UtcNow))
             return Refusal.Create(ApiError.ApprovalExpired, "The run's start window closed before the step started.");
         if (await TryAddGrantsAsync(CreateDecisionContext("system")) is not { } current) return SessionCommandHandler.StoreUnavailableRefusal;

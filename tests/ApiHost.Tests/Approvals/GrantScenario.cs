@@ -13,7 +13,8 @@ internal sealed class GrantScenario(TwoTeams teams, TestWorker worker) : IAsyncD
 
     public const string Read = "sudo ls /srv";
 
-    private static readonly string[] Capabilities = ["database-steps", "sql-read-sessions", "become", "extended-reads", "ssh-login-profile"];
+    private static readonly string[] Capabilities =
+        ["database-steps", "sql-read-sessions", "become", "extended-reads", "ssh-login-profile", "previews", "host-changes", "host-probes"];
 
     public TwoTeams Teams => teams;
 

@@ -85,6 +85,24 @@ public sealed class ReadGrantTests(ApiFixture fixture)
         (await TwoTeams.ListAsync(site.Approver, "grants?all=true", "grant_id")).ShouldBe([id]);
     }
 
+    [Theory]
+    [InlineData(false, "executing")]
+    [InlineData(true, "waiting_for_approval")]
+    public async Task PrivilegedList_StartsOnlyWhileItsGrantLasts(bool isRevoked, string state)
+    {
+        await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant());
+        var id = await site.GrantAsync();
+        var request = new { command = "sudo kill 4312", hosts = Hosts, diff = true, reason = "a test" };
+        var run = (await TwoTeams.Expect(site.Teams.Member.PostAsync("/api/v1/commands", request)))["session_id"].GetInt64();
+
+        if (isRevoked) await TwoTeams.Expect(site.RevokeAsync(id));
+        await site.Worker.AcceptNextAssignmentAsync();
+
+        (await site.Approver.WaitForStateAsync(run, "waiting_for_approval", "executing")).GetProperty("state").ToString().ShouldBe(state);
+        if (isRevoked) await TwoTeams.Expect(site.VoteAsync(run, null));
+        (await site.Worker.ReceiveFrameAsync("session.command"))["step_number"]!.GetValue<int>().ShouldBe(1);
+    }
+
     [Fact]
     public async Task RevokedDuringABatch_NextStepAsks()
     {

@@ -1,3 +1,4 @@
+using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.HostChanges.Probes;
@@ -6,8 +7,10 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Requires approval for a preview that switches users, unless the policy or the requester's read grant allows it.</summary>
-internal static class PrivilegedPreviewRule
+public static class PrivilegedPreviewRule
 {
+    private const string GrantedRuleId = "preview.granted";
+
     public static readonly RuleHit Approval = new(
         "preview.privileged", "The preview lists files or processes as another user, and the policy lacks `privileged_previews: automatic`.");
 
@@ -19,15 +22,30 @@ internal static class PrivilegedPreviewRule
         if (decision.Verdict == Verdict.Deny || !NeedsApproval(step, request.Policy))
             return decision;
         if (FindGrant(step, request) is { } grant)
-            return decision with { Rules = decision.Rules.Add(new("preview.granted", $"The preview switches users under {grant.Describe()}.")) };
+            return decision with { Rules = decision.Rules.Add(new(GrantedRuleId, $"The preview switches users under {grant.Describe()}.")) };
         var others = decision.Rules.Where(rule => decision.Verdict != Verdict.Allow && rule.Id != RuleHit.ReviewedPreviewRuleId);
         return decision with { Verdict = Verdict.RequireApproval, Reason = Approval.Reason, Rules = [Approval, .. others] };
     }
 
-    private static Grant? FindGrant(PlannedStep step, CompileRequest request)
+    public static bool ReliesOnGrant(PlannedStep step) =>
+        step is { IsDryRun: true, HostChange.Probe: not null } && step.Decision.Rules.Any(rule => rule.Id == GrantedRuleId);
+
+    /// <summary>Returns whether a grant has the hosts and users of a planned preview. The hosts' settings were compared during planning.</summary>
+    public static bool IsCovered(PlannedStep step, GrantScope scope)
+    {
+        var granted = scope.Targets.Where(target => target.Kind == AccessTarget.HostKind).Select(target => (target.Name, target.Account)).ToList();
+        return scope.Kind == GrantKind.Reads && ListAccounts(step).TrueForAll(user => step.Hosts.All(host => granted.Contains((host.Name, user))));
+    }
+
+    private static List<string> ListAccounts(PlannedStep step)
     {
         var probe = step.HostChange!.Probe!;
-        var accounts = ProbeAnalyzer.Analyze(probe.Command).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>().ToList();
+        return [.. ProbeAnalyzer.Analyze(probe.Command).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>()];
+    }
+
+    private static Grant? FindGrant(PlannedStep step, CompileRequest request)
+    {
+        var accounts = ListAccounts(step);
         // The settings for switching users are part of a host's digest only if the granted read had `become`.
         var needed = step.Hosts.SelectMany(host => accounts.Select(account => new[]
         {

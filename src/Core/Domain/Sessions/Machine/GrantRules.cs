@@ -1,5 +1,7 @@
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -21,6 +23,7 @@ internal static class GrantRules
     {
         if (WindowRules.FindLostGrant(session, step, context) is not null) return true;
         if (session.Plan.GrantMatch is not null) return StandingGrantRules.FindLoss(session, step, context) is not null;
+        if (HasLostPreviewGrant(session, step, context)) return true;
         if (session.Grant is not { } used || session.Plan.Steps[step - 1].Decision.Verdict == Verdict.Allow) return false;
         var covering = ApprovalGateEvaluator.GetCoveringApprovals(session, step, session.Steps[step - 1].Attempt);
         if (session.Approvals.Any(approval => !approval.Request.Automatic && covering.Contains(approval.Id))) return false;
@@ -31,6 +34,22 @@ internal static class GrantRules
         ApprovalGateEvaluator.CreateSingleStepGate(step, [CreateRule(grant)]) with { Automatic = true };
 
     public static RuleHit CreateRule(Grant grant) => new(Grant.RuleId, $"Approved under {grant.Describe()}.");
+
+    public static bool HasGrantedPreview(Session session) => session.Plan.Steps.Any(PrivilegedPreviewRule.ReliesOnGrant);
+
+    /// <summary>A preview no longer needs its grant once people have approved it or its command.</summary>
+    private static bool HasLostPreviewGrant(Session session, int step, DecisionContext context)
+    {
+        var preview = session.Plan.Steps[step - 1];
+        if (!PrivilegedPreviewRule.ReliesOnGrant(preview)) return false;
+        var approved = session.Approvals.Where(approval => approval is { State: ApprovalState.Approved, Request.Automatic: false })
+            .SelectMany(approval => approval.Request.StepNumbers);
+        if (approved.Any(number => session.Plan.Steps[number - 1].HostChange?.Probe?.PreviewStep == step)) return false;
+        if (context is not { Grants: { } grants, Policy: { } policy }) return true;
+        return !grants.Any(grant => grant.GetState(context.Now, policy.DecisionRevision) == GrantState.Active
+            && grant.Scope.Environment == session.Plan.Environment
+            && PrivilegedPreviewRule.IsCovered(preview, grant.Scope));
+    }
 
     private static IEnumerable<Grant> ListUsableGrants(Session session, int step, DecisionContext context)
     {
