@@ -19,7 +19,7 @@ public sealed class HostScriptVersionTests
     /// <summary>Update these hashes only until this version is released.</summary>
     [Theory]
     [InlineData("inspect", "f1aa0106f66869ba8c3f45b925c9d6d9a7d3550ecae027508ede5b008d958df0")]
-    [InlineData("previewed", "f3cd83b1ca10d8f7ea112471b7d56933f246e9b1ee042579b877d4c6d91f4ebf")]
+    [InlineData("previewed", "010910258ba0f5417e0c55ca1420d1b9b29d44d5296e312d9bdfad96c43dce1a")]
     [InlineData("observe", "f7f48f50b12b145b535dabb7ebd6b212d89c3d185919113d6595f1e993ac758f")]
     public void Certificate_CurrentScript_IsThePinnedOne(string use, string hash)
     {

@@ -121,6 +121,16 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     }
 
     [SshHostsFact]
+    public async Task LiteralEdit_PrintsNoShellError()
+    {
+        await using var rig = await PreviewAsync("echo a >file", "echo b >>@/file");
+
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+
+        rig.Output.ShouldNotContain("not found");
+    }
+
+    [SshHostsFact]
     public async Task UnknownCommand_WarnsAndRunsAsTyped()
     {
         await using var rig = await PreviewAsync("true", "mkfifo @/pipe");

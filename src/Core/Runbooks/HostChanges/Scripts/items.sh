@@ -8,7 +8,7 @@ writes='' is_chained=''
 count=0
 # The files whose content the step may put into others.
 sources=''
-# See trees.sh, which a step gets only if it can change a directory.
+# See tree-items.sh, which a step gets only if it can change a directory.
 trees='' tree_paths=''
 # The directories that the step has moved away so far.
 vacated=''

@@ -1,6 +1,7 @@
 # shellcheck shell=dash disable=SC2034,SC2154
 # Collects the directories that a step renames, creates or changes the permissions of, and refuses what could not be reversed.
 
+has_tree_functions=yes
 deep_roots='' flat_roots='' moved_directory=''
 # The resolved patterns of the step's changes to permissions.
 permission_patterns=''

@@ -2,8 +2,6 @@
 # Examines and records the directories that a step changes as a whole. None of their content is copied. An entry's file `trees` has a line
 # "KIND PATH SOURCE IDENTITY" for each, oldest first. The kind is `rename`, `create`, `fill` (an empty directory) or `permissions`.
 
-has_tree_functions=yes
-
 is_within() {
   case $1/ in "$2"/*) return 0 ;; esac
   return 1
