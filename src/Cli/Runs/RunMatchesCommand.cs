@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;

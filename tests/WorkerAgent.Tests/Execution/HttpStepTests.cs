@@ -263,7 +263,7 @@ public sealed class HttpStepTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         var (notBefore, notAfter) = (DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
         if (issuer is null)
             return request.CreateSelfSigned(notBefore, notAfter);
-        using var signed = request.Create(issuer, notBefore, issuer.NotAfter, [1]);
+        using var signed = request.Create(issuer, notBefore, new DateTimeOffset(issuer.NotAfter), [1]);
         return signed.CopyWithPrivateKey(key);
     }
 }

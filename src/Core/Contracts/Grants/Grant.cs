@@ -59,7 +59,7 @@ public sealed record Grant
     [Id(332), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? RemindedAt { get; init; }
 
     /// <summary>The number of changes to the stored grant.</summary>
-    [JsonIgnore] public int Version { get; init; }
+    [Id(349), JsonIgnore] public int Version { get; init; }
 
     /// <summary>Returns the grant that an approval gives, or null unless every voter agreed to one. The shortest period applies.</summary>
     public static Grant? FromApproval(Approval approval)

@@ -63,16 +63,7 @@ internal static partial class SessionFold
         SessionQueued e => ApplyQueued(session, e),
         SessionAssigned e => ApplyAssigned(session, e),
         SessionAssignmentFailed e => ApplyAssignmentFailed(session, e),
-        SessionPaused e =>
-            ClearTargetWait(EndWorkerSearch(e.IsRollback ? ApplyManualRollbackPause(session, e) : session with { Rollback = null })) with
-            {
-                PausedAt = sessionEvent.OccurredAt,
-                PausedSeq = session.LastSeq + 1,
-                RollbackIfStoppedBy = e.RollbackIfStoppedBy,
-                PauseRequested = null,
-                Takeovers = [],
-                HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargetRules.GetPlanTargets(session.Plan)),
-            },
+        SessionPaused e => ApplySessionPaused(session, e),
         SessionResumed e => session with { Cursor = e.NextStep, ResumedAt = e.NextStep, PauseRequested = null },
         SessionDirective { Directive: SessionDirective.TakeOver } e => LockTakeoverRules.ApplyRequested(session, e),
         SessionDirective { Directive: SessionDirective.Yield } e => LockTakeoverRules.ApplyYielded(session, e),
@@ -109,6 +100,17 @@ internal static partial class SessionFold
         SessionCreated => throw new InvalidOperationException($"Run {session.Id} has already been created."),
         _ => throw new InvalidOperationException($"Cannot apply the unsupported event type {sessionEvent.Type} to a run."),
     };
+
+    private static Session ApplySessionPaused(Session session, SessionPaused e) =>
+        ClearTargetWait(EndWorkerSearch(e.IsRollback ? ApplyManualRollbackPause(session, e) : session with { Rollback = null })) with
+        {
+            PausedAt = e.OccurredAt,
+            PausedSeq = session.LastSeq + 1,
+            RollbackIfStoppedBy = e.RollbackIfStoppedBy,
+            PauseRequested = null,
+            Takeovers = [],
+            HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargetRules.GetPlanTargets(session.Plan)),
+        };
 
     private static Session ApplyDirective(Session session, SessionDirective e)
     {

@@ -24,7 +24,6 @@ internal static class SessionViewBuilder
     {
         var plan = session.Plan;
         var waitsForLock = IsWaitingForLock(session);
-        var placement = session.Placement.HasWorker ? session.Placement : session.Former?.Placement;
         return new()
         {
             SessionId = session.Id,
@@ -41,7 +40,7 @@ internal static class SessionViewBuilder
             Environment = plan.Environment,
             EnvironmentProfile = plan.EnvironmentProfile,
             SandboxProfile = plan.SandboxProfile,
-            TransportChannel = placement?.Transport,
+            TransportChannel = GetLatestTransport(session),
             WorkerId = GetDisplayedWorker(session),
             CurrentStep = session.CurrentStep,
             LastEventSeq = session.LastSeq,
@@ -73,6 +72,9 @@ internal static class SessionViewBuilder
             QuestionId = SessionMachine.FindOpenQuestion(session) is null ? null : session.PausedSeq,
         };
     }
+
+    private static TransportChannel? GetLatestTransport(Session session) =>
+        session.Placement.HasWorker ? session.Placement.Transport : session.Former?.Placement.Transport;
 
     private static bool IsWaitingForLock(Session session) => session.TargetsWaitSince is not null
         && session is { State: SessionState.Queued } or { State: SessionState.Executing, IsLockHeldByOther: true };

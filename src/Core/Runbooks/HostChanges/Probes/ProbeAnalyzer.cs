@@ -117,7 +117,7 @@ public sealed class ProbeAnalyzer
     {
         // Other options can turn off wildcards.
         if (command.Words[0].Literal == "set")
-            return command.Words.Skip(1).All(word => word.Literal is { } text && (text == "pipefail" || !text.AsSpan().ContainsAnyExcept("+-euxo")));
+            return command.Words.Skip(1).All(word => word.Literal is { } text && (text == "pipefail" || text.All("+-euxo".Contains)));
         return ReadOnlyCommandVerifier.VerifyScriptCommand(command, _expander, DeclaredCredentials.None, [], allowsSudo: true).FailureReason is null;
     }
 
