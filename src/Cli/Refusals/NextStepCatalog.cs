@@ -51,6 +51,7 @@ internal static class NextStepCatalog
         ([TicketBusy, ScheduleRunning], r => [ShowRun(r, "To see the active run", RefusedCommand.NullIfEmpty(r.Problem.SessionId.ToText()))]),
         ([NotAwaitingApproval, ApprovalExpired, DigestMismatch, AlreadyVoted, GrantNotOffered],
             r => [r.Suggest("To see what is waiting for approval", "approvals")]),
+        ([GrantUnbounded], r => [r.Suggest("To see how to narrow the request", "grant request", "--help")]),
         ([NothingToTakeOver, TargetLocked], r => [r.Suggest("To see what the run is waiting for", "run why", r.Run ?? "ID")]),
         ([EndNotConfirmed], r => [r.Suggest("When it has ended", "run takeover", r.Run ?? "ID", "--confirm-ended", "--reason", r.GetValue("--reason") ?? "Repair")]),
         ([NothingToUndo], r => [ShowRun(r, "To see what the run did")]),

@@ -97,11 +97,11 @@ public sealed record SessionRow
     public DateTimeOffset? CompletedAt { get; init; }
     public required DateTimeOffset UpdatedAt { get; init; }
 
-    /// <summary>The session's earliest deadline. Recovery reactivates sessions whose deadline has passed.</summary>
-    public DateTimeOffset? DeadlineAt { get; init; }
-
     /// <summary>The start time, while the session is queued for it.</summary>
     public DateTimeOffset? ScheduledFor { get; init; }
+
+    /// <summary>The session's earliest deadline. Recovery reactivates sessions whose deadline has passed.</summary>
+    public DateTimeOffset? DeadlineAt { get; init; }
     public bool IsActive => State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled);
 
     /// <summary>The immutable columns, written only when the session is created.</summary>
