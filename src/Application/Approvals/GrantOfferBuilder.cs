@@ -9,7 +9,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Approvals;
 
-/// <summary>Says whether a run, schedule or webhook has a standing approval, or how to request one.</summary>
+/// <summary>Reports whether a run, schedule or webhook has a standing approval, or how to request one.</summary>
 public sealed class GrantOfferBuilder(
     GrantRequestService requests,
     GrantHolderReader holders,

@@ -15,7 +15,7 @@ public sealed class GrantUpdater(IGrantStore store)
     public Task<bool> TryTakeUseAsync(TenantId tenant, string id, SessionId run, DateTimeOffset now) =>
         TryUpdateAsync(CreateAudit(tenant, id, "grant.use", $"run {run}", now), grant => StandingGrantRules.TakeUse(grant, run, now));
 
-    /// <summary>Suspends or ends a standing approval that is in force.</summary>
+    /// <summary>Suspends or ends an active standing approval.</summary>
     public Task StopAsync(TenantId tenant, string id, GrantStop stop, bool shouldNotify = true) => TryUpdateAsync(
         CreateAudit(tenant, id, stop.State == GrantState.Suspended ? "grant.suspend" : "grant.end", stop.Reason, stop.At),
         grant => grant.IsInForce(stop.At) ? grant with { Stop = stop } : null,

@@ -58,7 +58,7 @@ internal sealed class DoCommand
     };
     private readonly Option<bool> _guard = new("--guard")
     {
-        Description = "Have each host run --rollback by itself, unless Cavra can log in again within a minute. Use it for firewall and network changes.",
+        Description = "Run --rollback on each host automatically, unless Cavra can log in again within a minute. Use it for firewall and network changes.",
     };
     private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the command has no rollback", HelpName = "TEXT" };
     private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason to show to approvers", HelpName = "TEXT" };

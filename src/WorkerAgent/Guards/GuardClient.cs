@@ -34,7 +34,7 @@ internal sealed class GuardClient(HostScriptClient client, TimeProvider time)
     {
         Outcome = StepOutcome.Unknown,
         Reason = StepReason.ConnectionLost,
-        Detail = $"the host should revert the change by itself, but the outcome is unknown until a login succeeds: {cause}",
+        Detail = $"the host should revert the change automatically, but the outcome is unknown until a login succeeds: {cause}",
     };
 
     /// <summary>Finds out what an interrupted step's guard did. Returns the rollback's result, or null if the rollback must still run.</summary>
@@ -52,7 +52,7 @@ internal sealed class GuardClient(HostScriptClient client, TimeProvider time)
         };
     }
 
-    /// <summary>Has the host revert at once if a connection still works, and otherwise waits until it has done so by itself.</summary>
+    /// <summary>Starts the revert if a connection still works. Otherwise, waits for the guard's timeout to trigger it.</summary>
     /// <param name="endedAt">The timestamp at which the command was last known to run.</param>
     /// <param name="remaining">How much longer it may have run.</param>
     internal async Task<(GuardVerdict Verdict, HostReport Report)> RevertAsync(long endedAt, TimeSpan remaining, CancellationToken cancellationToken)

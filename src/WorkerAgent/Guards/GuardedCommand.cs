@@ -14,7 +14,7 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
     private bool NeedsOnlyExitCode =>
         _step is { Expect.StdoutMatches: null, Outputs.IsDefaultOrEmpty: true, Keep.IsDefaultOrEmpty: true, Terminal: null };
 
-    /// <summary>Files take effect at once, but a network can take a while to settle.</summary>
+    /// <summary>File changes apply immediately. Network changes need longer delays between login attempts.</summary>
     private TimeSpan[] RetryDelays => _step.Rollback!.Automatic ? [TimeSpan.FromSeconds(1)] : [_guard.ConfirmTimeout / 12, _guard.ConfirmTimeout / 3];
 
     internal async Task<StepExecutionResult> RunAsync(Func<Task<StepExecutionResult>> runCommand, CancellationToken cancellationToken)

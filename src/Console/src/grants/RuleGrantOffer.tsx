@@ -6,7 +6,7 @@ import { Note } from '../design/Mark'
 import { UserText } from '../workspace/UserText'
 import { GrantRequestButton } from './GrantRequestButton'
 
-/** Offers a standing approval for a webhook's rule. Only the response to saving the webhook says whether its runs would wait. */
+/** Offers a standing approval for a webhook's rule. Only the response to saving the webhook shows whether its runs would wait. */
 export function RuleGrantOffer({ hook, rule }: { hook: string; rule: HookRule }): ReactNode {
   const offers = useQuery<GrantOffer[]>({ queryKey: ['grant-offers', hook], queryFn: skipToken }).data
   const offer = offers?.find((other) => other.rule === rule.name)

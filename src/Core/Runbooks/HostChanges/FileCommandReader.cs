@@ -150,7 +150,11 @@ internal sealed class FileCommandReader(string program, ParsedCommandArguments a
         if (hasUnknownName || (operation.Has("Dn") && kind is not (Copy or Move) && (operation.Has("t") || EntersLink(target))))
             throw new UnsupportedShellException($"{program} with {source.Text} and {target.Text}, whose result Cavra cannot name");
         var path = kind == Symlink && !source.IsPattern ? source.Text : toPath(source);
-        return operation with { Source = entersLink ? path + "/." : path, Name = name == "." || operation.Has("T") ? "" : name };
+        return operation with
+        {
+            Source = entersLink ? path + "/." : path,
+            Name = name == "." || operation.Has("T") ? "" : name,
+        };
     }
 
     private IEnumerable<HostOperation> ReadInstall()

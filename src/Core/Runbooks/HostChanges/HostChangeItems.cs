@@ -50,7 +50,7 @@ public static class HostChangeItems
     internal static IEnumerable<HostChangeItem> ListServices(PlannedHostChange change) =>
         change.Items.Where(item => item is { Action: HostChangeItem.Service, Name: not "daemon-reload" });
 
-    /// <summary>Returns whether nobody knows before the step runs if it can be undone.</summary>
+    /// <summary>Returns whether the step has an optional undo that no preview has checked.</summary>
     internal static bool IsUndoUnchecked(PlannedStep step) => step is { HostChange.IsUndoOptional: true, Preview: null };
 
     /// <summary>Tells approvers what a step's automatic rollback covers.</summary>

@@ -106,7 +106,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     /// <summary>A description that supplements the headline: the title, or the alert messages if the title is the headline.</summary>
     public string Subtitle => UnmentionedTitle is { Length: > 0 } title ? title : string.Join(" ", GetAlertMessages());
 
-    /// <summary>The title, or an empty string if the headline already says it.</summary>
+    /// <summary>The title, or an empty string if the headline already contains it.</summary>
     internal string UnmentionedTitle
     {
         get

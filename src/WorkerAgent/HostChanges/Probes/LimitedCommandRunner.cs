@@ -19,7 +19,7 @@ internal static class LimitedCommandRunner
         var execution = step with { Planned = limited, Command = limited.Command, SecretEnvironment = step.SecretEnvironment.Add(keys) };
         var result = await commands.RunAsync(invocation with { Step = execution, Purpose = CertifiedCall.Limited }, cancellationToken);
         return result is { Outcome: StepOutcome.Failed, Reason: StepReason.Timeout or StepReason.Cancelled } && SurvivesStop(step, approved)
-            ? result with { Outcome = StepOutcome.Unknown, Detail = "the step was stopped, but the host finishes any package change that had begun" }
+            ? result with { Outcome = StepOutcome.Unknown, Detail = "the step was stopped, but the host will finish any running package change" }
             : result;
     }
 

@@ -9,8 +9,12 @@ internal static class GuardRules
     private const int OverheadSeconds = 180;
 
     /// <summary>Returns how much longer than its timeout a step or rollback can wait for a host to revert.</summary>
-    public static int GetExtraSeconds(PlannedStep step, bool isRollback) =>
-        step.Guard is { } guard ? (guard.TimeoutSeconds * 3) + OverheadSeconds + (isRollback ? step.TimeoutSeconds : 0) : 0;
+    public static int GetExtraSeconds(PlannedStep step, bool isRollback)
+    {
+        if (step.Guard is not { } guard) return 0;
+        var revertSeconds = (guard.TimeoutSeconds * 3) + OverheadSeconds;
+        return isRollback ? revertSeconds + step.TimeoutSeconds : revertSeconds;
+    }
 
     /// <summary>Returns whether a host did not keep the step's change, so that no other host may get it.</summary>
     public static bool HasIntervened(StepProgress progress) =>
@@ -24,9 +28,9 @@ internal static class GuardRules
 
     /// <summary>Returns a clause to append to the message about an unknown outcome, or an empty string.</summary>
     public static string DescribePendingRevert(PlannedStep step) =>
-        step.Guard is null ? "" : "; a host on which it was not confirmed reverts it by itself";
+        step.Guard is null ? "" : "; each host reverts an unconfirmed change automatically";
 
-    /// <summary>Warns that guarded changes are no longer in force, or returns null. Cavra cannot tell which of them revoked access.</summary>
+    /// <summary>Warns that guarded changes were reverted, or returns null. Cavra cannot tell which of them revoked access.</summary>
     public static string? DescribeRestoredAccess(Session session)
     {
         var hosts = session.Plan.Steps.Where(step => step.Guard is not null).SelectMany(step => session.Steps[step.Number - 1].Hosts.Values).ToList();

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Determines where a run stands in relation to its <see cref="RunWindow"/>.</summary>
+/// <summary>Determines whether a run is waiting for, or has missed, its <see cref="RunWindow"/>.</summary>
 internal static class WindowRules
 {
     public static RuleHit ResultsChanged { get; } =

@@ -82,7 +82,8 @@ internal static class FileCallReader
         if (arguments?.Operands.AddRange(arguments.GetValues("t")) is not [_, .., { HasWildcard: false } destination] operands)
             return null;
         var isRecursive = IsRecursive(arguments) || arguments.Has("a", "--archive");
-        var call = CreateCall(isMove ? "move" : "copy", isMove || isRecursive ? "trees" : "followed-entries", operands[..^1], HostImpacts.Content);
+        var scan = isMove || isRecursive ? "trees" : "followed-entries";
+        var call = CreateCall(isMove ? "move" : "copy", scan, operands[..^1], HostImpacts.Content);
         return call with
         {
             Function = "placed",

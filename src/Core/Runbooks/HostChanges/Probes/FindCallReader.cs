@@ -69,9 +69,10 @@ internal static class FindCallReader
 
         if (inner is null || FileCallReader.Read(inner) is not { Enforcement: MatchEnforcement.Compared } known)
             return CreateEstimate(search, "run a command on");
-        return known.Arguments is [{ Literal: "entries" or "followed-entries" } flatScan, _, { Literal: "{}" }]
-            ? CreateCall(search, known.Action, "found", known.Impacts[0].Kind, flatScan.Literal == "entries" ? "" : "l")
-            : CreateEstimate(search, known.Action);
+        if (known.Arguments is not [{ Literal: "entries" or "followed-entries" } flatScan, _, { Literal: "{}" }])
+            return CreateEstimate(search, known.Action);
+        var followsLinks = flatScan.Literal == "followed-entries";
+        return CreateCall(search, known.Action, "found", known.Impacts[0].Kind, followsLinks ? "l" : "");
     }
 
     private static ProbeCall CreateDeletion(Search search, string scan, string flags)
