@@ -11,8 +11,12 @@ internal static class RunUndoCommand
 
     internal static Command Create(CliContext context)
     {
-        var id = RunCommands.CreateIdArgument();
-        id.Arity = ArgumentArity.ZeroOrOne;
+        var id = new RunIdArgument("ID")
+        {
+            Description = "Run ID or ticket ID. A ticket ID selects the ticket's latest change.",
+            Arity = ArgumentArity.ZeroOrOne,
+            SkipsReads = true,
+        };
         var all = new Option<string?>("--all") { Description = "Undo all of a ticket's changes, also with written rollbacks", HelpName = "TICKET" };
         var only = new Option<long[]>("--only") { Description = "With --all, undo only this run of the ticket (repeatable)", HelpName = "RUN" };
         var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket of the new run (default: the finished run's)", HelpName = "ID" };

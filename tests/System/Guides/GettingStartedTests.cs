@@ -25,6 +25,7 @@ public sealed partial class GettingStartedTests(TutorialInstallationFixture fixt
         await RunLinesAsync(blocks[1][1..3]);
         (await ReadOrdersAsync()).ShouldNotBe(original);
         (await RunLineAsync("./cavra run show FIX-1")).ShouldMatch(@"(?s)approved changes.*\+ +42 +new");
+        (await RunLineAsync("./cavra sql shop 'SELECT status FROM orders WHERE id = 42' --ticket FIX-1")).ShouldContain("new");
         await RunLinesAsync(blocks[1][3..]);
         (await ReadOrdersAsync()).ShouldBe(original);
 
