@@ -66,10 +66,21 @@ public sealed class UndoRequestBuilder(UndoHistoryReader history, RunAuthorizer 
 
     private string? FindProblem(Session run, UndoableChangeFinder finder, bool hasChanges)
     {
+        if (run.Plan.RunbookId == PlannedUndo.RunbookId && (!run.Ended || !hasChanges))
+            return $"Run {run.Id} is itself an undo, and {(run.Ended ? "cannot be undone" : "has not finished")}.";
+        var latest = finder.ListChanges(run).FirstOrDefault();
+        if (!run.Ended && latest is null)
+            return $"Run {run.Id} has not finished, and has nothing to undo yet. To stop it, cancel it.";
         if (!run.Ended)
             return $"Run {run.Id} has not finished. Roll it back instead.";
         if (!hasChanges && finder.FindCompletingUndo(run) is { } undo)
             return $"Run {undo} has already undone run {run.Id}.";
+        if (!hasChanges && latest is not null)
+        {
+            var reason = UndoableChangeFinder.FindProblem(latest, time.GetUtcNow()) ?? "only the undo of its whole ticket runs its written rollback";
+            return $"Step {latest.Step.Number} of run {run.Id} cannot be undone: {reason}.";
+        }
+
         if (!hasChanges)
             return $"Run {run.Id} left no changes in place that can be undone.";
         return UndoableChangeFinder.GetDeadline(run) <= time.GetUtcNow() ? $"The saved copies of run {run.Id} have expired." : null;

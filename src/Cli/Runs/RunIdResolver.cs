@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -39,9 +40,12 @@ internal static class RunIdResolver
             throw new CliFailureException(
                 $"ticket {text} has several active runs ({string.Join(", ", active.Select(run => run.SessionId))}). Specify a run ID.",
                 ExitCodes.Usage);
-        if (skipsReads && runs.Count > 1 && await FindChangeAsync(call, active.Concat(runs)) is { } change)
+        var changes = skipsReads && runs.Count > 1 ? await ListChangesAsync(call, active.Concat(runs)).Take(2).ToListAsync() : [];
+        if (changes is [var change, ..])
         {
             call.Printer.PrintStatus($"using run {change}, the latest change for {text}");
+            if (changes.Count > 1)
+                call.Printer.PrintStatus($"to undo the ticket's earlier changes too: {CliExecutable.Name} run undo --all {ShellQuoting.Quote(text)}");
             return change;
         }
 
@@ -51,17 +55,15 @@ internal static class RunIdResolver
         return id;
     }
 
-    /// <summary>Returns the first run that is not evidently a read, so that an older change is never selected in place of a newer one.</summary>
-    private static async Task<long?> FindChangeAsync(ApiCommandContext call, IEnumerable<SessionView> runs)
+    /// <summary>Lists the runs that are not evidently reads, so that an older change is never selected in place of a newer one.</summary>
+    private static async IAsyncEnumerable<long> ListChangesAsync(ApiCommandContext call, IEnumerable<SessionView> runs)
     {
         foreach (var id in runs.Select(run => run.SessionId).Distinct())
         {
             var run = await call.Client.Executions[id].GetAsync(call.CancellationToken);
             if (!run.Steps.Any() || !run.Steps.All(IsRead))
-                return id;
+                yield return id;
         }
-
-        return null;
     }
 
     // A command that looks like a read, but is not proven to be one, has the action "unknown".

@@ -65,6 +65,28 @@ public sealed class JobUndoTests(ApiFixture fixture)
         undo["steps"].EnumerateArray().ShouldHaveSingleItem().GetProperty("command").ToString().ShouldContain("/srv/flag");
     }
 
+    [Fact]
+    public async Task UndoRun_NothingToUndo_SaysWhy()
+    {
+        await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant(), TwoTeams.Entries);
+        var reversible = await ChangeAsync(site, "rm /srv/flag");
+        var irreversible = await ChangeAsync(site, "true");
+        var undo = await TwoTeams.Expect(site.Teams.Member.PostAsync($"/api/v1/executions/{reversible}/undo", new { }));
+        var waiting = await site.StartRequestAsync(
+            new { command = "touch /srv/new", hosts = (string[])["pay-1"], ticket_id = "JOB-2", rollback = "rm /srv/new" });
+
+        await ExpectRefusalAsync(irreversible, "its rollback changes nothing");
+        await ExpectRefusalAsync(undo["session_id"].GetInt64(), "is itself an undo");
+        await ExpectRefusalAsync(waiting, "nothing to undo yet");
+
+        async Task ExpectRefusalAsync(long run, string reason)
+        {
+            var response = await site.Teams.Member.PostAsync($"/api/v1/executions/{run}/undo", new { });
+            response.ShouldBeProblem(409, "nothing_to_undo");
+            response["detail"].ToString().ShouldContain(reason);
+        }
+    }
+
     private static async Task<long> ChangeAsync(GrantScenario site, string rollback)
     {
         var run = await site.StartRequestAsync(new { command = "touch /srv/flag", hosts = (string[])["pay-1"], ticket_id = Ticket, rollback });

@@ -28,11 +28,13 @@ public sealed class UndoTicketSelectionTests
             .AddResponse("GET /api/v1/executions", page)
             .AddResponse("GET /api/v1/executions/5", $$"""{"session_id":5,"steps":[{{olderSteps}}]}""")
             .AddResponse("GET /api/v1/executions/6", $$"""{"session_id":6,"steps":[{{newerSteps}}]}""")
-            .AddResponse($"POST /api/v1/executions/{expected}/undo", """{"session_id":7,"state":"queued"}""");
+            .AddResponse($"POST /api/v1/executions/{expected}/undo", """{"session_id":7,"state":"queued"}""")
+            .AddResponse("GET /api/v1/executions/7", """{"session_id":7,"state":"completed"}""");
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("run", "undo", "FIX-1", "-o", "json")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", "undo", "FIX-1")).ShouldBe(0, cli.Error);
 
         api.Requests.Single(request => request.Method == "POST").Path.ShouldBe($"/api/v1/executions/{expected}/undo");
+        cli.Error.Contains("run undo --all FIX-1", StringComparison.Ordinal).ShouldBe(olderSteps == Change && expected == 6);
     }
 }
