@@ -33,8 +33,11 @@ public static class FormatLevel
     /// <summary>Rollbacks reverse only what happened, and a waiting run can take over the locks of a paused run.</summary>
     public const int Ninth = 9;
 
+    /// <summary>Plans and results carry the data that keeps a rollback, an undo or a failover from doing harm.</summary>
+    public const int Tenth = 10;
+
     /// <summary>The newest level that this release supports.</summary>
-    public const int Newest = Ninth;
+    public const int Newest = Tenth;
 
     /// <summary>The label in which a worker reports its newest level. A label is used because every release accepts labels.</summary>
     public const string Label = "format";
