@@ -135,7 +135,7 @@ public static class ReadOnlyStepAnalyzer
     private static CommandAnalysisResult? GetFactsIfReadOnly(CommandAnalysisResult facts, PolicyData data) =>
         facts.Opaque.Count == 0 && facts.Commands.All(c => IsReadOnlyInvocation(c, facts, data)) ? facts : null;
 
-    private static bool IsReadOnlyInvocation(AnalyzedCommand command, CommandAnalysisResult facts, PolicyData data) => command switch
+    internal static bool IsReadOnlyInvocation(AnalyzedCommand command, CommandAnalysisResult facts, PolicyData data) => command switch
     {
         { Program: "(write)" } => command.Arguments is [{ Dynamic: false, Text: "/dev/null" or "/dev/stdout" or "/dev/stderr" }],
         { Origin: CommandOrigin.StepShell } => true,

@@ -1,0 +1,68 @@
+using System.Runtime.CompilerServices;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Rules;
+
+/// <summary>Recognizes the steps that only make services use their current files. It never decides what needs approval.</summary>
+public static class ReloadDetector
+{
+    private const int MaxNestedShells = 3;
+
+    // The steps of a rolling update share their command.
+    private static readonly ConditionalWeakTable<StepCommand, List<AnalyzedCommand>> ReloadsByCommand = [];
+
+    /// <summary>Returns whether the step makes changes, and each of them starts, restarts or reloads a service.</summary>
+    public static bool IsRestartOrReload(PlannedStep step) => ListReloads(step).Count > 0;
+
+    /// <summary>Returns whether the step only restarts or reloads, and would do so again if it were repeated.</summary>
+    public static bool IsRepeatable(PlannedStep step) => ListReloads(step).Exists(ReloadCommandCatalog.IsRepeatable);
+
+    /// <summary>Returns none if the step may also change something else.</summary>
+    private static List<AnalyzedCommand> ListReloads(PlannedStep step)
+    {
+        if (step is not { Ask: null, Undo: null, Copy: null, IsDryRun: false } || StepConnectorRegistry.FindForStep(step) is not { } connector)
+            return [];
+        return ReloadsByCommand.GetValue(connector.ToPolicyCommand(step, step.Command), static command => ListReloads(command, 0));
+    }
+
+    private static List<AnalyzedCommand> ListReloads(StepCommand command, int depth)
+    {
+        var analysis = CommandAnalyzer.Analyze(command, isOnHosts: true);
+        if (analysis.Opaque.Count > 0 || depth > MaxNestedShells)
+            return [];
+        var changes = analysis.Commands.Where(call => !call.IsVariant && !IsWrapper(call) && !IsRead(call, analysis)).ToList();
+        var reloads = new List<AnalyzedCommand>();
+        foreach (var (index, call) in changes.Index())
+        {
+            if (ReloadCommandCatalog.IsReload(call) || changes.Skip(index + 1).Any(later => ReloadCommandCatalog.IsRestart(call, later)))
+                reloads.Add(call);
+            else if (FindSuScript(call) is { } script && ListReloads(script, depth + 1) is [_, ..] nested)
+                reloads.AddRange(nested);
+            else
+                return [];
+        }
+
+        return reloads;
+    }
+
+    private static bool IsRead(AnalyzedCommand call, CommandAnalysisResult analysis) =>
+        ReadOnlyStepAnalyzer.IsReadOnlyInvocation(call, analysis, PolicyData.Default) && !SqlActionFinder.HasAction(call);
+
+    /// <summary>Returns whether the call only starts commands that the analysis lists too.</summary>
+    private static bool IsWrapper(AnalyzedCommand call) => call.Program switch
+    {
+        "sudo" or "doas" or "runuser" or "env" or "timeout" or "nice" or "time" or "command" or "exec" => true,
+        "sh" or "bash" or "dash" => call.Arguments is [{ Text: ['-', not '-', ..] option }, _, ..] && option.EndsWith('c'),
+        "docker" or "podman" => RemoteCommandParser.ParseContainerExecCommand(call.Program, call.Arguments).Count > 0,
+        _ => false,
+    };
+
+    private static StepCommand? FindSuScript(AnalyzedCommand call)
+    {
+        var words = call.Arguments.SkipWhile(word => word.Text != "-c").ToList();
+        return call.Program == "su" && words is [_, { Dynamic: false } script, ..] ? new() { Argv = [script.Text], Shell = true } : null;
+    }
+}
