@@ -7,13 +7,8 @@ using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
-using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
@@ -90,60 +85,11 @@ public sealed partial class LoginCertificateIssuer(
         }
     }
 
-    private static ConnectorCall CreateCall(LoginPermit permit, CertificateRequest request, PlannedHost host)
-    {
-        var step = request.Call == CertifiedCall.Preview ? PreviewStepFactory.CreateFromStep(permit.Step!) : permit.Step!;
-        var isRollback = request.StepAttempt.IsRollback;
-        if (request.Call == CertifiedCall.Files)
-            return ArtifactFetchCallBuilder.CreateCall(step, host, request.Nonce);
-        if (request.Call == CertifiedCall.Sources)
-        {
-            var check = HostChangeScript.CreateSourceCheckStep(step, host);
-            return new(check, check.Command, host, request.Nonce) { Become = check.Become };
-        }
-
-        if (request.Call == CertifiedCall.Guard)
-        {
-            var guard = GuardScript.CreateStep(step, permit.RunKey!, host);
-            return new(guard, guard.Command, host, request.Nonce) { Become = guard.Become };
-        }
-
-        if (request.Call == CertifiedCall.UndoCheck && HostChangeScript.CanCheckUndo(step, host))
-        {
-            var check = HostChangeScript.CreateUndoCheckStep(step, host);
-            return new(check, check.Command, host, request.Nonce) { Become = check.Become };
-        }
-
-        if (!isRollback && CreateProbedStep(step, request.Call) is { } probed)
-            return new(probed, probed.Command, host, request.Nonce) { Become = probed.Become };
-
-        // These steps have no command of their own to run.
-        var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
-        if (request.Call == CertifiedCall.Check)
-            return new(permit.Check!, permit.Check!.Command, host, request.Nonce) { Become = permit.Check.Become };
-        if (request.Call == CertifiedCall.Change || (step.HostChange is not null && usesOnlyScript))
-            return HostChangeScript.CreateCertifiedCall(step, permit.RunKey!, host, isRollback, request.Nonce);
-
-        var call = new ConnectorCall(step, PerHostOutputResolver.GetCommandForHost(step, host.Name, isRollback), host, request.Nonce)
-        {
-            Become = isRollback ? step.Rollback?.Become : step.Become,
-            IsGuarded = step.Guard is not null && !isRollback,
-        };
-        return request.Call == CertifiedCall.Step ? TerminalStepBinder.AddState(call, isRollback) : call;
-    }
-
-    private static PlannedStep? CreateProbedStep(PlannedStep step, CertifiedCall call) => (step, call) switch
-    {
-        ({ HostChange.Probe: not null, IsDryRun: true }, CertifiedCall.Step or CertifiedCall.Preview) => ProbeScript.CreateListStep(step),
-        ({ HostChange.Probe: not null, IsDryRun: false }, CertifiedCall.Limited) => ProbeScript.CreateLimitedStep(step),
-        _ => null,
-    };
-
     private SshCertificate BuildCertificate(LoginPermit permit, CertificateRequest request, PlannedHost host, PlannedHost login)
     {
         var (run, now) = (request.StepAttempt, clock.Time.GetUtcNow());
-        var call = CreateCall(permit, request, host);
-        var step = call.Step;
+        var calls = new CertifiedCallFactory(permit, request.Call, run.IsRollback, request.Nonce);
+        var step = calls.CreateCurrentCall().Step;
         // A playbook sends scripts that are not known in advance and logs in for each task, so its certificate has no forced command and
         // lasts for the whole step.
         var isUnrestricted = StepConnectorRegistry.GetForStep(step).HandlesMultipleHosts;
@@ -157,7 +103,7 @@ public sealed partial class LoginCertificateIssuer(
             Principals = [login.User, $"{login.User}@{login.Name}"],
             ValidFrom = now - BackdateMargin,
             ValidUntil = now + Validity + stepTimeout,
-            ForcedCommand = isUnrestricted && login == host ? null : SshConnector.GetForcedCommand(call, login),
+            ForcedCommand = isUnrestricted && login == host ? null : calls.GetForcedCommand(login),
             SourceAddresses = login.LoginFrom,
             // Allow forwarding on jump hosts. Also allow it for an unrestricted login, which could connect onward anyway and whose host may
             // be another host's jump host.

@@ -7,8 +7,6 @@ namespace Cavra.Actors.Runbooks.Copying;
 /// <summary>Builds the script that transfers a file. The worker and the server that signs its login certificate build the same text.</summary>
 internal static class FileCopyScript
 {
-    private static readonly string Functions = EmbeddedShellScript.Load("changes/copy.sh");
-
     /// <summary>Replaces the command of a step that transfers a file. Returns any other call unchanged.</summary>
     public static ConnectorCall ReplaceCommand(ConnectorCall call)
     {
@@ -17,7 +15,7 @@ internal static class FileCopyScript
         var request = copy.Upload is { } file
             ? FormatUpload(file, shouldVerify: call.Host!.Certificate)
             : FormattableString.Invariant($"max_bytes={FileCopy.MaxBytes}\ndownload");
-        var script = $"{Functions}path={ShellQuoting.QuoteAlways(copy.Path)} {request}";
+        var script = $"{call.Scripts.Load("copy")}path={ShellQuoting.QuoteAlways(copy.Path)} {request}";
         return call with { Command = new() { Argv = [script], Shell = true }, ReadsInput = copy.Upload is not null };
     }
 

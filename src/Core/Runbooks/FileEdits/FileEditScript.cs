@@ -1,12 +1,10 @@
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.FileEdits;
 
 /// <summary>Builds the shell script for a <see cref="FileEditCommand"/> from the plan alone, so that a login certificate covers the patch.</summary>
-/// <remarks>Changing the text of a released script requires a new <c>FormatLevel</c>.</remarks>
 public static class FileEditScript
 {
     public const int MaxFileBytes = 1024 * 1024;
@@ -17,22 +15,21 @@ public static class FileEditScript
     /// <summary>The exit code if the step's user cannot open the file.</summary>
     public const int DeniedExitCode = 77;
 
-    private static readonly string OpenFunctions = Load("files", "text", "open") + AccessFiles.ShellFunction;
-    private static readonly string EditFunctions = Load("files", "text", "edit");
-
-    public static StepCommand Build(FileEditCommand edit)
+    public static StepCommand Build(FileEditCommand edit, HostScriptVersion? version = null)
     {
+        version ??= HostScriptVersion.Current;
         var script = string.Create(CultureInfo.InvariantCulture, $"""
             subject_kind={edit.Kind.ToWireName()} subject={ShellQuoting.QuoteAlways(edit.Path)} label={ShellQuoting.QuoteAlways(edit.Subject)}
             max_bytes={MaxFileBytes} unchanged_code={UnchangedExitCode} denied_code={DeniedExitCode}
-            {(edit.Action == FileEditAction.Open ? OpenFunctions + "main" : BuildChange(edit))}
+            {(edit.Action == FileEditAction.Open ? version.Load("files", "text", "open", "access-files") + "main" : BuildChange(edit, version))}
             """);
         return new() { Argv = [script], Shell = true };
     }
 
-    private static string BuildChange(FileEditCommand edit)
+    private static string BuildChange(FileEditCommand edit, HostScriptVersion version)
     {
-        var script = new StringBuilder($"opened_version={edit.Version} opened_source={ShellQuoting.QuoteAlways(edit.Source ?? "")}\n{EditFunctions}");
+        var script = new StringBuilder($"opened_version={edit.Version} opened_source={ShellQuoting.QuoteAlways(edit.Source ?? "")}\n");
+        script.Append(version.Load("files", "text", "edit"));
         var patch = FilePatch.Parse(edit.Patch)!;
         AppendFunction(script, "patch_lines", patch, edit.IsLatin1);
         if (edit.Action == FileEditAction.Revert)
@@ -67,6 +64,4 @@ public static class FileEditScript
         var bytes = string.Concat(text.TrimEnd('\n').Select(c => "\\" + Convert.ToString((int)c, 8)));
         return $"\"$(printf '{bytes}'){(text.EndsWith('\n') ? "\n" : "")}\"";
     }
-
-    private static string Load(params string[] names) => string.Concat(names.Select(name => EmbeddedShellScript.Load($"changes/{name}.sh")));
 }

@@ -1,6 +1,5 @@
 using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -15,14 +14,12 @@ public static class GuardScript
 
     private const string LiveDirectory = "/run/cavra-guard";
 
-    private static readonly string Functions = EmbeddedShellScript.Load("changes/guard.sh") + EmbeddedShellScript.Load("changes/guard-service.sh");
-    private static readonly string RevertFunctions = EmbeddedShellScript.Load("changes/guard-revert.sh");
-
     /// <summary>Creates the SSH step that performs one request of <c>guard.sh</c> as root.</summary>
-    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host)
+    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, HostScriptVersion? version = null)
     {
-        var program = FormatSettings(step, runKey, host) + Functions;
-        var rollback = step.Rollback!.Automatic ? HostChangeScript.BuildRevert(step, runKey, host, RevertFunctions) : BuildWrittenRollback(step);
+        version ??= HostScriptVersion.Current;
+        var program = FormatSettings(step, runKey, host) + version.Load("guard", "guard-service");
+        var rollback = step.Rollback!.Automatic ? HostChangeScript.BuildRevert(step, runKey, host, version) : BuildWrittenRollback(step, version);
         var script = $"program={ShellQuoting.QuoteAlways(program)}\nrollback={ShellQuoting.QuoteAlways(rollback)}\neval \"$program\"\nmain\nsay end";
         return HostChangeScript.CreateStep(step, runKey, host, isRollback: false) with
         {
@@ -40,9 +37,9 @@ public static class GuardScript
 
         """;
 
-    private static string BuildWrittenRollback(PlannedStep step)
+    private static string BuildWrittenRollback(PlannedStep step, HostScriptVersion version)
     {
-        var command = FileEditCommand.Parse(step.Rollback!.Command) is { } edit ? FileEditScript.Build(edit) : step.Rollback.Command;
+        var command = FileEditCommand.Parse(step.Rollback!.Command) is { } edit ? FileEditScript.Build(edit, version) : step.Rollback.Command;
         return RemoteScriptBuilder.BuildUnattended(command, step.WorkingDirectory);
     }
 

@@ -18,12 +18,12 @@ public static class HostChangeScript
 
     /// <summary>Creates the SSH step that runs the script. If the step <see cref="SavesNothing"/>, the script only observes.</summary>
     /// <param name="runKey">See <see cref="HostChangeScope.RunKey"/>.</param>
-    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback) => new()
+    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion? version = null) => new()
     {
         Number = step.Number,
         Name = step.Name,
         Phase = step.Phase,
-        Command = CreateCommand(step, runKey, host, isRollback, HostScriptVersion.Current),
+        Command = CreateCommand(step, runKey, host, isRollback, version ?? HostScriptVersion.Current),
         Connector = StepConnectorRegistry.DefaultWithHosts,
         Hosts = [host],
         Become = SelectAccount(step),
@@ -34,10 +34,12 @@ public static class HostChangeScript
     };
 
     /// <summary>Creates the SSH step that reports when the files that a step installs last changed.</summary>
-    public static PlannedStep CreateSourceCheckStep(PlannedStep step, PlannedHost host) => CreateStep(step, "", host, isRollback: false) with
+    public static PlannedStep CreateSourceCheckStep(PlannedStep step, PlannedHost host, HostScriptVersion? version = null)
     {
-        Command = new() { Argv = [$"{HostScriptVersion.Sources}main 2>/dev/null\nsay end"], Shell = true },
-    };
+        version ??= HostScriptVersion.Current;
+        var script = $"{version.Sources}main 2>/dev/null\nsay end";
+        return CreateStep(step, "", host, isRollback: false) with { Command = new() { Argv = [script], Shell = true } };
+    }
 
     /// <summary>Returns whether a preview step has patterns or trees to check, and may use the account that saves them.</summary>
     public static bool CanCheckUndo(PlannedStep step, PlannedHost host) => step is { IsDryRun: true, HostChange: { Probe: { } probe } change }
@@ -45,10 +47,11 @@ public static class HostChangeScript
         && (probe.IsPrivileged || (change.Account ?? host.User) == host.User);
 
     /// <summary>Creates the SSH step that reports why a host would refuse to save the previewed step.</summary>
-    public static PlannedStep CreateUndoCheckStep(PlannedStep step, PlannedHost host)
+    public static PlannedStep CreateUndoCheckStep(PlannedStep step, PlannedHost host, HostScriptVersion? version = null)
     {
+        version ??= HostScriptVersion.Current;
         var settings = $"run_key='' requests=check login={ShellQuoting.QuoteAlways(host.User)} max_bytes={HostPaths.MaxSavedBytes}\n";
-        var script = $"{settings}{HostScriptVersion.Check}{FormatItems(step.HostChange!, host)}\nmain 2>/dev/null\nsay end";
+        var script = $"{settings}{version.Check}{FormatItems(step.HostChange!, host)}\nmain 2>/dev/null\nsay end";
         return CreateStep(step, "", host, isRollback: false) with
         {
             Become = step.HostChange!.Account,
@@ -56,10 +59,11 @@ public static class HostChangeScript
         };
     }
 
-    /// <summary>Creates the call whose certificate allows the scripts of this release's workers and of the previous one's.</summary>
-    public static ConnectorCall CreateCertifiedCall(PlannedStep step, string runKey, PlannedHost host, bool isRollback, string nonce)
+    /// <summary>Creates the call whose certificate allows the scripts of one release's workers and of level 8.</summary>
+    public static ConnectorCall CreateCertifiedCall(
+        PlannedStep step, string runKey, PlannedHost host, bool isRollback, string nonce, HostScriptVersion? version = null)
     {
-        var scriptStep = CreateStep(step, runKey, host, isRollback);
+        var scriptStep = CreateStep(step, runKey, host, isRollback, version);
         return new(scriptStep, scriptStep.Command, host, nonce)
         {
             Become = scriptStep.Become,
@@ -76,10 +80,10 @@ public static class HostChangeScript
     public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');
 
     /// <summary>Builds the script that a lockout guard keeps on the host, from the functions of a rollback and its own.</summary>
-    internal static string BuildRevert(PlannedStep step, string runKey, PlannedHost host, string guardFunctions)
+    internal static string BuildRevert(PlannedStep step, string runKey, PlannedHost host, HostScriptVersion version)
     {
-        var (_, functions) = SelectFunctions(step, isRollback: true, HostScriptVersion.Current);
-        return $"{{\n{FormatCommand(step, runKey, host, "flush revert", functions + guardFunctions).Argv[0]}\n}} </dev/null";
+        var (_, functions) = SelectFunctions(step, isRollback: true, version);
+        return $"{{\n{FormatCommand(step, runKey, host, "flush revert", functions + version.Load("guard-revert")).Argv[0]}\n}} </dev/null";
     }
 
     internal static string FormatItem(HostChangeItem item) => string.Join(
@@ -97,10 +101,10 @@ public static class HostChangeScript
     private static StepCommand CreateCommand(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion version)
     {
         if (SavesNothing(step))
-            return new() { Argv = [$"{HostScriptVersion.Observe}main 2>/dev/null\nsay end"], Shell = true };
+            return new() { Argv = [$"{version.Observe}main 2>/dev/null\nsay end"], Shell = true };
         var (requests, functions) = SelectFunctions(step, isRollback, version);
         if (step is { Guard: not null, Rollback.Automatic: true })
-            functions += HostScriptVersion.GuardedProtection;
+            functions += version.GuardedProtection;
         return FormatCommand(step, runKey, host, requests, functions);
     }
 

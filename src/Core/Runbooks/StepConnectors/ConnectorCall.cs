@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -11,7 +12,10 @@ public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, Planne
     /// <summary>The user that the command runs as on the host, or null for the login user.</summary>
     public string? Become { get; init; }
 
-    /// <summary>The command that a worker of the previous release runs instead, which a login certificate must allow too.</summary>
+    /// <summary>The release whose scripts edit, copy and guard for the command.</summary>
+    internal HostScriptVersion Scripts { get; init; } = HostScriptVersion.Current;
+
+    /// <summary>The command that a worker of format level 8 runs instead, which a login certificate must allow too.</summary>
     public StepCommand? PreviousCommand { get; init; }
 
     /// <summary>Whether the command reads the rest of standard input. Closing the input then does not kill it, so it must exit by itself.</summary>

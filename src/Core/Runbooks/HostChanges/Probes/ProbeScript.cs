@@ -1,5 +1,4 @@
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -14,14 +13,13 @@ public static class ProbeScript
     /// <summary>Holds one line with the positions of the limited calls, and then a position and a key on each line.</summary>
     public const string ApprovedVariable = "CAVRA_APPROVED";
 
-    private static readonly string Sender = EmbeddedShellScript.Load("changes/probe-send.sh");
-
     /// <summary>Creates the SSH step that lists the matches. It gets none of the step's credentials.</summary>
-    public static PlannedStep CreateListStep(PlannedStep step)
+    public static PlannedStep CreateListStep(PlannedStep step, HostScriptVersion? version = null)
     {
+        version ??= HostScriptVersion.Current;
         var probe = step.HostChange!.Probe!;
         var calls = ProbeAnalyzer.Analyze(probe.Command).Calls;
-        var script = new StringBuilder("set +eux\nexec 2>/dev/null\n").Append(FormatLibrary(calls));
+        var script = new StringBuilder("set +eux\nexec 2>/dev/null\n").Append(FormatLibrary(calls, version));
         foreach (var (index, call) in calls.Index())
         {
             // Asking first keeps a refused shell out of the host's security log.
@@ -35,11 +33,12 @@ public static class ProbeScript
     }
 
     /// <summary>Creates the step whose limited calls go to Cavra's functions. The rest of its command is unchanged.</summary>
-    public static PlannedStep CreateLimitedStep(PlannedStep step)
+    public static PlannedStep CreateLimitedStep(PlannedStep step, HostScriptVersion? version = null)
     {
+        version ??= HostScriptVersion.Current;
         var command = ProbeAnalyzer.Analyze(step.HostChange!.Probe!.Command);
         var limited = command.Calls.Index().Where(entry => entry.Item.Enforcement == MatchEnforcement.Limited).ToList();
-        var functions = new StringBuilder(FormatLibrary(limited.Select(entry => entry.Item)));
+        var functions = new StringBuilder(FormatLibrary(limited.Select(entry => entry.Item), version));
         var text = command.Text;
         foreach (var (index, call) in limited.OrderByDescending(entry => entry.Item.Site.Start))
         {
@@ -51,12 +50,11 @@ public static class ProbeScript
         return ReplaceCommand(step, functions.Append(text).ToString());
     }
 
-    private static string FormatLibrary(IEnumerable<ProbeCall> calls)
+    private static string FormatLibrary(IEnumerable<ProbeCall> calls, HostScriptVersion version)
     {
         var names = calls.Select(call => call.Script).Prepend("probe").Distinct(StringComparer.Ordinal);
-        var library = FormattableString.Invariant($"max_entries={MatchList.MaxEntries}\n")
-            + string.Concat(names.Select(name => EmbeddedShellScript.Load($"changes/{name}.sh")));
-        return $"cavra_library={ShellQuoting.QuoteAlways(library)}\n{Sender}";
+        var library = FormattableString.Invariant($"max_entries={MatchList.MaxEntries}\n") + version.Load(names);
+        return $"cavra_library={ShellQuoting.QuoteAlways(library)}\n{version.Load("probe-send")}";
     }
 
     private static string FormatCall(int index, ProbeCall call, string verb)

@@ -100,7 +100,7 @@ public sealed class SshConnector : StepConnector
         // Apply the read-only restriction here, so that the worker and the server that signs the certificate build the same script.
         var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
         if (FileEditCommand.Parse(call.Command) is { } edit)
-            command = FileEditScript.Build(edit);
+            command = FileEditScript.Build(edit, call.Scripts);
         var adHoc = AdHocShellScript.FromCall(call);
         var input = BuildInputScript(call with { Command = command }, become, marks, adHoc);
         var legacyInput = (host.Certificate, adHoc) switch
@@ -245,14 +245,20 @@ public sealed class SshConnector : StepConnector
     /// host.
     /// </summary>
     /// <param name="loginHost">The host that the certificate is for.</param>
-    public static string GetForcedCommand(ConnectorCall call, PlannedHost loginHost)
+    /// <param name="releasedCalls">The same call as the workers of earlier releases make it.</param>
+    public static string GetForcedCommand(ConnectorCall call, PlannedHost loginHost, params ConnectorCall[] releasedCalls)
     {
         if (loginHost.Name != call.Host!.Name)
             return "/bin/false";
+        return CertificateScriptBuilder.BuildForcedCommand([.. releasedCalls.Prepend(call).SelectMany(ListScripts)]);
+    }
+
+    private static string?[] ListScripts(ConnectorCall call)
+    {
         var connector = new SshConnector();
         var launch = connector.CreateLaunch(call);
         var previous = call.PreviousCommand is { } command ? connector.CreateLaunch(call with { Command = command }) : null;
-        return CertificateScriptBuilder.BuildForcedCommand(launch.InputScript, launch.LegacyInputScript, previous?.InputScript);
+        return [launch.InputScript, launch.LegacyInputScript, previous?.InputScript];
     }
 
     internal static ConnectorLogin CreateLogin(PlannedHost host) =>

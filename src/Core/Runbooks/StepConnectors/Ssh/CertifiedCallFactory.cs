@@ -1,0 +1,71 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Guards;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
+
+/// <summary>Rebuilds from the plan the call for which a worker requests a login certificate.</summary>
+public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpose, bool isRollback, string nonce)
+{
+    public ConnectorCall CreateCurrentCall() => CreateCall(HostScriptVersion.Current);
+
+    /// <summary>Returns the forced command that allows the call's script, as this release and the previous one build it.</summary>
+    public string GetForcedCommand(PlannedHost loginHost)
+    {
+        var released = CreateCall(HostScriptVersion.Level9) with { Scripts = HostScriptVersion.Level9 };
+        return SshConnector.GetForcedCommand(CreateCurrentCall(), loginHost, released);
+    }
+
+    private ConnectorCall CreateCall(HostScriptVersion version)
+    {
+        var host = permit.Step!.Hosts[0];
+        var step = purpose == CertifiedCall.Preview ? PreviewStepFactory.CreateFromStep(permit.Step) : permit.Step;
+        if (purpose == CertifiedCall.Files)
+            return ArtifactFetchCallBuilder.CreateCall(step, host, nonce);
+        if (purpose == CertifiedCall.Sources)
+        {
+            var check = HostChangeScript.CreateSourceCheckStep(step, host, version);
+            return new(check, check.Command, host, nonce) { Become = check.Become };
+        }
+
+        if (purpose == CertifiedCall.Guard)
+        {
+            var guard = GuardScript.CreateStep(step, permit.RunKey!, host, version);
+            return new(guard, guard.Command, host, nonce) { Become = guard.Become };
+        }
+
+        if (purpose == CertifiedCall.UndoCheck && HostChangeScript.CanCheckUndo(step, host))
+        {
+            var check = HostChangeScript.CreateUndoCheckStep(step, host, version);
+            return new(check, check.Command, host, nonce) { Become = check.Become };
+        }
+
+        if (!isRollback && CreateProbedStep(step, version) is { } probed)
+            return new(probed, probed.Command, host, nonce) { Become = probed.Become };
+
+        // These steps have no command of their own to run.
+        var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
+        if (purpose == CertifiedCall.Check)
+            return new(permit.Check!, permit.Check!.Command, host, nonce) { Become = permit.Check.Become };
+        if (purpose == CertifiedCall.Change || (step.HostChange is not null && usesOnlyScript))
+            return HostChangeScript.CreateCertifiedCall(step, permit.RunKey!, host, isRollback, nonce, version);
+
+        var call = new ConnectorCall(step, PerHostOutputResolver.GetCommandForHost(step, host.Name, isRollback), host, nonce)
+        {
+            Become = isRollback ? step.Rollback?.Become : step.Become,
+            IsGuarded = step.Guard is not null && !isRollback,
+        };
+        return purpose == CertifiedCall.Step ? TerminalStepBinder.AddState(call, isRollback) : call;
+    }
+
+    private PlannedStep? CreateProbedStep(PlannedStep step, HostScriptVersion version) => (step, purpose) switch
+    {
+        ({ HostChange.Probe: not null, IsDryRun: true }, CertifiedCall.Step or CertifiedCall.Preview) => ProbeScript.CreateListStep(step, version),
+        ({ HostChange.Probe: not null, IsDryRun: false }, CertifiedCall.Limited) => ProbeScript.CreateLimitedStep(step, version),
+        _ => null,
+    };
+}
