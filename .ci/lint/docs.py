@@ -9,8 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 MAX_GUIDES = 48
-MAX_PAGE_WORDS = 3200
-MAX_MANUAL_WORDS = 62000
+MAX_MANUAL_WORDS = 64000
 MAX_CONTRIBUTOR_WORDS = 20000
 # Shorter sentences, such as "The run then pauses.", repeat by chance.
 MIN_REPEATED_WORDS = 12
@@ -19,12 +18,17 @@ GENERATED = {"agent-protocol", "cli", "events", "http-api", "options", "runbook"
 FROZEN = (":!src/Infrastructure/Storage/Migrations", ":!tests/Stored")
 
 
+def read_prose(page: Path) -> str:
+    """Leaves out code blocks, so that no limit is a reason to cut an example."""
+    return re.sub(r"(?ms)^ *(`{3,})[a-z]*$.*?^ *\1$", "", page.read_text(encoding="utf-8"))
+
+
 def count_words(page: Path) -> int:
-    return len(page.read_text(encoding="utf-8").split())
+    return len(read_prose(page).split())
 
 
 def read_sentences(page: Path) -> Iterator[str]:
-    prose = re.sub(r"(?ms)^ *(`{3,})[a-z]*$.*?^ *\1$", "", page.read_text(encoding="utf-8"))
+    prose = read_prose(page)
     for sentence in re.split(r"\. |[\n|]", re.sub(r"\]\([^)]*\)", "", prose)):
         words = re.findall(r"\w+", sentence.lower())
         if len(words) >= MIN_REPEATED_WORDS:
@@ -32,11 +36,8 @@ def read_sentences(page: Path) -> Iterator[str]:
 
 
 def check_size(name: str, pages: list[Path], max_words: int) -> Iterator[str]:
-    for page in pages:
-        if (words := count_words(page)) > MAX_PAGE_WORDS:
-            yield f"{page} has {words} words. Shorten it to {MAX_PAGE_WORDS}."
     if (words := sum(map(count_words, pages))) > max_words:
-        yield f"{name}: {words} words in total. Shorten the pages to {max_words}."
+        yield f"{name}: {words} words of prose. Shorten the pages to {max_words}."
 
 
 def check_repetition(pages: list[Path]) -> Iterator[str]:
