@@ -40,6 +40,7 @@ public sealed class ApprovalConfirmationHandler(IApprovalReader approvals, Shell
             ("Reason", item.Origin?.Reason),
             ("Starts", item.Origin?.Window?.Describe()),
             ("Warning", item.RestoreWarning),
+            ("On failure", item.FailureEffect),
             ("Needs approval because", string.Join('\n', item.Rules.Select(rule => rule.Reason))),
         ];
         if (item.GrantScope is { } scope && (confirmation.GrantSeconds ?? scope.Runs?.Seconds) is { } seconds)

@@ -64,6 +64,7 @@ internal static class ApprovalRequestPrinter
         if (approval.RestoreWarning is { Length: > 0 } restored) printer.PrintWrapped($"warning: {restored}", "  ");
         foreach (var rule in approval.Rules)
             printer.PrintWrapped($"approval required: {rule.Reason} [{rule.Id}]", "  ");
+        if (approval.FailureEffect is { Length: > 0 } failure) printer.PrintWrapped(failure, "  ");
         if (!approval.GrantScope.Runs.Exists) PrintGrantRequest(printer, approval.GrantScope);
         // A step that is repeated for other hosts has one detail sheet that covers all of them. Approvals from older releases have no
         // sheets. A sheet has a subset of the fields of a previewed step.

@@ -231,6 +231,8 @@ internal sealed class DoCommand
         // An exit code explains a failure, but not that the run is paused and holds its locks.
         if (watched.State == "paused" || (watched.State != "completed" && exitCode is null))
             watched.PrintSummary(call.Printer.PrintStatus);
+        else if (watched is { State: "failed", UndoHint: { } hint })
+            call.Printer.PrintStatus($"{watched.Detail}; {hint}");
         if (exitCode is not null)
             return exitCode.Value;
         if (watched is { State: "completed", UndoHint: { } undo })

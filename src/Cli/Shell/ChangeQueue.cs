@@ -24,6 +24,7 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
     internal async Task AddAsync(ApiCommandContext call, QueuedChange change)
     {
         ThrowIfFull();
+        change.Request.RollbackIsDefault = change.Request.Rollback is null;
         var restoresTrees = await RollbackChecker.CanRestoreTreesAsync(call, submitter, change.Request);
         if (RollbackChecker.AppearsRestorable(change.Request))
             await ChooseRollbackAsync(call, change.Request, restoresTrees);
@@ -41,6 +42,7 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         var request = new CommandOfHandRequest();
         last.Request.CopyTo(request);
         request.Rollback = rollback;
+        request.RollbackIsDefault = null;
         request.NoRollback = reason;
         request.Guard = isGuarded ? true : null;
         last.Effect = await DescribeEffectAsync(call, request);

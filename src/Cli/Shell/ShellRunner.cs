@@ -74,6 +74,8 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         var resource = call.Client.Executions[id];
         var run = await resource.GetAsync(patient.CancellationToken);
         var isPlainFailure = run is { Reason: "step_failed", RunbookId: AdHocCommand.RunbookId } && run.Steps.All(step => step.Outcome != "unknown");
+        // Whether to roll back past an irreversible change is the user's decision.
+        isPlainFailure &= run.Directives.All(directive => directive.IrreversibleStep is null);
         if (run.State == "paused" && (isPlainFailure || run.Reason == "rejected"))
         {
             call.Printer.PrintStatus(isPlainFailure ? $"run {id} failed, and what it did until then stays" : $"run {id} was rejected");

@@ -317,6 +317,7 @@ internal sealed class SessionPlanner(
             CanProbeHosts = format.Level >= FormatLevel.Ninth,
             ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
             AllowsTreeUndo = format.Level >= FormatLevel.Ninth,
+            HasTenthFormat = format.Level >= FormatLevel.Tenth,
             HasExternalPolicy = secondEvaluator.IsConfigured,
             OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },
             SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,

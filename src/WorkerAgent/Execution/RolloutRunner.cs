@@ -133,6 +133,7 @@ internal sealed class RolloutRunner(
         _running.Remove(task, out var host);
         _results.Add((host!, result));
         var succeeded = result.Outcome == StepOutcome.Succeeded;
+        var hasOnlyFailedRead = result is { HasOnlyFailedRead: true, Reason: StepReason.ExitCode };
         updates.Add(new HostProgress
         {
             Host = host!.Name,
@@ -140,6 +141,7 @@ internal sealed class RolloutRunner(
             Outcome = result.Outcome,
             IsUndoRefused = result.IsUndoRefused,
             IsUnchanged = result.IsUnchanged,
+            HasOnlyFailedRead = hasOnlyFailedRead,
             Reason = result.Reason,
             ExitCode = result.ExitCode,
             ExecutionMs = result.ExecutionMs,
@@ -150,7 +152,7 @@ internal sealed class RolloutRunner(
         });
         var isUnconfirmed = IsGuarded && result is { Reason: StepReason.GuardReverted or StepReason.GuardFailed } or { Outcome: StepOutcome.Unknown };
         // Stop the rollout on a changed host key: the host may be an impostor, and the other hosts may be affected too.
-        return schedule.RecordHostResult(succeeded, stopRollout: result.Reason == StepReason.HostKeyChanged || isUnconfirmed);
+        return schedule.RecordHostResult(succeeded || hasOnlyFailedRead, stopRollout: result.Reason == StepReason.HostKeyChanged || isUnconfirmed);
     }
 
     /// <summary>

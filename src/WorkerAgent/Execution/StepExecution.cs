@@ -151,6 +151,12 @@ internal sealed record StepExecutionResult
     /// <inheritdoc cref="HostProgress.IsUndoRefused"/>
     internal bool IsUndoRefused { get; init; }
 
+    /// <inheritdoc cref="HostProgress.HasOnlyFailedRead"/>
+    internal bool HasOnlyFailedRead { get; init; }
+
+    /// <summary>The parts of the command that started, if it reported them.</summary>
+    internal IReadOnlyList<(int Part, int PreviousExitCode)>? ProgressMarks { get; init; }
+
     /// <summary>Whether an automatic preview may not show every change.</summary>
     internal bool HasPreviewGap { get; init; }
 

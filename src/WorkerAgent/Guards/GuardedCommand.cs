@@ -80,6 +80,7 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
     private string? SelectConfirmation(StepExecutionResult result) => result switch
     {
         { Outcome: StepOutcome.Succeeded } => "confirm expected",
+        { HasOnlyFailedRead: true } => "confirm any",
         { Outcome: StepOutcome.Unknown, Reason: StepReason.ConnectionLost } when NeedsOnlyExitCode => "confirm expected",
         // Without a lockout, the run decides whether a written rollback is needed.
         _ when !_step.Rollback!.Automatic && (result.Outcome == StepOutcome.NotRun || HostChangeObserver.HasFailedByItself(result)) => "confirm any",

@@ -69,8 +69,10 @@ internal sealed class HostChangeAttempt
         recorded ??= await _client.SendAsync($"record {_saved!.GetValue("entry")} {outcome}", CancellationToken.None);
         await _client.ReportChangesAsync(_saved!, recorded);
         var isUnchanged = !recorded.HasFailed && recorded.Has("unchanged") && !_step.Planned!.HostChange!.IsPartial;
-        if (result.Outcome != StepOutcome.Succeeded)
-            return result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) };
+        result = FailedReadDetector.CheckServices(result, recorded);
+        result = result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) };
+        if (result.Outcome != StepOutcome.Succeeded && !result.HasOnlyFailedRead)
+            return result;
         if (recorded.HasFailed)
             return Fail(result, StepReason.ConnectionLost, $"the command succeeded, but its changes were not recorded: {recorded.Result.Detail}");
         if (_preview?.FindMismatchAfter(_saved!.GetFiles("before"), recorded.GetFiles("after")) is not { } mismatch)
@@ -95,7 +97,7 @@ internal sealed class HostChangeAttempt
 
     private string DescribeOutcome(StepExecutionResult result)
     {
-        if (result.ExitCode != 0)
+        if (result.ExitCode != 0 && !result.HasOnlyFailedRead)
             return "failed";
         return _effects.CanSkipOperations ? "unknown" : "complete";
     }

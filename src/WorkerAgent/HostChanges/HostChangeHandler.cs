@@ -96,7 +96,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         }
 
         var command = invocation with { KeepsConnection = true };
-        Task<StepExecutionResult> RunCommandAsync() => commands.RunAsync(command, cancellationToken);
+        async Task<StepExecutionResult> RunCommandAsync() => FailedReadDetector.Examine(command, await commands.RunAsync(command, cancellationToken));
         Task<StepExecutionResult> RunGuardedAsync() => new GuardedCommand(client, time).RunAsync(RunCommandAsync, cancellationToken);
         var isGuarded = invocation.Step.Planned is { Guard: not null, Rollback.Automatic: true };
         return await new HostChangeAttempt(client).RunAsync(isGuarded ? RunGuardedAsync : RunCommandAsync, cancellationToken);

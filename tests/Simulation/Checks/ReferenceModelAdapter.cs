@@ -206,6 +206,7 @@ internal sealed class ReferenceModelAdapter
         Verdict = ToWireName(step.Decision.Verdict)!,
         RollbackDigest = step.RollbackDigest,
         HasRollback = step.Rollback is not null,
+        IsIrreversible = step is { Irreversible: true, Rollback: null },
         IsLocal = step.Connector is null,
         WritesOutside = !step.Writable.IsDefaultOrEmpty,
         IsManual = step.Ask is not null,

@@ -59,6 +59,8 @@ internal sealed record ModelPlannedStep
     /// <summary>Whether the rollback also applies when this step itself fails.</summary>
     public bool RollbackOnFailure { get; init; } = true;
 
+    public bool IsIrreversible { get; init; }
+
     /// <summary><c>rollback</c>, <c>pause</c> or <c>fail</c>.</summary>
     public string OnFailure { get; init; } = "fail";
 

@@ -90,8 +90,11 @@ internal sealed record ModelSession
                 .Select(s => s.Number),
         ];
 
-    public bool CanRollBack(int number) => Plan.Steps[number - 1] is { HasRollback: true } facts
-        && (facts.IsManual ? GetStep(number).State == "succeeded" : !GetStep(number).AttemptsWithEffects.IsEmpty && GetStep(number).State != "running");
+    public bool CanRollBack(int number) => Plan.Steps[number - 1] is { HasRollback: true } && HasActed(number);
+
+    public bool HasActed(int number) => Plan.Steps[number - 1].IsManual
+        ? GetStep(number).State == "succeeded"
+        : !GetStep(number).AttemptsWithEffects.IsEmpty && GetStep(number).State != "running";
 }
 
 internal sealed record ModelStep(int Number)

@@ -115,7 +115,7 @@ internal static partial class SessionReferenceModel
 
         RequireEqual(e.GetTimestamp("stop_by"), null, "stop_by");
         var followUp = GetFollowUpAfterStop(session, onlyStep, workerLost: false);
-        RequireEqual(followUp.Kind, "take_back", "what a rollback leads to");
+        Require(followUp is { Kind: "take_back" } or { Reason: "rolled_back" }, "a rollback without a step to roll back");
         return session.State == "paused" && onlyStep == 0
             ? session with { FollowUp = CreateRollbackFollowUp(followUp.Rollback! with { IsCauseAmbiguous = true }) }
             : session with { FollowUp = followUp };

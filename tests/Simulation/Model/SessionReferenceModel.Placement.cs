@@ -133,7 +133,7 @@ internal static partial class SessionReferenceModel
         RequireEqual(outcome == "unknown", hasStopped, "whether the worker only confirms that the run has stopped");
         Require(!hasStopped || session.Plan.Steps[number - 1].IsLocal, "a worker confirms the end of work that runs elsewhere");
         if (hasStopped && !rollback && session.State == "paused" && session.Cursor == number && e.At <= session.RollbackIfStoppedBy)
-            session = session with { FollowUp = CreateRollbackFollowUp(new(session.GetStepsToRollBack(number), "pause", session.Reason)) };
+            session = session with { FollowUp = BeginRollback(session, new(session.GetStepsToRollBack(number), "pause", session.Reason)) };
         return session.WithStep(number, t => rollback
             ? t with { UnknownAttemptKey = null, Results = t.Results.Add(key) }
             : t with

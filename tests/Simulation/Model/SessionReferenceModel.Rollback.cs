@@ -7,6 +7,17 @@ internal static partial class SessionReferenceModel
 {
     private static RequiredFollowUp CreateRollbackFollowUp(ModelRollback rollback) => new("take_back") { Rollback = rollback };
 
+    /// <summary>Limits a rollback to the steps after the last irreversible change. It then ends in a pause.</summary>
+    /// <param name="canPass">Whether an operator asked in a paused run, which passes a change that the rollback has reached.</param>
+    private static RequiredFollowUp BeginRollback(ModelSession session, ModelRollback rollback, bool canPass = false)
+    {
+        var barrier = session.Steps.LastOrDefault(s => session.Plan.Steps[s.Number - 1].IsIrreversible && session.HasActed(s.Number))?.Number ?? 0;
+        var allowed = rollback.Remaining.RemoveAll(number => number < barrier);
+        if (allowed.Length == rollback.Remaining.Length || (canPass && allowed.IsEmpty))
+            return CreateRollbackFollowUp(rollback);
+        return allowed.IsEmpty ? new("pause", Reason: rollback.Cause) : CreateRollbackFollowUp(rollback with { Remaining = allowed, Then = "pause" });
+    }
+
     /// <summary>
     /// Returns the follow-up after a step is stopped for a rollback: either roll back one step and pause, or roll back all steps.
     /// </summary>
@@ -14,9 +25,10 @@ internal static partial class SessionReferenceModel
     {
         var targets = onlyStep > 0 ? session.CanRollBack(onlyStep) ? [onlyStep] : [] : session.GetStepsToRollBack();
         var reason = workerLost ? "worker_lost" : "rolled_back";
+        var canPass = onlyStep > 0 || session.State == "paused";
         return targets.IsEmpty
             ? new("pause", Reason: workerLost ? "worker_lost" : null)
-            : CreateRollbackFollowUp(new(targets, workerLost || onlyStep > 0 ? "pause" : "fail", reason));
+            : BeginRollback(session, new(targets, workerLost || onlyStep > 0 ? "pause" : "fail", reason), canPass);
     }
 
     /// <summary>
@@ -27,8 +39,8 @@ internal static partial class SessionReferenceModel
     {
         var facts = session.Plan.Steps[step - 1];
         var targets = facts.HasRollback || facts.OnFailure == "rollback" ? session.GetStepsToRollBack(step) : [];
-        if (targets.IsEmpty) return new("pause", Reason: reason);
-        return hasStopped ? CreateRollbackFollowUp(new(targets, "pause", reason)) : new("pause", Reason: reason) { AwaitsConfirmation = facts.IsLocal };
+        if (targets.IsEmpty || (facts.OnFailure == "pause" && session.Plan.Environment == "prod")) return new("pause", Reason: reason);
+        return hasStopped ? BeginRollback(session, new(targets, "pause", reason)) : new("pause", Reason: reason) { AwaitsConfirmation = facts.IsLocal };
     }
 
     private static ModelSession ApplyRollbackDecision(ModelSession session, ModelEvent e)
@@ -147,7 +159,7 @@ internal static partial class SessionReferenceModel
         var facts = session.Plan.Steps[number - 1];
         if (!session.FollowUp.IsDeferred) RequireRetriesExhausted(session, number);
         var targets = facts.OnFailure == "rollback" ? session.GetStepsToRollBack(number) : [];
-        if (!targets.IsEmpty) return CreateRollbackFollowUp(new(targets, "fail", reason));
+        if (!targets.IsEmpty) return BeginRollback(session, new(targets, "fail", reason));
         var isRollbackSkipped = facts is { HasRollback: true, IsManual: false }
             && session.GetStep(number) is { Outcome: "failed", AttemptsWithEffects.IsEmpty: true };
         var failsSession = facts.OnFailure == "fail" || (facts.OnFailure == "rollback" && (session.Plan.Environment == "dev" || isRollbackSkipped));

@@ -126,6 +126,7 @@ internal static class RandomPlanGenerator
             BlastRadius = random.PickOne(BlastRadius.Low, BlastRadius.Low, BlastRadius.Medium),
             OnFailure = hasRollback ? OnFailure.Rollback : random.PickOne(OnFailure.Fail, OnFailure.Pause),
             RequiresRollback = hasRollback,
+            Irreversible = !hasRollback && (name.Sum(c => c) + number) % 4 != 3,
             Rollback = hasRollback ? new(new() { Argv = ["/bin/echo", "back"] }, 30, ["failure"]) : null,
             RollbackDecision = !hasRollback ? null : random.NextBool(0.1) ? AllowDecision with { Verdict = Verdict.Deny } : AllowDecision,
             RollbackDigest = hasRollback ? $"back-{name}-{number}" : null,

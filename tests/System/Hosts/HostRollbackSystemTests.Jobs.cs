@@ -84,15 +84,20 @@ public sealed partial class HostRollbackSystemTests
     /// <summary>Runs the commands as one approved run of the test's ticket.</summary>
     private async Task<long> ChangeAsync(string hosts, string[] commands, string? rollback = null, string state = "completed")
     {
+        var run = await StartChangeAsync(hosts, commands, rollback);
+        await _site.ApproveAsync(run, state);
+        return run;
+    }
+
+    private async Task<long> StartChangeAsync(string hosts, string[] commands, string? rollback = null)
+    {
         var body = Describe(commands[0]);
         body["then"] = new JsonArray([.. commands.Skip(1).Select(Describe)]);
         body["ticket_id"] = _ticket;
         body["diff"] = true;
         using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
         var text = await response.Content.ReadAsStringAsync();
-        var run = JsonNode.Parse(text)!["session_id"].ShouldNotBeNull(text).GetValue<long>();
-        await _site.ApproveAsync(run, state);
-        return run;
+        return JsonNode.Parse(text)!["session_id"].ShouldNotBeNull(text).GetValue<long>();
 
         JsonObject Describe(string command) =>
             new() { ["command"] = command, ["hosts"] = new JsonArray([.. hosts.Split().Select(host => JsonValue.Create(host))]), ["rollback"] = rollback };

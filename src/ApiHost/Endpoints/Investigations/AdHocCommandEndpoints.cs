@@ -144,6 +144,7 @@ internal sealed partial class AdHocCommandEndpoints(
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m, or 30s for SQL)", MaxNameLength),
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services, Kubernetes objects or rows", AdHocCommand.MaxTextLength),
+            IsRollbackDefault = body.Flag("rollback_is_default", "The client chose 'rollback' for its user, so a failed read after the last change does not start it") == true,
             IsGuarded = body.Flag("guard", "Have each host run the rollback by itself, unless a new login confirms the change within a minute") == true,
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
         };

@@ -33,6 +33,7 @@ export function ApprovalSummary({ item, isOpen, isDestructive }: { item: Approva
         {isDestructive && <Chip tone="bad">Destructive</Chip>}
         {item.blast_radius === 'high' && <Chip tone="bad">High blast radius</Chip>}
       </p>
+      {item.failure_effect && <p className="muted">{item.failure_effect}</p>}
     </div>
   )
 }

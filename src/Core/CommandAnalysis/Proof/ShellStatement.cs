@@ -19,6 +19,8 @@ internal sealed class ShellStatement
 
     public bool IsPiped { get; set; }
 
+    public bool IsRedirected { get; set; }
+
     public List<OutputRedirect> Outputs { get; } = [];
 
     /// <summary>The here-document or here-string on standard input.</summary>

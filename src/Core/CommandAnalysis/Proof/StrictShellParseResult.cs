@@ -72,6 +72,8 @@ internal sealed class UnexpandedCommand(IReadOnlyList<UnexpandedWord> words)
     /// <summary>The offset of the first word in the script.</summary>
     public int Start { get; init; }
 
+    public int LastWordStart { get; set; }
+
     /// <summary>Whether the command has no assignments, and no redirection but <c>2&gt;/dev/null</c>.</summary>
     public bool IsPlain { get; init; }
 
@@ -109,6 +111,9 @@ internal sealed class StrictShellParseResult
 
     /// <summary>The commands with their redirections, in the order in which they start.</summary>
     public List<ShellStatement> Statements { get; } = [];
+
+    /// <summary>The pipelines, in the order in which they end.</summary>
+    public List<ShellPipeline> Pipelines { get; } = [];
 
     public bool HasLoop { get; set; }
 

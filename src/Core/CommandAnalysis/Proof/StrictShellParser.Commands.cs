@@ -11,6 +11,7 @@ internal sealed partial class StrictShellParser
         var (start, firstCommand, input, isRedirected) = (_position, _script.Commands.Count, StdinSource.Step, false);
         var (assignments, words) = (new List<ShellVariableAssignment>(), new List<UnexpandedWord>());
         var firstWord = 0;
+        var lastWord = 0;
         var isPlain = true;
         for (SkipBlanks(); IsAtRedirect() || IsAtText("<(") || !IsDelimiter(Current); SkipBlanks())
         {
@@ -30,6 +31,7 @@ internal sealed partial class StrictShellParser
             else
             {
                 firstWord = words.Count == 0 ? _position : firstWord;
+                lastWord = _position;
                 words.Add(ParseWord());
                 isRedirected |= words.Count == 1 && assignments.Count > 0;
             }
@@ -44,6 +46,7 @@ internal sealed partial class StrictShellParser
         if (words.Count == 0 || TryRecordVariableBuiltin(words))
             return null;
         var command = new UnexpandedCommand(words) { Input = input, Start = _offset + firstWord, IsPlain = isPlain && assignments.Count == 0 };
+        command.LastWordStart = _offset + lastWord;
         _script.Commands.Add(command);
         return command;
     }
@@ -110,6 +113,7 @@ internal sealed partial class StrictShellParser
     /// </summary>
     private void ParseRedirect(ShellStatement statement, ref StdinSource input)
     {
+        statement.IsRedirected = true;
         var descriptor = char.IsAsciiDigit(Current) || Current == '&' ? _text[_position++] : '\0';
         ThrowUnlessSupported(Current == '<' ? descriptor is '\0' or '0' : descriptor is '\0' or '1' or '2' or '&',
             "a redirection of an unsupported file descriptor");

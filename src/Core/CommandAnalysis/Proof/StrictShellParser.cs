@@ -56,13 +56,13 @@ internal sealed partial class StrictShellParser
         ThrowUnlessSupported(++_depth <= ShellScriptParseState.MaxDepth, "deep nesting");
         for (SkipNewlines(); Current is not ('\0' or ')') && !IsAtText(";;") && !Array.Exists(ClosingKeywords, IsAtWord); SkipNewlines())
         {
-            pipelines.Add(ParsePipeline());
+            pipelines.Add(ParsePipeline(null));
             while (TryConsume("&&") || TryConsume("||"))
             {
                 var joiner = Peek(-1) == '&' ? "&&" : "||";
                 var firstStatement = _script.Statements.Count;
                 SkipNewlines();
-                pipelines.Add(ParseConditionally(ParsePipeline));
+                pipelines.Add(ParseConditionally(() => ParsePipeline(joiner)));
                 foreach (var statement in _script.Statements.Skip(firstStatement))
                     statement.Joiner ??= joiner;
             }
@@ -86,13 +86,17 @@ internal sealed partial class StrictShellParser
     }
 
     /// <summary>Parses a pipeline and returns its last command if that is a simple one.</summary>
-    private UnexpandedCommand? ParsePipeline()
+    private UnexpandedCommand? ParsePipeline(string? joiner)
     {
+        var start = _offset + _position;
+        var firstStatement = _script.Statements.Count;
+        var hasPipe = false;
         TryConsumeWord("!");
         var assignedBefore = _assigned;
         var producer = ParseCommand();
         while (!IsAtText("||") && TryConsume("|"))
         {
+            hasPipe = true;
             _script.Statements[^1].IsPiped = true;
             _assigned = assignedBefore;
             SkipNewlines();
@@ -106,6 +110,7 @@ internal sealed partial class StrictShellParser
             _assigned = assignedBefore;
         }
 
+        _script.Pipelines.Add(new(start, joiner, _depth, _script.Statements[firstStatement..], hasPipe));
         return producer;
     }
 

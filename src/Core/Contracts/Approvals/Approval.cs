@@ -144,6 +144,9 @@ public sealed record ApprovalRequest
     /// <summary>The later runs that approvers are asked to cover too.</summary>
     [Id(27), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantScope? GrantScope { get; init; }
 
+    /// <summary>What a failure of the covered steps will do.</summary>
+    [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? FailureEffect { get; init; }
+
     /// <summary>
     /// Returns true if the approval is valid on the given worker. Automatic approvals are valid on every worker because policy would reach
     /// the same decision.

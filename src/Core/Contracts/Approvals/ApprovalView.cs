@@ -169,6 +169,9 @@ public sealed record ApprovalItem : ApprovalView, IApproval
     /// <summary>For an unknown program, the CLI command with which an admin can propose to treat this use of it as read-only.</summary>
     [Id(61), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? ReadOnlySuggestion { get; init; }
 
+    /// <summary>One line that says what a failure of the covered steps will do; absent if they only read (additive).</summary>
+    [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? FailureEffect { get; init; }
+
     /// <summary>The total number of covered steps, set in lists that collapse steps repeated per host (additive).</summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? StepCount { get; init; }
 
@@ -194,6 +197,7 @@ public sealed record ApprovalItem : ApprovalView, IApproval
         ValuesSuppliedBy = request.ValuesSuppliedBy;
         Origin = request.Origin;
         Successor = successor;
+        FailureEffect = request.FailureEffect;
         Steps = request.Steps.IsDefault ? [] : request.Steps;
         Rules = request.Rules.IsDefault ? [] : request.Rules;
     }

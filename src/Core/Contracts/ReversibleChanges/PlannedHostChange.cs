@@ -12,6 +12,9 @@ public sealed record PlannedHostChange
     /// <summary>The capability of a worker that saves patterns and trees, and can run a step whose undo is refused.</summary>
     public const string TreeCapability = "host-trees";
 
+    /// <summary>The capability of a worker that supports <see cref="IsKeptAfterFailedRead"/>.</summary>
+    public const string TrailingReadCapability = "trailing-reads";
+
     /// <summary>The files and services, in the order in which the command uses them.</summary>
     [Id(0)] public ImmutableArray<HostChangeItem> Items { get; init; } = [];
 
@@ -38,6 +41,9 @@ public sealed record PlannedHostChange
 
     /// <summary>Whether the step runs without a diff if none can be calculated. Such a step saves files only for an automatic rollback.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsDiffOptional { get; init; }
+
+    /// <summary>Whether the change stays if only a read at the end of the command exits with a nonzero code.</summary>
+    [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsKeptAfterFailedRead { get; init; }
 
     [JsonIgnore] public bool HasServices => Items.Any(item => item.Action == HostChangeItem.Service);
 }

@@ -32,6 +32,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The rollback command, as typed in a shell.</summary>
     [Id(4)] public string? Rollback { get; init; }
 
+    /// <summary>Whether Cavra or a client chose the rollback, and not the requester.</summary>
+    [Id(500)] public bool IsRollbackDefault { get; init; }
+
     /// <summary>Whether each host runs the rollback by itself, unless a new login confirms the change.</summary>
     [Id(320)] public bool IsGuarded { get; init; }
 

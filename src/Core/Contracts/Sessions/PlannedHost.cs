@@ -138,6 +138,10 @@ public sealed record HostProgress
     [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUndoRefused { get; init; }
 
+    /// <summary>True if the command made all of its changes on this host, and its exit code is that of a read after them.</summary>
+    [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasOnlyFailedRead { get; init; }
+
     /// <summary>True if the step's latest rollback failed on this host. The detail then says why.</summary>
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RollbackFailed { get; init; }

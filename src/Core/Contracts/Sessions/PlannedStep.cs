@@ -249,6 +249,9 @@ public sealed record PlannedStep
     /// <summary>Whether the step only reads, and runs again after the automatic rollback that follows its failure. Default: false.</summary>
     [Id(122), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsRepeatableCheck { get; init; }
 
+    /// <summary>Whether the step is a check of an included runbook that is not proven to only read. Default: false.</summary>
+    [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsIncludedCheck { get; init; }
+
     /// <summary>The other runbooks whose requirements apply to the step, because it is included from them or undoes them. Default: none.</summary>
     [Id(175), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<SourceRunbook> SourceRunbooks { get; init; }
 }

@@ -148,6 +148,9 @@ public sealed record DirectiveView(DirectiveKind Directive, string Effect, Immut
 
     /// <summary>The step whose rollback has the conflict.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? ConflictStep { get; init; }
+
+    /// <summary>For a rollback, the latest change that cannot be undone. The rollback pauses there, or passes it if it has reached it.</summary>
+    [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? IrreversibleStep { get; init; }
 }
 
 /// <summary>A requested pause or rollback that is waiting for running work to finish.</summary>

@@ -80,6 +80,7 @@ internal static class ApprovalProjection
             NotificationSubject.WriteSourceRunbooks(json, request.SourceRunbooks);
             json.WriteString("title", request.Title);
             json.WriteString("sentence", ApprovalSentenceFormatter.Format(request));
+            if (request.FailureEffect is { } failure) json.WriteString("failure_effect", failure);
             json.WriteString("environment", request.Environment.ToWireName());
             json.WriteString("quorum", request.Quorum);
             if (request.GrantScope is { } scope) json.WriteString("grant_summary", scope.Summary);

@@ -21,7 +21,7 @@ internal static class AutomaticRollbackInferrer
             .Where(entry => HostChangePlanner.CanInferRollback(entry.Planned, request))
             .Select(entry => entry.Step).ToHashSet(ReferenceEqualityComparer.Instance);
         var runbook = request.Runbook;
-        var rollback = AutomaticRollback.Command with { IsOptional = runbook.RunbookId == AdHocCommand.RunbookId };
+        var rollback = AutomaticRollback.Command with { IsOptional = runbook.RunbookId == AdHocCommand.RunbookId, IsDefault = true };
         return inferred.Count == 0
             ? null
             : runbook with { Prechecks = AddTo(runbook.Prechecks), Steps = AddTo(runbook.Steps), Postchecks = AddTo(runbook.Postchecks) };

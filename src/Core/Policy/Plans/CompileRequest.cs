@@ -71,6 +71,9 @@ public sealed record CompileRequest
     /// <summary>Whether all servers can read plans that need <see cref="PlannedHostChange.TreeCapability"/>.</summary>
     public bool AllowsTreeUndo { get; init; } = true;
 
+    /// <summary>Whether every server and worker can read the plans of format level 10.</summary>
+    public bool HasTenthFormat { get; init; } = true;
+
     /// <summary>Whether an external policy engine will decide on the plan.</summary>
     public bool HasExternalPolicy { get; init; }
 

@@ -44,6 +44,7 @@ public static class PlanCompiler
         var interner = new PlanInterner();
         var (planner, steps) = PlanSteps(request, inputs, profile, interner);
         UnchangedRunRule.Apply(request, steps);
+        TrailingReadRule.Apply(request, steps);
         foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. steps.Select(s => s.Planned)]))
             planner.HostProblems.TryAdd(number, problem);
         foreach (var (key, problem) in wavePlanner.Problems)

@@ -55,7 +55,7 @@ internal static class RowChangeDefaults
     private static RunbookStep AddDefaults(RunbookStep step, bool hasPreview) => step with
     {
         Preview = hasPreview ? new(step.Command, []) { IsAuto = true } : null,
-        Rollback = AutomaticRollback.Command,
+        Rollback = AutomaticRollback.Command with { IsDefault = step.Rollback?.IsDefault ?? true },
         RequiresRollback = true,
     };
 }

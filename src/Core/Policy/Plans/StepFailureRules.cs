@@ -12,8 +12,7 @@ internal static class StepFailureRules
 
     /// <summary>
     /// Returns the action to take when a step fails. A step can override the environment's default, but where rollback is mandatory it can
-    /// only choose a safer action (rollback is safer than pause, and pause is safer than fail). In dev, a paused run may go unattended, so
-    /// a failure rolls back the earlier steps that request it.
+    /// only roll back or pause. In dev, a paused run may go unattended, so a failure rolls back the earlier steps that request it.
     /// </summary>
     /// <param name="rollsBackEarlier">Whether any earlier step is rolled back after a failure.</param>
     public static OnFailure ResolveFailureAction(RunbookStep step, StepPhase phase, bool rollsBackEarlier, ProfileRules profile)
@@ -26,7 +25,7 @@ internal static class StepFailureRules
         var defaultAction = rollsBack ? OnFailure.Rollback : profile.Environment == TargetEnvironment.Dev ? OnFailure.Fail : OnFailure.Pause;
         if (step.OnFailure is not { } requested)
             return defaultAction;
-        return profile.RollbackMandatory && GetSafetyRank(requested) < GetSafetyRank(defaultAction) ? defaultAction : requested;
+        return profile.RollbackMandatory && requested is not (OnFailure.Rollback or OnFailure.Pause) ? defaultAction : requested;
     }
 
     /// <summary>Returns a warning for each step whose <c>on_failure</c> the plan has replaced with a safer action.</summary>
@@ -58,12 +57,4 @@ internal static class StepFailureRules
         IsCheck(step, phase) && !step.Destructive && step.BlastRadius == BlastRadius.Low;
 
     private static bool IsCheck(RunbookStep step, StepPhase phase) => phase != StepPhase.Main || step.IsCheck;
-
-    private static int GetSafetyRank(OnFailure action) => action switch
-    {
-        OnFailure.Rollback => 2,
-        OnFailure.Pause => 1,
-        OnFailure.Fail => 0,
-        _ => -1,
-    };
 }

@@ -317,6 +317,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         var quorum = CombineQuorums(planned.Number, step);
         return planned with
         {
+            IsIncludedCheck = request.HasTenthFormat && step is { IsCheck: true, IsPreview: false } && !planned.IsProvenReadOnly,
             Destructive = destructive,
             IsProvenReadOnly = planned.IsProvenReadOnly || (planned is { Rollback: null, Ask: null }
                 && ReadOnlyStepAnalyzer.HasNoSideEffects(planned with { Become = null }, request.Profile, request.Policy)),

@@ -22,7 +22,7 @@ public static class FileCopyCommand
             return command;
         return AccessFiles.IsProtectedDespiteGuard(copy.Path)
             ? command with { NoRollback = $"the file {HostPaths.ProtectedReason}" }
-            : command with { Rollback = AutomaticRollback.Keyword };
+            : command with { Rollback = AutomaticRollback.Keyword, IsRollbackDefault = true };
     }
 
     internal static RunbookStep AddToStep(RunbookStep step, AdHocCommand command) =>

@@ -22,6 +22,7 @@ public static class PlannedStepFields
         .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability, FileCopy.Capability,
         PlannedProbe.Capability,
         PlannedHostChange.TreeCapability,
+        PlannedHostChange.TrailingReadCapability,
         .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
     ];
 

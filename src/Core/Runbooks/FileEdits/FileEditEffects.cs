@@ -20,9 +20,9 @@ public static class FileEditEffects
         if (prefersPatch && AccessFiles.NeedsGuard(new("write", edit.Path)))
             return command with { NoRollback = "the file controls logins, and the lockout guard lacks systemd, root or a safe copy on this host" };
         if (edit.Kind != EditedKind.Crontab && !prefersPatch)
-            return command with { Rollback = AutomaticRollback.Keyword };
+            return command with { Rollback = AutomaticRollback.Keyword, IsRollbackDefault = true };
         return edit.Reverse() is { } revert
-            ? command with { Rollback = revert.Format() }
+            ? command with { Rollback = revert.Format(), IsRollbackDefault = true }
             : command with { NoRollback = "the edit removes a secret, and no copy can be saved" };
     }
 

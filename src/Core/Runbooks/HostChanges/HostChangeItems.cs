@@ -72,6 +72,7 @@ public static class HostChangeItems
         .. step.HostChange is not { } change ? [] : change.Items.Select(HostChangeScript.FormatItem)
             .Append(FormattableString.Invariant($"{change.Account} {change.IsPartial} {change.LifetimeSeconds}")),
         .. step.HostChange is { IsDiffOptional: true } ? ["optional diff"] : Array.Empty<string>(),
+        .. step.HostChange is { IsKeptAfterFailedRead: true } ? ["kept after a failed read"] : Array.Empty<string>(),
         .. step.HostChange is { IsExpandedOnHost: true } ? ["expanded on host"] : Array.Empty<string>(),
         .. step.HostChange is { IsUndoOptional: true } ? ["optional undo"] : Array.Empty<string>(),
         .. (step.Undo?.ListRuns() ?? []).Select(run => $"undo {run.Format()}"),

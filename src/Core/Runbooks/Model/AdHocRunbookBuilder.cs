@@ -40,7 +40,7 @@ public static class AdHocRunbookBuilder
                 RunbookId = AdHocCommand.RunbookId,
                 Steps =
                 [.. runbook.Steps.Zip(command.GetAllCommands(), (step, source) => RestoreForeignTemplates(step, source, formatLevel))
-                    .Zip(command.GetAllCommands(), MarkOptionalRollback)
+                    .Zip(command.GetAllCommands(), MarkRollback)
                     .Zip(command.GetAllCommands(), FileCopyCommand.AddToStep)]
             };
         var errors = loaded.Problems
@@ -76,8 +76,10 @@ public static class AdHocRunbookBuilder
     /// <summary>An edit's label stands in for it, because the lines of a file are neither shell code nor templates.</summary>
     private static string ToValidatedText(string text) => FileEditCommand.Parse(text)?.Label ?? text;
 
-    private static RunbookStep MarkOptionalRollback(RunbookStep step, AdHocCommand command) =>
-        command.Rollback == AutomaticRollback.OptionalKeyword ? step with { Rollback = step.Rollback! with { IsOptional = true } } : step;
+    private static RunbookStep MarkRollback(RunbookStep step, AdHocCommand command) => step.Rollback is not { } rollback ? step : step with
+    {
+        Rollback = rollback with { IsOptional = command.Rollback == AutomaticRollback.OptionalKeyword, IsDefault = command.IsRollbackDefault },
+    };
 
     private static bool IsReplacedForValidation(string text) => InputTemplateParser.HasTemplate(text) || FileEditCommand.Parse(text) is not null;
 

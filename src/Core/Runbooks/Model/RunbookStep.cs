@@ -128,6 +128,9 @@ public sealed record RollbackCommand(StepCommand Command, TimeSpan Timeout, Immu
     /// <summary>Whether the rollback is <c>auto</c>: the worker restores what the step changed.</summary>
     public bool IsAutomatic { get; init; }
 
+    /// <summary>Whether the step got the rollback without its author asking for it.</summary>
+    public bool IsDefault { get; init; }
+
     /// <summary>Whether the author of an ad hoc command would rather run it without this automatic rollback than not at all.</summary>
     public bool IsOptional { get; init; }
 }

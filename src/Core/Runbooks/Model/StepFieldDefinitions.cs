@@ -89,8 +89,8 @@ internal static class StepFieldDefinitions
         new("expect", StepFieldSchemas.ExpectShape, StepFieldSchemas.ReadExpectation,
             StepFieldSchemas.WriteExpectation) { GetDisplayValues = StepFieldSchemas.FormatExpectation },
         new("on_failure", new ChoiceShape(
-            "The action to take if the step fails. In prod, you cannot choose an action that is less strict than the "
-                + "default, except `fail` before the run's first change.", "rollback", "pause", "fail", "continue"),
+            "The action to take if the step fails. In prod, choose `rollback` or `pause`, "
+                + "or `fail` before the run's first change.", "rollback", "pause", "fail", "continue"),
             (s, read) => s.OnFailure = read.GetEnum<OnFailure>("on_failure"),
             (json, s) => json.WriteString("on_failure", s.OnFailure?.ToWireName())),
         new("approval", StepFieldSchemas.ApprovalShape, (s, read) => s.Quorum = read.GetMap("approval")?.GetString("quorum"),

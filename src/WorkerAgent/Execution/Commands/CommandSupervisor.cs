@@ -2,6 +2,7 @@ using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
+using Cavra.Actors.WorkerAgent.HostChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -26,6 +27,7 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
             "stderr", SandboxStepExecutor.ResultTailCharacters, step.Redactor.OpenStream(), running.Host?.Name);
         var (outSource, errorSource) = OpenOutputStreams(running);
         await using var snapshots = running.Call is { SavedVariables.IsEmpty: false } call ? new ShellSnapshotStream(outSource, call.Nonce) : null;
+        await using var progress = ProgressMarkStream.ForCall(running.Call, snapshots ?? outSource);
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var started = running.ConnectStartedAt ?? time.GetTimestamp();
@@ -37,7 +39,7 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         var outputTask = invocation.ReplaceOutput is not null ? outSource.CopyToAsync(Stream.Null, CancellationToken.None)
             : invocation.CaptureOutput?.Invoke(outSource)
                 ?? running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
-                ?? pump.PumpStreamAsync(snapshots ?? outSource, output);
+                ?? pump.PumpStreamAsync(progress ?? snapshots ?? outSource, output);
         await Task.WhenAll(outputTask, pump.PumpStreamAsync(errorSource, error));
         var exit = await process.Completion;
         await WriteReplacementOutputAsync(invocation, exit, output, error);
@@ -56,6 +58,7 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         return result with
         {
             ExecutionMs = (long)elapsed.TotalMilliseconds,
+            ProgressMarks = progress?.Marks,
             ReusedLogin = process.ReusedLogin,
             StdoutTail = output.GetTail(SandboxStepExecutor.ResultTailCharacters),
             StderrTail = error.GetTail(SandboxStepExecutor.ResultTailCharacters),

@@ -9,6 +9,10 @@ internal static class RefusedUndoRules
     public static bool HasRunUnsaved(Session session, PlannedStep step) =>
         step is { IsDryRun: false, HostChange.IsUndoOptional: true } && HasRefusal(session.Steps[step.Number - 1]);
 
+    /// <summary>Returns whether the step ran unsaved, or has yet to run and its preview found that it would.</summary>
+    public static bool IsUnsaved(Session session, PlannedStep step) => HasRunUnsaved(session, step)
+        || (step.HostChange is { IsUndoOptional: true } && !session.Steps[step.Number - 1].Dispatched && IsRefusedInPreview(session, step));
+
     /// <summary>Returns whether the approvers were told that the step may not be undoable.</summary>
     public static bool CanRunUnsaved(Session session, PlannedStep step) =>
         step.HostChange is { IsUndoOptional: true } && (step.Preview is null || IsRefusedInPreview(session, step));

@@ -14,6 +14,15 @@ internal static class RollbackStepSelector
     public static ImmutableArray<int> SelectStepsAfterFailure(Session session, int failedStep) => SelectSteps(session, (step, rollback) =>
         step != failedStep || rollback.Conditions.IsDefaultOrEmpty || rollback.Conditions.Contains("failure", StringComparer.Ordinal));
 
+    /// <summary>Returns the steps to roll back after a step has lost its worker.</summary>
+    public static ImmutableArray<int> SelectStepsAfterLoss(Session session, int lostStep) => session.Plan.Steps[lostStep - 1] switch
+    {
+        // In prod, a step with a rollback pauses only if its author asked for that.
+        { OnFailure: OnFailure.Pause, Guard: null } when session.Plan.Environment == TargetEnvironment.Prod => [],
+        { Rollback: not null } or { OnFailure: OnFailure.Rollback } => SelectStepsAfterFailure(session, lostStep),
+        _ => [],
+    };
+
     public static bool CanRollBack(Session session, int step) => session.Plan.Steps[step - 1].Rollback is { } rollback
         && !RefusedUndoRules.HasRunUnsaved(session, session.Plan.Steps[step - 1])
         && (rollback.Ask is null ? session.Steps[step - 1].MayHaveActed : session.Steps[step - 1].State == StepState.Succeeded);

@@ -27,12 +27,29 @@ internal static class RollbackSummaryFormatter
             + (unknown is null ? "" : $"; the effects of {unknown} are unknown");
     }
 
+    /// <summary>Describes a rollback that ends in a pause. At a barrier, it may have reversed nothing.</summary>
+    internal static string FormatPause(SessionTurn turn)
+    {
+        var session = turn.Session;
+        var summary = session.Steps.Any(step => step.State == StepState.RolledBack) ? FormatSummary(turn) : FormatFailure(session);
+        return RollbackBarrier.Find(session) is { } barrier
+            ? $"{summary}. {RollbackBarrierFormatter.FormatPause(session, barrier)}"
+            : $"{summary}; waiting for an operator";
+    }
+
     /// <summary>Names the steps and hosts whose rollback is not needed, or returns an empty string.</summary>
     internal static string FormatSkippedRollbacks(Session session)
     {
         var reversible = session.Steps.Where(s => session.Plan.Steps[s.Number - 1].Rollback is not null);
         return string.Concat(reversible.Select(FormatSkippedRollback).OfType<string>().Take(MaxSkippedRollbacks));
     }
+
+    private static string FormatFailure(Session session) => session.Steps.LastOrDefault(step => step.State == StepState.Failed) switch
+    {
+        null => "nothing was rolled back",
+        { Outcome: StepOutcome.Unknown } step => WorkerLossMessages.FormatUnknownStepOutcome(step.Number),
+        var step => $"step {step.Number} ({session.Plan.Steps[step.Number - 1].Name}) failed",
+    };
 
     /// <summary>A guard ends its command before the rollback, so nothing of it can take effect later.</summary>
     private static bool HasUnknownEffects(Session session, StepProgress step) =>

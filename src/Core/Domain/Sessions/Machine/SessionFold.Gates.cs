@@ -67,6 +67,7 @@ internal static partial class SessionFold
             Attempts = attempts,
             Commands = [.. steps.Select(s => s.GetDisplayCommand())],
             Steps = [.. BuildApprovalSteps(session, steps)],
+            FailureEffect = FailurePolicyFormatter.Format(session, steps),
             BlastRadius = steps.Max(s => s.BlastRadius),
             Quorum = e.Quorum,
             Digest = e.Digest,

@@ -18,14 +18,28 @@ internal static partial class SessionMachine
 
         var retry = retrySteps.IsEmpty ? null : new DirectiveView(DirectiveKind.Retry, prefix + DescribeRetry(session, retrySteps), retrySteps);
         var resume = question is not null ? null : CreateResumeDirective(session, prefix, retrySteps);
-        var rollback = rollbackSteps.IsEmpty ? null : new DirectiveView(
-            DirectiveKind.Rollback, $"{(rollbackFailed ? "retry the rollback: " : "")}roll back {StepNumberFormatter.FormatStepNumbers(rollbackSteps)}, then mark the run as failed", rollbackSteps);
-        if (rollback is not null && RollbackConflictRules.FindConflictingStep(session, rollbackSteps) is { } conflicting)
-            rollback = rollback with { ConflictId = conflicting.RollbackConflictId, ConflictStep = conflicting.Number };
+        var rollback = rollbackSteps.IsEmpty ? null : CreateRollbackDirective(session, rollbackSteps, rollbackFailed ? "retry the rollback: " : "");
         DirectiveView?[] all = rollbackFailed
             ? [rollback, retry, resume]
             : session.Reason is null ? [resume, retry, rollback] : [retry, resume, rollback];
         return [.. all.OfType<DirectiveView>(), new(DirectiveKind.Cancel, "end the run without rolling back", [])];
+    }
+
+    private static DirectiveView CreateRollbackDirective(Session session, ImmutableArray<int> steps, string prefix)
+    {
+        var barrier = RollbackBarrier.Find(session, steps);
+        var effect = barrier is null
+            ? $"roll back {StepNumberFormatter.FormatStepNumbers(steps)}, then mark the run as failed"
+            : RollbackBarrierFormatter.FormatDirective(session, barrier);
+        if (barrier is { IsReached: false })
+            steps = barrier.Allowed;
+        var conflicting = RollbackConflictRules.FindConflictingStep(session, steps);
+        return new(DirectiveKind.Rollback, prefix + effect, steps)
+        {
+            ConflictId = conflicting?.RollbackConflictId,
+            ConflictStep = conflicting?.Number,
+            IrreversibleStep = barrier?.Irreversible[^1],
+        };
     }
 
     private static string DescribeRetry(Session session, ImmutableArray<int> retrySteps)

@@ -141,9 +141,7 @@ internal static partial class SessionMachine
         { Pauses: true } => [],
         { RollbackStep: { } stepNumber } => RollbackStepSelector.CanRollBack(session, stepNumber) ? [stepNumber] : [],
         not null => RollbackStepSelector.SelectAllSteps(session),
-        null => session.Plan.Steps[execution.Key.Step - 1] is { Rollback: not null } or { OnFailure: OnFailure.Rollback }
-            ? RollbackStepSelector.SelectStepsAfterFailure(session, execution.Key.Step)
-            : [],
+        null => RollbackStepSelector.SelectStepsAfterLoss(session, execution.Key.Step),
     };
 
     /// <summary>Pauses instead of rolling back, with a message that tells the operator what to check and how to continue.</summary>

@@ -67,7 +67,7 @@ internal static partial class SessionMachine
                 var rollbackSteps = RollbackStepSelector.SelectAllSteps(session);
                 if (rollbackSteps.IsEmpty) return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "no rollback is defined for the steps that ran");
                 turn.EmitEvent(new SessionDirective { Directive = "rollback", Reason = command.Reason });
-                StartRollback(turn, rollbackSteps, AfterRollback.Fail, session.Reason);
+                StartRollback(turn, rollbackSteps, AfterRollback.Fail, session.Reason, passesBarrier: IsPausedAtBarrier(session));
                 return turn.ToAcceptedDecision();
             case DirectiveKind.Retry:
                 return HandleRetry(turn, command);
@@ -179,8 +179,9 @@ internal static partial class SessionMachine
             ? RollbackStepSelector.CanRollBack(session, number) ? [number] : []
             : RollbackStepSelector.SelectAllSteps(session);
         var then = workerLost || onlyStep is not null ? AfterRollback.Pause : AfterRollback.Fail;
+        var cause = workerLost ? SessionReason.WorkerLost : SessionReason.RolledBack;
         if (!rollbackSteps.IsEmpty)
-            StartRollback(turn, rollbackSteps, then, workerLost ? SessionReason.WorkerLost : SessionReason.RolledBack, acceptedConflictId);
+            StartRollback(turn, rollbackSteps, then, cause, acceptedConflictId, passesBarrier: onlyStep is not null || IsPausedAtBarrier(session));
         else
             turn.EmitEvent(
                 new SessionPaused

@@ -9,13 +9,26 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>Starts a rollback. If a worker is ready, the first rollback command is dispatched in the same turn.</summary>
+    /// <param name="passesBarrier">Whether an operator has chosen to go past the irreversible changes.</param>
     private static void StartRollback(
-        SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause, string? acceptedConflictId = null)
+        SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause, string? acceptedConflictId = null,
+        bool passesBarrier = false)
     {
         VoidOpenApproval(turn);
         if (TryPauseWithoutLocks(turn, cause)) return;
+        if (!passesBarrier && RollbackBarrier.Find(turn.Session, steps) is { } barrier)
+        {
+            steps = barrier.Allowed;
+            then = AfterRollback.Pause;
+            cause = cause is null or SessionReason.RollbackFailed ? SessionReason.RolledBack : cause;
+        }
+
         AdvanceRollback(turn, new(steps, then, cause) { AcceptedConflictId = acceptedConflictId });
     }
+
+    /// <summary>Returns whether the operator is shown what a further rollback would remove.</summary>
+    private static bool IsPausedAtBarrier(Session session) =>
+        session.State == SessionState.Paused && RollbackBarrier.Find(session) is { IsReached: true };
 
     private static void AdvanceRollback(SessionTurn turn, RollbackProgress progress)
     {
@@ -34,7 +47,7 @@ internal static partial class SessionMachine
                 {
                     To = SessionState.Paused,
                     Reason = progress.Cause,
-                    Detail = RollbackSummaryFormatter.FormatSummary(turn) + "; waiting for an operator",
+                    Detail = RollbackSummaryFormatter.FormatPause(turn),
                 });
             return;
         }

@@ -249,6 +249,13 @@ internal static partial class SessionMachine
     private static void ApplyFailurePolicy(SessionTurn turn, PlannedStep step, SessionReason reason)
     {
         var (session, number) = (turn.Session, step.Number);
+        if (HostChangeRules.HasOnlyFailedRead(step, session.Steps[number - 1]))
+        {
+            var kept = $"only the read at the end of step {number} exited with code {session.Steps[number - 1].ExitCode}, so the changes stay";
+            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = kept });
+            return;
+        }
+
         var rollbackSteps = step.OnFailure == OnFailure.Rollback ? RollbackStepSelector.SelectStepsAfterFailure(session, number) : [];
         var detail = $"step {number} ({step.Name}) failed{RollbackSummaryFormatter.FormatSkippedRollbacks(session)}";
         if (!rollbackSteps.IsEmpty) StartRollback(turn, rollbackSteps, AfterRollback.Fail, reason);

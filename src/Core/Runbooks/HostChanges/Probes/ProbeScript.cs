@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -47,7 +48,7 @@ public static class ProbeScript
             text = text.Insert(call.Site.Start!.Value, FormattableString.Invariant($"cavra_call_{index} "));
         }
 
-        return ReplaceCommand(step, functions.Append(text).ToString());
+        return ReplaceCommand(step, functions.Append(ProgressMarkScript.AddMarks(step, text)).ToString());
     }
 
     private static string FormatLibrary(IEnumerable<ProbeCall> calls, HostScriptVersion version)

@@ -20,6 +20,7 @@ save_service() {
 observe_service() {
   local verb="$2"
   read_service_state "$1"
+  say service "$1" "$2" "$service_state"
   case $3/$service_state in
     inactive/inactive)
       # A start that fails can still have stopped a conflicting unit.

@@ -1,7 +1,8 @@
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.Copying;
+using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.Guards;
+using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
@@ -77,6 +78,8 @@ public sealed class SshConnector : StepConnector
         capabilities = capabilities.AddRange(ListOptionCapabilities(step));
         if (step.HostChange is { IsExpandedOnHost: true } or { IsUndoOptional: true })
             capabilities = capabilities.Add(PlannedHostChange.TreeCapability);
+        if (step.HostChange is { IsKeptAfterFailedRead: true })
+            capabilities = capabilities.Add(PlannedHostChange.TrailingReadCapability);
         if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
             capabilities = capabilities.Add(LoginProfileCapability);
         return !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))
@@ -101,6 +104,7 @@ public sealed class SshConnector : StepConnector
         var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
         if (FileEditCommand.Parse(call.Command) is { } edit)
             command = FileEditScript.Build(edit, call.Scripts);
+        command = ProgressMarkScript.AddMarks(call, command);
         var adHoc = AdHocShellScript.FromCall(call);
         var input = BuildInputScript(call with { Command = command }, become, marks, adHoc);
         var legacyInput = (host.Certificate, adHoc) switch

@@ -1,0 +1,56 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>Tells approvers in one line what a failure will do.</summary>
+internal static class FailurePolicyFormatter
+{
+    private const int MaxListedSteps = 8;
+
+    /// <summary>Describes the approved steps from their first change on, and the checks after them. Returns null if they only read.</summary>
+    public static string? Format(Session session, IReadOnlyList<PlannedStep> approved)
+    {
+        if (approved.FirstOrDefault(step => !IsRead(step)) is not { } first)
+            return null;
+        var last = approved[^1].Number;
+        var steps = session.Plan.Steps.Skip(first.Number - 1)
+            .TakeWhile(step => step.Number <= last || IsRead(step) || step.Phase == StepPhase.Postcheck)
+            .Where(step => step is { Omitted: null, IsDryRun: false }).ToList();
+        var reversible = session.Plan.Steps.Take(last).FirstOrDefault(step => CanBeRolledBack(session, step))?.Number ?? int.MaxValue;
+        var groups = steps.GroupBy(step => DescribeAction(session, step, step.Number >= reversible), StringComparer.Ordinal).ToList();
+        var sentences = groups.ConvertAll(group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(group)} {group.Key}.");
+        var lastTrigger = steps.FindLast(step => step.OnFailure == OnFailure.Rollback)?.Number ?? 0;
+        var barriers = session.Plan.Steps.Take(lastTrigger).Skip(reversible)
+            .Where(step => IrreversibleChangeRules.WouldBeIrreversible(session, step)).Take(MaxListedSteps + 1).ToList();
+        if (barriers.Count > 0)
+            sentences.Add($"A rollback pauses at {FormatSteps(barriers)}, which cannot be undone.");
+        if (reversible <= last && steps.Exists(step => step.HostChange is { IsKeptAfterFailedRead: true }))
+            sentences.Add("If only the final read fails, the changes stay.");
+        return string.Join(' ', sentences);
+    }
+
+    private static bool IsRead(PlannedStep step) => step.IsProvenReadOnly || step.EnforceReadOnly || step.IsDryRun || step.IsRepeatableCheck;
+
+    private static bool CanBeRolledBack(Session session, PlannedStep step) =>
+        step is { Rollback: not null, Omitted: null } && !RefusedUndoRules.IsUnsaved(session, step);
+
+    private static string DescribeAction(Session session, PlannedStep step, bool hasRollback) => step.OnFailure switch
+    {
+        OnFailure.Continue => "lets the run continue",
+        OnFailure.Rollback when hasRollback => "rolls back the changes",
+        OnFailure.Fail => "ends the run and keeps the changes",
+        OnFailure.Rollback when session.Plan.Environment == TargetEnvironment.Dev => "ends the run and keeps the changes",
+        _ when session.Plan.RunbookId == PlannedUndo.RunbookId => "pauses the undo",
+        _ => "pauses the run and keeps the changes",
+    };
+
+    private static string FormatSteps(IEnumerable<PlannedStep> steps)
+    {
+        var numbers = steps.DistinctBy(step => step.Repeat?.First ?? step.Number).Select(step => step.Number).ToList();
+        if (numbers.Count == 1)
+            return $"step {numbers[0]}";
+        var more = numbers.Count > MaxListedSteps ? " and others" : "";
+        return $"steps {RangeListFormatter.FormatNumbers(numbers.Take(MaxListedSteps))}{more}";
+    }
+}

@@ -1,0 +1,53 @@
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>Tells an operator what stays at a <see cref="RollbackBarrier"/>, and what passing it would remove.</summary>
+internal static class RollbackBarrierFormatter
+{
+    private const int MaxNameLength = 80;
+
+    public static string FormatPause(Session session, RollbackBarrier barrier) =>
+        $"The rollback stopped, because {FormatSteps(session, barrier.Irreversible)} cannot be undone and may depend on earlier changes. "
+        + $"Those stay in place. Rolling back further would {FormatLoss(session, barrier)}";
+
+    public static string FormatDirective(Session session, RollbackBarrier barrier)
+    {
+        var irreversible = FormatSteps(session, barrier.Irreversible);
+        if (barrier.IsReached)
+            return $"although {irreversible} cannot be undone, {FormatLoss(session, barrier)}, then mark the run as failed";
+        return $"roll back {StepNumberFormatter.FormatStepNumbers(barrier.Allowed)}, then pause, because {irreversible} cannot be undone";
+    }
+
+    private static string FormatLoss(Session session, RollbackBarrier barrier)
+    {
+        var steps = barrier.Withheld.Select(number => session.Plan.Steps[number - 1]).ToList();
+        var text = $"reverse {FormatSteps(session, barrier.Withheld)}";
+        var places = steps.SelectMany(ListWrittenPlaces).Distinct(StringComparer.Ordinal).ToList();
+        if (places.Count > 0)
+            text += $" and remove what was written to {PauseMessages.FormatNameList(places)}";
+        var reversedRestarts = session.Plan.Steps
+            .Where(step => session.Steps[step.Number - 1].State == StepState.RolledBack && RollbackBarrier.AppliesFiles(step))
+            .Where(step => HostChangeRules.FindStepsOnSameHosts(step, steps).Any()).Select(step => step.Number).ToImmutableArray();
+        return reversedRestarts.IsEmpty ? text : $"{text}, without repeating {FormatSteps(session, reversedRestarts)}";
+    }
+
+    private static IEnumerable<string> ListWrittenPlaces(PlannedStep step)
+    {
+        if (step.Rollback is not { Automatic: true })
+            return [];
+        if (step.Database is { } database)
+            return [$"database {database.Name}"];
+        return HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations.Where(WritesContent).Select(operation => operation.Target);
+    }
+
+    private static bool WritesContent(HostOperation operation) => operation.Kind
+        is HostOperationKind.Write or HostOperationKind.Edit or HostOperationKind.Copy or HostOperationKind.Install or HostOperationKind.Extract;
+
+    private static string FormatSteps(Session session, ImmutableArray<int> numbers) =>
+        PauseMessages.FormatNameList([.. numbers.Select(number => $"step {number} ({Shorten(session.Plan.Steps[number - 1].Name)})")]);
+
+    private static string Shorten(string name) =>
+        name.Length <= MaxNameLength ? name : string.Concat(name.EnumerateRunes().Take(MaxNameLength - 4)) + " ...";
+}
