@@ -30,6 +30,9 @@ internal sealed class GuardClient(HostScriptClient client, TimeProvider time)
     internal static GuardVerdict ReadVerdict(HostReport report) =>
         !report.HasFailed && report.GetValue("verdict") is { } text ? Enum.Parse<GuardVerdict>(text, ignoreCase: true) : GuardVerdict.Unknown;
 
+    /// <summary>Returns whether the host has no guard, or refuses the root access that one needs.</summary>
+    internal static bool IsUnavailable(HostReport report) => report.GetValue("verdict") == "none" || report.Result.Reason == StepReason.BecomeRefused;
+
     internal static StepExecutionResult CreateUnknown(string cause) => new()
     {
         Outcome = StepOutcome.Unknown,
@@ -37,12 +40,18 @@ internal sealed class GuardClient(HostScriptClient client, TimeProvider time)
         Detail = $"the host should revert the change automatically, but the outcome is unknown until a login succeeds: {cause}",
     };
 
-    /// <summary>Finds out what an interrupted step's guard did. Returns the rollback's result, or null if the rollback must still run.</summary>
+    /// <summary>Ends the guard of an interrupted step or unit. Returns the rollback's result, or null if the rollback must still run.</summary>
     internal async Task<StepExecutionResult?> PrepareRollbackAsync(CancellationToken cancellationToken)
     {
-        if (_step.Guard is null || !client.Invocation.Step.ChangeScope!.UnconfirmedHosts.Contains(client.Invocation.Host!.Name))
+        if (_step.Guard is not { } guard)
             return null;
-        var (verdict, report) = await RevertAsync(time.GetTimestamp(), TimeSpan.FromSeconds(_step.TimeoutSeconds), cancellationToken);
+        var mayBeRunning = client.Invocation.Step.ChangeScope!.UnconfirmedHosts.Contains(client.Invocation.Host!.Name);
+        if (!mayBeRunning && !guard.IsHeld)
+            return null;
+        if (guard.IsOptional && IsUnavailable(await client.SendToGuardAsync("revert", needsNewLogin: false, cancellationToken)))
+            return null;
+        var remaining = TimeSpan.FromSeconds((mayBeRunning ? _step.TimeoutSeconds : 0) + (guard.Unit?.HoldSeconds ?? 0));
+        var (verdict, report) = await RevertAsync(time.GetTimestamp(), remaining, cancellationToken);
         return verdict switch
         {
             GuardVerdict.Unknown => CreateUnknown($"{report.Result.Detail}"),

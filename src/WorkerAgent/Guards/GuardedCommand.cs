@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.HostChanges;
@@ -12,16 +13,20 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
 
     /// <summary>Whether nothing but the exit code decides the step's result, so that the host's record can replace a lost connection.</summary>
     private bool NeedsOnlyExitCode =>
-        _step is { Expect.StdoutMatches: null, Outputs.IsDefaultOrEmpty: true, Keep.IsDefaultOrEmpty: true, Terminal: null };
+        _step is { Expect.StdoutMatches: null, Outputs.IsDefaultOrEmpty: true, Keep.IsDefaultOrEmpty: true, Terminal: null, Undo: null };
+
+    private bool HasWrittenRollback => _step.Rollback is { Automatic: false };
+
+    private bool IsJoining => _step.Guard!.Unit is { } unit && unit.FirstStep != _step.Number;
 
     /// <summary>File changes apply immediately. Network changes need longer delays between login attempts.</summary>
-    private TimeSpan[] RetryDelays => _step.Rollback!.Automatic ? [TimeSpan.FromSeconds(1)] : [_guard.ConfirmTimeout / 12, _guard.ConfirmTimeout / 3];
+    private TimeSpan[] RetryDelays => HasWrittenRollback ? [_guard.ConfirmTimeout / 12, _guard.ConfirmTimeout / 3] : [TimeSpan.FromSeconds(1)];
 
     internal async Task<StepExecutionResult> RunAsync(Func<Task<StepExecutionResult>> runCommand, CancellationToken cancellationToken)
     {
-        var armed = await client.SendToGuardAsync("arm", needsNewLogin: false, cancellationToken);
+        var armed = await client.SendToGuardAsync(IsJoining ? "join" : "arm", needsNewLogin: false, cancellationToken);
         if (armed.HasFailed)
-            return armed.Result with { Outcome = StepOutcome.NotRun, Detail = DescribeRefusal(armed.Result) };
+            return await HandleRefusalAsync(armed, runCommand, cancellationToken);
         var startedAt = time.GetTimestamp();
         var result = await runCommand();
         var endedAt = time.GetTimestamp();
@@ -29,6 +34,8 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
         if (SelectConfirmation(result) is { } request)
         {
             var confirmation = await ConfirmAsync(request, endedAt, cancellationToken);
+            if (_step.Guard!.IsHeld && !confirmation.HasFailed)
+                return await KeepAsync(result);
             if (GuardClient.ReadVerdict(confirmation) == GuardVerdict.Confirmed)
             {
                 await _guard.ForgetAsync();
@@ -52,6 +59,26 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
         };
     }
 
+    private async Task<StepExecutionResult> HandleRefusalAsync(
+        HostReport refusal, Func<Task<StepExecutionResult>> runCommand, CancellationToken cancellationToken)
+    {
+        if (_step.Guard!.IsOptional && GuardClient.IsUnavailable(refusal))
+        {
+            await WriteStatusAsync("running without the lockout guard, which needs systemd and root access");
+            return await runCommand();
+        }
+
+        var notRun = refusal.Result with { Outcome = StepOutcome.NotRun };
+        if (!IsJoining)
+            return notRun with { Detail = DescribeRefusal(refusal.Result) };
+        var (verdict, _) = await _guard.RevertAsync(time.GetTimestamp(), TimeSpan.Zero, cancellationToken);
+        return notRun with
+        {
+            Reason = verdict == GuardVerdict.Reverted ? StepReason.GuardReverted : notRun.Reason,
+            Detail = $"the command did not start, and the host does not keep the earlier guarded steps: {notRun.Detail}",
+        };
+    }
+
     /// <summary>The usual texts say that the command may still be running, but the guard ends it.</summary>
     private static string? DescribeFailedCommand(StepExecutionResult failure) => failure.Reason switch
     {
@@ -72,7 +99,7 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
     {
         if (failure.Reason is StepReason.Unreachable or StepReason.HostKeyChanged or StepReason.Cancelled)
             return failure.Detail;
-        var advice = _step.Rollback!.Automatic ? ". To run it unguarded, give it a rollback command or mark it as irreversible (--no-rollback)" : "";
+        var advice = _step.Rollback is { Automatic: true } ? ". To run it unguarded, give it a rollback command or mark it as irreversible (--no-rollback)" : "";
         return $"nothing was changed, because the lockout guard cannot start: {failure.Detail}{advice}";
     }
 
@@ -83,27 +110,31 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
         { HasOnlyFailedRead: true } => "confirm any",
         { Outcome: StepOutcome.Unknown, Reason: StepReason.ConnectionLost } when NeedsOnlyExitCode => "confirm expected",
         // Without a lockout, the run decides whether a written rollback is needed.
-        _ when !_step.Rollback!.Automatic && (result.Outcome == StepOutcome.NotRun || HostChangeObserver.HasFailedByItself(result)) => "confirm any",
+        _ when HasWrittenRollback && (result.Outcome == StepOutcome.NotRun || HostChangeObserver.HasFailedByItself(result)) => "confirm any",
         _ => null,
     };
 
     private async Task<HostReport> ConfirmAsync(string request, long endedAt, CancellationToken cancellationToken)
     {
-        if (_step.Guard!.Activation is not null)
+        if (_step.Guard!.Activation is not null || AccessFiles.LoadsOwnSettings(_step))
         {
             var activated = await client.SendToGuardAsync("activate", needsNewLogin: false, cancellationToken);
             if (activated.HasFailed)
                 return activated;
-            await WriteStatusAsync(activated.GetValue("note") ?? $"{_step.Guard.Activation}ed sshd");
+            if (activated.GetValue("note") is { } note)
+                await WriteStatusAsync(note);
         }
 
-        var report = await client.SendToGuardAsync(request, needsNewLogin: true, cancellationToken);
+        // The next step of a unit may end a lockout, but a lockout must not spread to other hosts until then.
+        var needsNewLogin = !_step.Guard.IsHeld || _step.Hosts.Length > 1;
+        request = _step.Guard.IsHeld ? "hold" : request;
+        var report = await client.SendToGuardAsync(request, needsNewLogin, cancellationToken);
         foreach (var delay in RetryDelays)
         {
             var hasAnswered = !report.HasFailed || report.Has("error");
             if (hasAnswered || time.GetElapsedTime(endedAt) + delay > _guard.ConfirmTimeout || !await _guard.PauseAsync(delay, cancellationToken))
                 break;
-            report = await client.SendToGuardAsync(request, needsNewLogin: true, cancellationToken);
+            report = await client.SendToGuardAsync(request, needsNewLogin, cancellationToken);
         }
 
         return report;
@@ -111,7 +142,9 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
 
     private async Task<StepExecutionResult> KeepAsync(StepExecutionResult result)
     {
-        await WriteStatusAsync("a new login works, so the lockout guard has ended");
+        await WriteStatusAsync(_step.Guard is { IsHeld: true, Unit: { } unit }
+            ? $"the lockout guard reverts this unless step {unit.LastStep} confirms it"
+            : "a new login works, so the lockout guard has ended");
         return result.Outcome == StepOutcome.Unknown
             ? result with { Outcome = StepOutcome.Succeeded, Reason = null, Detail = null, ExitCode = _step.Expect.ExitCode }
             : result;
@@ -126,7 +159,7 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
         Outputs = default,
         IsRecorded = true,
         // An automatic rollback still has to bring back other services, and restores no file twice.
-        IsUnchanged = reason == StepReason.GuardReverted && !_step.Rollback!.Automatic,
+        IsUnchanged = reason == StepReason.GuardReverted && _step.Rollback is not { Automatic: true },
     };
 
     private async Task WriteStatusAsync(string text) => await client.Invocation.Pump.WriteStatusAsync($"{client.Invocation.Host!.Name}: {text}\n");

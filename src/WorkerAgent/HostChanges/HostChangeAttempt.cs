@@ -30,12 +30,14 @@ internal sealed class HostChangeAttempt
         && _saved is not null && UndoChecker.IsRefusal(_saved);
 
     /// <summary>Saves, runs the command and records, with as few calls as the host allows.</summary>
-    internal async Task<StepExecutionResult> RunAsync(Func<Task<StepExecutionResult>> runCommand, CancellationToken cancellationToken)
+    /// <param name="runUnsaved">Runs the command without the lockout guard, which needs saved copies.</param>
+    internal async Task<StepExecutionResult> RunAsync(
+        Func<Task<StepExecutionResult>> runCommand, Func<Task<StepExecutionResult>> runUnsaved, CancellationToken cancellationToken)
     {
         await using var saveCall = _hints.ShouldQuiesce || _step.Planned!.Guard is not null ? null : _client.CreateSaveCall(_hints.Text);
         _saveCall = saveCall;
         if (await SaveAsync(cancellationToken) is { } refusal)
-            return CanRunUnsaved ? await RunUnsavedAsync(runCommand) : refusal;
+            return CanRunUnsaved ? await RunUnsavedAsync(runUnsaved) : refusal;
         if (!_hints.ShouldQuiesce)
             return await CompleteAsync(await runCommand());
         var result = await QuiesceAsync(cancellationToken) ?? await CompleteAsync(await runCommand());

@@ -87,19 +87,25 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         if (HostChangeScript.SavesNothing(invocation.Step.Planned!))
             return await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
         var client = new HostScriptClient(commands, invocation);
-        if (invocation.Step.Planned!.Undo is { } undo)
-        {
-            var token = (invocation.Step.ApprovedPreview as UndoPreview)?.Token ?? "-";
-            var report = await client.RestoreAsync(FormatSelection(undo), token, cancellationToken);
-            return !report.Has("token") ? report.Result
-                : new() { Outcome = StepOutcome.Failed, Reason = StepReason.DigestMismatch, Detail = "a file has changed since the preview" };
-        }
-
+        var planned = invocation.Step.Planned!;
         var command = invocation with { KeepsConnection = true };
-        async Task<StepExecutionResult> RunCommandAsync() => FailedReadDetector.Examine(command, await commands.RunAsync(command, cancellationToken));
-        Task<StepExecutionResult> RunGuardedAsync() => new GuardedCommand(client, time).RunAsync(RunCommandAsync, cancellationToken);
-        var isGuarded = invocation.Step.Planned is { Guard: not null, Rollback.Automatic: true };
-        return await new HostChangeAttempt(client).RunAsync(isGuarded ? RunGuardedAsync : RunCommandAsync, cancellationToken);
+        async Task<StepExecutionResult> RunCommandAsync() => planned.Undo is { } undo
+            ? await UndoAsync(client, undo, cancellationToken)
+            : FailedReadDetector.Examine(command, await commands.RunAsync(command, cancellationToken));
+        Task<StepExecutionResult> RunGuardedAsync() => planned is { Guard: not null, Rollback: null or { Automatic: true } }
+            ? new GuardedCommand(client, time).RunAsync(RunCommandAsync, cancellationToken)
+            : RunCommandAsync();
+        if (planned.Undo is not null)
+            return await RunGuardedAsync();
+        return await new HostChangeAttempt(client).RunAsync(RunGuardedAsync, RunCommandAsync, cancellationToken);
+    }
+
+    private static async Task<StepExecutionResult> UndoAsync(HostScriptClient client, PlannedUndo undo, CancellationToken cancellationToken)
+    {
+        var token = (client.Invocation.Step.ApprovedPreview as UndoPreview)?.Token ?? "-";
+        var report = await client.RestoreAsync(FormatSelection(undo), token, cancellationToken);
+        return !report.Has("token") ? report.Result
+            : new() { Outcome = StepOutcome.Failed, Reason = StepReason.DigestMismatch, Detail = "a file has changed since the preview" };
     }
 
     public async Task<IReadOnlyDictionary<string, StepExecutionResult>> ApplyToBatchAsync(

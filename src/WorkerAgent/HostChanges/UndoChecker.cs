@@ -22,11 +22,10 @@ internal static class UndoChecker
             return null;
         var owner = step.LaterSteps.First(later => later.Preview?.PreviewStepId == step.Planned!.StepId);
         var earlier = step.LaterSteps.Where(later => later.Number < owner.Number && later.HostChange is not null);
-        // The check would refuse the protected files that a guard covers.
-        if (owner.Guard is not null || UsesVacatedPath(owner, earlier))
+        if (UsesVacatedPath(owner, earlier))
             return null;
         var hints = new HostUseHints(owner.HostChange!, HostCommandAnalyzer.AnalyzeSaved(owner, owner.Command));
-        var report = await client.CheckUndoAsync(hints.Text, cancellationToken);
+        var report = await client.CheckUndoAsync(owner.Guard is null ? hints.Text : $"{hints.Text} guarded", cancellationToken);
         if (!IsRefusal(report))
             return null;
         var refusal = step.Redactor.MaskText(FormatRefusal(report.Result.Detail)).ReplaceLineEndings(" ");

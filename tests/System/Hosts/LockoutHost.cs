@@ -15,6 +15,7 @@ public sealed class LockoutHost : IAsyncDisposable
     private SshHostFixture? _hosts;
     private Process? _systemd;
     private string _systemdPid = "";
+    private bool _usesSocket;
 
     internal static bool IsNightly => Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") == "1";
 
@@ -24,11 +25,15 @@ public sealed class LockoutHost : IAsyncDisposable
     private string Root => _hosts![Name].Root;
 
     /// <summary>Starts the host if necessary, and returns its state.</summary>
-    internal async Task<string> PrepareAsync(NginxHostFixture site)
+    /// <param name="usesSocket">Whether systemd listens for sshd, on the port that a generator reads from its configuration.</param>
+    internal async Task<string> PrepareAsync(NginxHostFixture site, bool usesSocket = false)
     {
         Assert.SkipUnless(File.Exists("/lib/systemd/system/ssh.service"), "needs Debian's ssh.service");
         if (_hosts is null)
             await StartAsync(site);
+        if (usesSocket != _usesSocket)
+            await RunAsync($"/lockout listen {(usesSocket ? "socket" : "service")}");
+        _usesSocket = usesSocket;
         return await ReadStateAsync();
     }
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Prepares the root folder of LockoutHost, which is the working directory. The host has this file as /lockout, and runs only `state`.
+# Prepares the root folder of LockoutHost, which is the working directory. The host has this file as /lockout, and runs only `listen` and `state`.
 set -eu
 case $1 in
   install)
@@ -10,6 +10,11 @@ case $1 in
     printf '%s required pam_permit.so\n' auth account session >etc/pam.d/sshd
     echo '@includedir /etc/sudoers.d' >>etc/sudoers
     echo "127.0.0.1 localhost $(hostname)" >>etc/hosts
+    install -D /dev/stdin etc/systemd/system-generators/ssh-port <<'SCRIPT'
+#!/bin/sh
+mkdir -p "$1/ssh.socket.d"
+{ printf '[Socket]\nListenStream=\n'; sed -n 's/^Port /ListenStream=0.0.0.0:/p' /etc/ssh/sshd_config; } >"$1/ssh.socket.d/port.conf"
+SCRIPT
     cd etc/systemd/system
     printf '[Unit]\nBefore=started.service\nStartLimitIntervalSec=0\n' >ssh.service.d/test.conf
     ln -s /lib/systemd/system/ssh.service started.service.wants/
@@ -32,7 +37,15 @@ case $1 in
       'ExecStart=/bin/mount -t overlay -o lowerdir=/opt/firewalls/usr:/usr overlay /usr' >firewalls.service
     ln -s ../firewalls.service started.service.wants/
     ;;
+  listen)
+    systemctl stop ssh.socket ssh.service
+    rm /etc/systemd/system/started.service.wants/ssh.*
+    ln -s "/lib/systemd/system/ssh.$2" /etc/systemd/system/started.service.wants/
+    systemctl daemon-reload
+    systemctl start "ssh.$2"
+    ;;
   state)
+    stat -c '%a %u %n' /home /home/deploy /home/deploy/.ssh
     find /etc/ssh /etc/sudoers* /etc/pam.d /home/deploy/.ssh -type f -printf '%m %u ' -exec sha256sum {} \; | sort
     ip rule
     [[ ! -d /opt/firewalls ]] || { iptables -S; nft list tables inet; }

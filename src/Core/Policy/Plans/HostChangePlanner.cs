@@ -21,7 +21,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         step is { Rollback: null, Irreversible: false, Omitted: null, IsDryRun: false, Hosts.IsDefaultOrEmpty: false }
         && AnalyzeForUndo(step, request) is { Problem: null } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
-        && (request.CanGuard || !effects.Operations.SelectMany(HostChangeItems.ListSaved).Any(HostPaths.IsProtected))
+        && effects.Operations.SelectMany(HostChangeItems.ListSaved).All(item => LockoutGuardPlanner.IsKnownToCluster(item, request))
         && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
 
     /// <summary>Returns whether a step changes files in a way that can be previewed, and that will look the same after the approval.</summary>
@@ -67,6 +67,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
 
     public PlannedStep AddHostChange(PlannedStep planned, RunbookStep step)
     {
+        planned = LockoutGuardPlanner.CheckUndoGuard(planned, request);
         if (!HostChangeKind.IsUsedBy(step) || planned.Hosts.IsDefaultOrEmpty)
             return _hasAutomaticRollback && IsRepeatableCheck(planned, step) ? planned with { IsRepeatableCheck = true } : planned;
         if (planned.Undo is not null)
@@ -101,7 +102,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             Rollback = planned.Rollback is { Automatic: true } rollback ? rollback with { Become = change.Account } : planned.Rollback,
             Preview = planned.Preview is { IsAuto: true } preview ? preview with { Command = CreateReadCommand(planned, change) } : planned.Preview,
         };
-        return LockoutGuardPlanner.AddGuard(planned, effects);
+        return LockoutGuardPlanner.AddGuard(planned, effects, request);
     }
 
     /// <summary>Denies a step whose <c>auto</c> cannot work, unless policy already denies it.</summary>

@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -25,11 +26,26 @@ internal static class LockoutGuardPlanner
         }
     }
 
-    /// <summary>Completes a step whose host change is planned.</summary>
-    public static PlannedStep AddGuard(PlannedStep step, HostCommandEffects effects)
+    /// <summary>Returns whether all servers and workers know the guard that the item may need.</summary>
+    public static bool IsKnownToCluster(HostChangeItem item, CompileRequest request) =>
+        AccessFiles.IsSocket(item) ? request.HasTenthFormat : request.CanGuard || !HostPaths.IsProtected(item);
+
+    /// <summary>Replaces an undo's guard with a warning if it cannot work. A written rollback saves nothing that a host could put back.</summary>
+    public static PlannedStep CheckUndoGuard(PlannedStep step, CompileRequest request)
     {
-        if (step is not { Rollback.Automatic: true, HostChange: { } change } || !IsGuardedAutomatically(step, change.Items))
+        if (step is not { Guard: not null, Rollback: null } || (step.Undo is not null && request.HasTenthFormat))
             return step;
+        step = step with { Guard = null };
+        return LockoutWarning.AppliesTo(step) ? step : step with { Description = $"{step.Description} {LockoutWarning.Text}".TrimStart() };
+    }
+
+    /// <summary>Completes a step whose host change is planned.</summary>
+    public static PlannedStep AddGuard(PlannedStep step, HostCommandEffects effects, CompileRequest request)
+    {
+        if (step is not { Rollback.Automatic: true, HostChange: { } change })
+            return step;
+        if (!IsGuardedAutomatically(step, change.Items))
+            return request.HasTenthFormat && LoginHome.MayChange(effects.Operations, step.Hosts) ? AddHomeGuard(step, request) : step;
         var activation = AccessFiles.FindActivation(change.Items, areAllPerformed: !change.IsPartial && !effects.CanSkipOperations);
         // As a saved item, the activation is recorded, so a rollback or an undo repeats it.
         if (activation is not null)
@@ -53,6 +69,24 @@ internal static class LockoutGuardPlanner
         return decision with { Verdict = Verdict.Deny, Rules = [hit], Reason = hit.Reason, TwoKey = false };
     }
 
+    /// <summary>Such a change needs neither systemd nor root, so a host that lacks them must not refuse it.</summary>
+    private static PlannedStep AddHomeGuard(PlannedStep step, CompileRequest request)
+    {
+        var hosts = step.Hosts.Select(host => host with
+        {
+            BecomeMethod = request.Hosts[host.Name].BecomeMethod,
+            BecomeCredential = request.Hosts[host.Name].BecomeCredential,
+        }).ToImmutableArray();
+        var passwords = hosts.Select(host => host.BecomeCredential).OfType<string>()
+            .Select(id => new CredentialUse(id, null, (int)StepCredential.MaxTtl.TotalSeconds));
+        return step with
+        {
+            Guard = new(PlannedGuard.DefaultTimeoutSeconds) { IsOptional = true },
+            Hosts = hosts,
+            Credentials = [.. step.Credentials.UnionBy(passwords, use => use.Id)],
+        };
+    }
+
     /// <summary>A step without a rollback counts, because one may be inferred for it.</summary>
     private static bool IsGuardedAutomatically(PlannedStep step, ImmutableArray<HostChangeItem> items) =>
         step is { Connector: StepConnectorRegistry.DefaultWithHosts, Irreversible: false, Rollback: null or { Automatic: true } }
@@ -60,8 +94,9 @@ internal static class LockoutGuardPlanner
 
     private static string? FindProblem(PlannedStep step, CompileRequest request) => step switch
     {
-        _ when !request.CanGuard => "not all servers and workers are upgraded",
-        { Rollback.Automatic: true } => null,
+        _ when !request.CanGuard || step.HostChange?.Items.All(item => IsKnownToCluster(item, request)) == false =>
+            "not all servers and workers are upgraded",
+        { Rollback.Automatic: true } or { Undo: not null } => null,
         { Template.Rollback: not null } => "the host would run its rollback without the outputs of steps",
         _ when !TerminalStepBinder.GetVariables(step, null, isRollback: true).IsEmpty => "the host would run its rollback without shell variables",
         { Files.IsDefaultOrEmpty: false } => "the host would run its rollback without the step's files",

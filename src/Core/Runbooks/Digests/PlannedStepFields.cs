@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Copying;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -19,6 +20,7 @@ public static class PlannedStepFields
     /// <summary>The field capabilities that every worker of this release supports.</summary>
     public static ImmutableArray<string> Capabilities { get; } =
     [
+        PlannedGuard.ExtendedCapability,
         .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability, FileCopy.Capability,
         PlannedProbe.Capability,
         PlannedHostChange.TreeCapability,
@@ -50,6 +52,8 @@ public static class PlannedStepFields
                 (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(field.Name, string.Join('\n', texts)));
         }
 
+        if (LockoutWarning.AppliesTo(step))
+            (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(LockoutWarning.Field, LockoutWarning.Text));
         if (step.Copy is { } copy)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(FileCopyCommand.Describe(copy));
         if (step is { IsDryRun: false, HostChange.Probe.PreviewStep: var listStep })

@@ -12,10 +12,12 @@ public static class AccessFiles
 
     public const string NoSystemdReason = "a change to logins needs the lockout guard, and the host does not run systemd";
 
+    private static readonly string[] SocketFiles = ["*/systemd/system/ssh.socket*", "*/systemd/system/sshd.socket*"];
+
     /// <summary>Shell patterns. Each also covers the paths below it.</summary>
     private static readonly string[] Paths =
     [
-        "/etc/ssh", "*/.ssh", "/etc/default/ssh", "*/systemd/system/ssh.service*", "*/systemd/system/sshd.service*",
+        "/etc/ssh", "*/.ssh", "/etc/default/ssh", "*/systemd/system/ssh.service*", "*/systemd/system/sshd.service*", .. SocketFiles,
         "/etc/sudo*", "/etc/doas.*", "/etc/pam.d", "/etc/nologin", "/etc/hosts.allow", "/etc/hosts.deny",
     ];
 
@@ -37,7 +39,10 @@ public static class AccessFiles
     /// <summary>Returns whether no automatic rollback can cover a write to this path alone.</summary>
     public static bool IsProtectedDespiteGuard(string path) => HostPaths.IsProtected(new("write", path)) && !NeedsGuard(new("write", path));
 
-    public static bool IsSshService(HostChangeItem item) => item is
+    /// <summary>Returns whether the item changes or restarts the unit with which systemd listens for sshd.</summary>
+    public static bool IsSocket(HostChangeItem item) => IsSocketRestart(item) || Changes(item, SocketFiles);
+
+    public static bool IsSshService(HostChangeItem item) => IsSocketRestart(item) || item is
     {
         Action: HostChangeItem.Service,
         Target: "ssh" or "sshd" or "ssh.service" or "sshd.service",
@@ -55,13 +60,17 @@ public static class AccessFiles
 
     /// <summary>Returns what sshd still needs after the items to use its changed files, or null.</summary>
     /// <param name="areAllPerformed">Whether a successful command has certainly performed each item, in this order.</param>
-    internal static string? FindActivation(ImmutableArray<HostChangeItem> items, bool areAllPerformed)
+    public static string? FindActivation(ImmutableArray<HostChangeItem> items, bool areAllPerformed)
     {
-        if (items.Any(item => Changes(item, ReadAtRestart)))
+        if (items.Any(item => Changes(item, ReadAtRestart) || Changes(item, SocketFiles)))
             return "restart";
         var last = items.LastOrDefault(item => MayChangeSettings(item) || (areAllPerformed && IsActivation(item)));
         return last is { IsChangedPath: true } ? "reload" : null;
     }
+
+    /// <summary>Returns whether a guarded step changes sshd's files and reloads it, which is not enough if systemd listens for it.</summary>
+    public static bool LoadsOwnSettings(PlannedStep step) =>
+        step is { Guard: { Activation: null, Unit: null }, Rollback.Automatic: true, HostChange: { } change } && change.Items.Any(MayChangeSettings);
 
     private static bool MayChangeSettings(HostChangeItem item)
     {
@@ -70,7 +79,10 @@ public static class AccessFiles
         return Changes(item, ReadAtReload) || (item.IsChangedPath && (isPattern || isWholeDirectory));
     }
 
-    private static bool IsActivation(HostChangeItem item) => IsSshService(item) && item.Name is "reload" or "restart";
+    private static bool IsSocketRestart(HostChangeItem item) =>
+        item is { Action: HostChangeItem.Service, Target: "ssh.socket" or "sshd.socket", Name: "restart" };
+
+    private static bool IsActivation(HostChangeItem item) => IsSshService(item) && !IsSocketRestart(item) && item.Name is "reload" or "restart";
 
     private static IEnumerable<string?> ListKeyOwners(HostOperation operation)
     {

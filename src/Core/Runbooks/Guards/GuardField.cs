@@ -21,9 +21,9 @@ internal static class GuardField
     public static StepField Definition { get; } = new(Name, Shape, (step, reader) => step.Guard = Read(reader), Write)
     {
         MinFormatLevel = FormatLevel.Ninth,
-        GetValues = step => FormatForDigest(step.Guard),
+        GetValues = step => [.. FormatForDigest(step.Guard)],
         GetDisplayValues = step => step.Guard is { } guard ? [.. Describe(step, guard)] : [],
-        GetDigestValues = step => FormatForDigest(step.Guard),
+        GetDigestValues = step => [.. FormatForDigest(step.Guard)],
         Capability = PlannedGuard.Capability,
     };
 
@@ -36,6 +36,15 @@ internal static class GuardField
         { Rollback.Conditions: ["manual"] } => "A guard runs the rollback unasked, so its conditions must include 'failure'.",
         _ => null,
     };
+
+    public static IEnumerable<string> ListCapabilities(PlannedStep step)
+    {
+        if (step.Guard is not { } guard)
+            yield break;
+        yield return PlannedGuard.Capability;
+        if (step.Undo is not null || guard.IsOptional || guard.Unit is not null || step.HostChange?.Items.Any(AccessFiles.IsSocket) == true)
+            yield return PlannedGuard.ExtendedCapability;
+    }
 
     private static PlannedGuard? Read(RawMapReader step)
     {
@@ -50,17 +59,43 @@ internal static class GuardField
             json.WriteObject(Name, guard.TimeoutSeconds, static (inner, seconds) => inner.WriteDuration("timeout", TimeSpan.FromSeconds(seconds)));
     }
 
-    private static ImmutableArray<string> FormatForDigest(PlannedGuard? guard) =>
-        guard is null ? [] : [FormattableString.Invariant($"{guard.TimeoutSeconds} {guard.Activation}")];
+    private static IEnumerable<string> FormatForDigest(PlannedGuard? guard)
+    {
+        if (guard is null)
+            yield break;
+        yield return FormattableString.Invariant($"{guard.TimeoutSeconds} {guard.Activation}");
+        if (guard.IsOptional)
+            yield return "optional";
+        if (guard.Unit is { } unit)
+            yield return FormattableString.Invariant($"unit {unit.FirstStep} {unit.LastStep} {unit.HoldSeconds}");
+    }
 
     private static IEnumerable<string> Describe(PlannedStep step, PlannedGuard guard)
     {
         if (guard.Activation is { } verb)
-            yield return $"Cavra then {verb}s sshd, because a login can test only a loaded configuration.";
-        yield return FormattableString.Invariant($"The host rolls this back unless Cavra can log in and become root within {guard.TimeoutSeconds} s.");
-        if (step is { Rollback.Automatic: true, HostChange: { } change } && !change.Items.Any(item => item.IsChangedPath))
-            yield return "This step changes no file, so the guard cannot take back an earlier edit.";
-        else
-            yield return "Only Cavra's login is checked. A lost worker also reverts it, which restores any access that it revokes.";
+            yield return $"Cavra then {verb}s sshd, or restarts its socket, because a login can test only a loaded configuration.";
+        if (AccessFiles.LoadsOwnSettings(step))
+            yield return "If systemd listens for sshd, Cavra then restarts its socket.";
+        if (guard is { IsHeld: true, Unit: { } unit })
+        {
+            yield return FormattableString.Invariant(
+                $"Guarded together with step {unit.LastStep}. The host rolls this back unless the next guarded step starts within {unit.HoldSeconds} s.");
+            yield break;
+        }
+
+        var action = guard.Unit is { } whole ? $"rolls back the guarded steps {whole.FirstStep} to {whole.LastStep}" : "rolls this back";
+        yield return FormattableString.Invariant($"The host {action} unless Cavra can log in and become root within {guard.TimeoutSeconds} s.");
+        if (guard.IsOptional)
+            yield return "It runs unguarded on a host without systemd or root access, and where it cannot be undone.";
+        yield return DescribeLimits(step);
     }
+
+    private static string DescribeLimits(PlannedStep step) => step switch
+    {
+        { Rollback.Automatic: true, Guard.Unit: null, HostChange: { } change } when !change.Items.Any(item => item.IsChangedPath) =>
+            "This step changes no file, so the guard cannot take back an earlier edit.",
+        { Rollback.Automatic: false } =>
+            "Only Cavra's login is checked, with the settings that the command loads. A lost worker also reverts it, which restores any access that it revokes.",
+        _ => "Only Cavra's login is checked. A lost worker also reverts it, which restores any access that it revokes.",
+    };
 }

@@ -27,6 +27,8 @@ public static class HostChangeScript
         Connector = StepConnectorRegistry.DefaultWithHosts,
         Hosts = [host],
         Become = SelectAccount(step),
+        // The script of an undo is its command.
+        Guard = step.Undo is null ? null : step.Guard,
         Credentials = [new CredentialUse("", RequestVariable, 0)],
         SandboxProfile = step.SandboxProfile,
         Decision = step.Decision,
@@ -67,6 +69,7 @@ public static class HostChangeScript
         return new(scriptStep, scriptStep.Command, host, nonce)
         {
             Become = scriptStep.Become,
+            IsGuarded = scriptStep.Guard is not null,
             PreviousCommand = CreateCommand(step, runKey, host, isRollback, HostScriptVersion.Level8),
         };
     }
@@ -83,7 +86,10 @@ public static class HostChangeScript
     internal static string BuildRevert(PlannedStep step, string runKey, PlannedHost host, HostScriptVersion version)
     {
         var (_, functions) = SelectFunctions(step, isRollback: true, version);
-        return $"{{\n{FormatCommand(step, runKey, host, "flush revert", functions + version.Load("guard-revert")).Argv[0]}\n}} </dev/null";
+        var command = step.Undo is null
+            ? FormatCommand(step, runKey, host, "flush revert", functions + version.Load("guard-revert"))
+            : FormatCommand(step, runKey, host, "flush revert release", functions + FormatUndoLog(step, runKey, host) + version.Load("guard-redo"));
+        return $"{{\n{command.Argv[0]}\n}} </dev/null";
     }
 
     internal static string FormatItem(HostChangeItem item) => string.Join(
@@ -105,6 +111,8 @@ public static class HostChangeScript
         var (requests, functions) = SelectFunctions(step, isRollback, version);
         if (step is { Guard: not null, Rollback.Automatic: true })
             functions += version.GuardedProtection;
+        if (step is { Guard: not null, Undo: not null })
+            functions += FormatUndoLog(step, runKey, host) + version.Load("guard-undo");
         return FormatCommand(step, runKey, host, requests, functions);
     }
 
@@ -121,6 +129,12 @@ public static class HostChangeScript
             say end
             """);
         return new() { Argv = [script], Shell = true };
+    }
+
+    private static string FormatUndoLog(PlannedStep step, string runKey, PlannedHost host)
+    {
+        var name = FormattableString.Invariant($"undo-{runKey}-{host.Name}-{step.Number}");
+        return $"undo_log=$base/{ShellQuoting.QuoteAlways(name)} undone_steps={string.Join(',', step.Undo!.Steps)}\n";
     }
 
     private static string FormatItems(PlannedHostChange change, PlannedHost host)

@@ -31,7 +31,7 @@ public sealed record HostScriptVersion
         Inspect = Load("files", "units", "inspect", "protection");
         Journal = Load("files", "journal", "record");
         Save = Load("items", "save", "protection");
-        Services = Load("units", "services");
+        Services = Load("units", "ssh-socket", "services");
         Restore = Load("trees", "conflicts", "tree-conflicts", "keep", "paths", "directories", "permissions", "plan", "activate", "restore");
         Trees = Load("trees", "tree-items", "patterns") + $"max_items={HostPaths.MaxItems} max_entries={HostPaths.MaxTreeEntries}\n";
     }
@@ -84,7 +84,8 @@ public sealed record HostScriptVersion
 
     internal string Sources => Load("files", "sources");
 
-    internal string Check => Journal + Save + Trees + Load("units", "check");
+    internal string Check => Journal + Save + Trees + Load("units", "check")
+        + (IsCurrent ? $"allow_access_files() {{\n{GuardedProtection}}}\n" : "");
 
     internal string Load(params IEnumerable<string> names) => string.Concat(names.Select(name => _scripts.GetOrAdd(name, Read)));
 

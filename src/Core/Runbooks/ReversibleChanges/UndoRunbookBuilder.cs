@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Sessions;
@@ -68,6 +69,7 @@ public static class UndoRunbookBuilder
             Quorum = (quorum ?? QuorumExpression.Parse(newest.Quorum).WithTwoKeys()).Text,
             BlastRadius = part.Steps.Max(step => step.BlastRadius),
             OnFailure = OnFailure.Pause,
+            Guard = UndoGuard.ForPart(part),
             Rollout = RolloutRule.Default with { AtOnce = new(part.Steps.Min(step => step.Rollout?.AtOnce ?? 1), false) },
             Targets = [.. part.Steps.SelectMany(step => step.Targets).Distinct(StringComparer.Ordinal)],
         };

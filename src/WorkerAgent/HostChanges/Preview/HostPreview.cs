@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Guards;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
@@ -59,7 +60,7 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
                 .Select(operation => $"{operation.Name} service {operation.Target}");
             var otherChanges = renames.Select(rename => $"rename {rename.Source} to {rename.Destination}")
                 .Concat(tree.DirectoryChanges.Select(change => change.Description)).Concat(services);
-            var text = FileChangeFormatter.Format(files, otherChanges, step.Redactor.MaskText);
+            var text = HomeWarning.Format(owner, report, files) + FileChangeFormatter.Format(files, otherChanges, step.Redactor.MaskText);
             return new(text, before, after) { Fingerprint = FileChangeFormatter.ComputeFingerprint(files) };
         }
         catch (PreviewException error) when (error.IsInaccessible)

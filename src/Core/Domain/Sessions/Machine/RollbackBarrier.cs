@@ -39,7 +39,7 @@ internal sealed record RollbackBarrier(ImmutableArray<int> Irreversible, Immutab
         var boundary = lastStart?.Number ?? lastIrreversible;
         var later = steps.FindAll(step => step.Number > boundary);
         return steps.Where(step => step.Number <= boundary || AppliesOnlyWithheldFiles(step, earlier, later))
-            .Where(step => !GuardRules.HasIntervened(session.Steps[step.Number - 1]));
+            .Where(step => !GuardRules.IsRevertedByHosts(session, step));
     }
 
     /// <summary>Reversing a start, but not the earlier stop, would leave the service down during the pause.</summary>

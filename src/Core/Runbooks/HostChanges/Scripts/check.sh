@@ -24,9 +24,10 @@ check_path() {
   case $is_chained${use%%m*} in *[!a]*) check_limits "$1" ;; esac
 }
 
-# check HINTS
+# check HINTS [guarded]
 check() {
   local number=0 hints="$1," entry="${base%/*}" is_check=yes
+  [ "${2-}" != guarded ] || allow_access_files
   list_items
   [ -z "$trees" ] || check_trees
   for_each check_path "$saved"

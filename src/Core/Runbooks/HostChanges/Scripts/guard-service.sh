@@ -13,7 +13,7 @@ run_as_rollback_user() {
 }
 
 run_rollback() {
-  run_as_rollback_user env CAVRA_CHANGE="$1" /bin/sh <"$record/rollback"
+  run_as_rollback_user env CAVRA_CHANGE="$1" /bin/sh <"$record/rollback.$step"
 }
 
 # Sets `entrance`, `shell_id` and `exit_code`. Fails until the command's shell has announced itself.
@@ -39,21 +39,44 @@ find_groups() {
   [ -n "$groups" ]
 }
 
-# The main process. It takes the command's shell into the service, and ends when the time to confirm has passed.
-watch_command() {
-  local group tries=$((entry_seconds * 10))
-  find_groups || exit
-  until read_entrance; do
-    [ $((tries -= 1)) -gt 0 ] || exit 0
+read_uptime() {
+  IFS=. read -r uptime _ </proc/uptime
+}
+
+# wait_until SECONDS COMMAND...: ends the service, and so starts the revert, if the command does not succeed in time.
+wait_until() {
+  local deadline
+  read_uptime
+  deadline=$((uptime + $1))
+  shift
+  until "$@"; do
+    read_uptime
+    [ "$uptime" -le "$deadline" ] || exit 0
     sleep 0.1
   done
+}
+
+has_command_ended() {
+  [ ! -d "/proc/$shell_id" ] || ! read_entrance || [ -n "$exit_code" ]
+}
+
+# The main process. It takes the command's shell into the service, and ends when the time to confirm has passed.
+watch_command() {
+  local group
+  # A trap waits for `sleep`, which would otherwise stay in the service.
+  trap 'exit 0' TERM
+  find_groups || exit
+  wait_until "$entry_seconds" read_entrance
   [ "$(stat -c %u "/proc/$shell_id")" = "${entrance##*.}" ] || exit
   for group in $groups; do echo "$shell_id" >"$group" || exit; done
   : >"$record/entered"
   sync -- "$record"
   : >"$entrance.$shell_id"
-  while [ -d "/proc/$shell_id" ] && read_entrance && [ -z "$exit_code" ]; do sleep 0.5; done
-  exec sleep "$confirm_seconds"
+  wait_until $((command_seconds + confirm_seconds)) has_command_ended
+  wait_until "$confirm_seconds" test -e "$live/held.$step"
+  wait_until "$hold_seconds" test -e "$live/joined"
+  rm -f -- "$live/joined"
+  exec /bin/sh "$record/program" watch_command
 }
 
 # Fails if no other process is left in the service.
@@ -75,14 +98,44 @@ stop_command() {
   done
 }
 
-# `sshd -t` is no condition for a stopped sshd, because it fails once /run/sshd has gone.
+restart_socket_alone() {
+  systemctl daemon-reload && timeout 30 systemctl restart "${ssh_unit%.*}.socket"
+}
+
+restart_listener() {
+  if is_ssh_socket "${ssh_unit%.*}.socket"; then restart_ssh_socket "$ssh_unit"; else restart_socket_alone; fi
+}
+
+has_restored_ssh() {
+  [ -e "$record/uses-ssh" ] && ! grep -qx unchanged "$output" && [ -z "$(list_ssh_errors)" ]
+}
+
+# recover_ssh live|boot
 recover_ssh() {
-  [ -e "$record/ssh-was-active" ] && ! is_shutting_down || return 0
-  if systemctl is-active -q "$ssh_unit"; then
-    [ "$rollback_kind/$uses_ssh" = auto/yes ] && ! grep -qx unchanged "$output" && [ -z "$(list_errors sshd -t)" ] || return 0
+  ! is_shutting_down || return 0
+  if [ "$1" = boot ]; then
+    # sshd starts after this, but its socket was generated from the unconfirmed files.
+    if [ -e "$record/socket-was-active" ] && has_restored_ssh; then restart_socket_alone; fi
+  elif [ -e "$record/socket-was-active" ]; then
+    if ! systemctl is-active -q "${ssh_unit%.*}.socket" || has_restored_ssh; then restart_listener; fi
+  elif [ -e "$record/ssh-was-active" ]; then
+    ! systemctl is-active -q "$ssh_unit" || has_restored_ssh || return 0
+    systemctl reset-failed "$ssh_unit"
+    systemctl restart "$ssh_unit"
   fi
-  systemctl reset-failed "$ssh_unit"
-  systemctl restart "$ssh_unit"
+}
+
+# Restores the steps newest first, each as its own user.
+restore_steps() {
+  local step rollback_user report status=0 is_unchanged=yes
+  while read -r step rollback_user; do
+    report=$(run_rollback revert 2>&1)
+    printf '%s\n' "$report" | grep -vx unchanged
+    printf '%s\n' "$report" | grep -qx unchanged || is_unchanged=''
+    printf '%s\n' "$report" | grep -qx end || status=1
+  done
+  [ -z "$is_unchanged" ] || say unchanged
+  return "$status"
 }
 
 is_shutting_down() {
@@ -96,20 +149,22 @@ take_back() {
   [ -e "$record/entered" ] || return 0
   find_ssh_unit
   systemctl reset-failed "$ssh_unit" 2>/dev/null
-  run_rollback revert >"$output" 2>&1 || status=$?
   if [ "$rollback_kind" = auto ]; then
-    grep -qx end "$output" || status=1
-  elif [ "$status" != 0 ]; then
-    echo "the rollback exited with code $status" >>"$output"
+    tac -- "$record/steps" | restore_steps >"$output" || status=1
+  else
+    run_rollback revert >"$output" 2>&1 || status=$?
+    [ "$status" = 0 ] || echo "the rollback exited with code $status" >>"$output"
   fi
-  [ "$1" = boot ] || recover_ssh || status=1
+  recover_ssh "$1" || status=1
   return "$status"
 }
 
 # finish live|boot: runs when the service ends for any reason, and at the next boot if it could not.
 finish() {
   decide reverted
-  if ! is_confirmed && [ ! -e "$record/restored" ]; then
+  if is_confirmed; then
+    [ -z "$is_undo" ] || run_rollback release >/dev/null
+  elif [ ! -e "$record/restored" ]; then
     if take_back "$1"; then
       touch "$record/restored"
       echo "reverted the unconfirmed change $key"
@@ -121,5 +176,5 @@ finish() {
 }
 
 disarm() {
-  rm -rf -- "$boot_link" "$boot_unit" "$record/rollback" "$record/program" "$live"
+  rm -rf -- "$boot_link" "$boot_unit" "$record"/rollback.* "$record/program" "$live"
 }

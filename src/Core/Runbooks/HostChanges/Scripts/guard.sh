@@ -1,6 +1,7 @@
 # shellcheck shell=dash disable=SC2034,SC2154
 # The worker's requests to a lockout guard, which run as root. GuardScript defines the settings, and ADR 41 lists the files of the record.
-# A host has one guard at a time, because a revert could otherwise overwrite another guarded change.
+# A host has one guard at a time, because a revert could otherwise overwrite another guarded change. The steps of a unit share one:
+# each but the last holds it, and the next joins it.
 
 set -u
 export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
@@ -43,8 +44,15 @@ list_errors() {
   text=$("$@" 2>&1) || printf '%s\n' "${text:-failed}" | sed -E "/parsed OK/d; s/(line |:)[0-9]+//g; s/^/$1: /"
 }
 
-list_configuration_errors() {
+# The test needs /run/sshd, which systemd removes whenever sshd ends.
+list_ssh_errors() {
+  [ -n "$(list_errors sshd -t)" ] || return 0
+  mkdir -m 755 /run/sshd 2>/dev/null
   list_errors sshd -t
+}
+
+list_configuration_errors() {
+  list_ssh_errors
   list_errors visudo -c -f /etc/sudoers
 }
 
@@ -63,16 +71,36 @@ write_record() {
   list_configuration_errors >"$record/errors"
   find_ssh_unit
   if systemctl is-active -q "$ssh_unit"; then : >"$record/ssh-was-active"; fi
-  printf '%s\n' "$rollback" >"$record/rollback" && printf '%s\n' "$program" '"$@"' >"$record/program"
+  if systemctl is-active -q "${ssh_unit%.*}.socket"; then : >"$record/socket-was-active"; fi
+}
+
+# Adds the step's rollback to the record, and its settings to the program.
+add_step() {
+  if [ "$rollback_kind/$uses_ssh" = auto/yes ]; then : >"$record/uses-ssh"; fi
+  printf '%s\n' "$rollback" >"$record/rollback.$step" || fail "cannot write $record"
+  printf '%s\n' "$program" '"$@"' >"$record/program.new" || fail "cannot write $record"
+  [ "$rollback_kind" = written ] || problem=$(run_rollback flush | sed -n 's/^error.//p')
+  [ -z "$problem" ] || fail "$problem"
+  sync -- "$record"/*
+  { echo "$step $rollback_user" >>"$record/steps" && mv -- "$record/program.new" "$record/program"; } || fail "cannot write $record"
 }
 
 check_host() {
-  [ -d /run/systemd/system ] || fail 'the host does not run systemd'
+  [ -d /run/systemd/system ] || refuse_host 'the host does not run systemd'
+  problem=$(run_as_rollback_user true 2>&1) || refuse_host "the host cannot run the rollback as $rollback_user: $problem"
+  problem=''
+}
+
+refuse_host() {
+  say verdict none
+  fail "$1"
+}
+
+check_start() {
   if systemctl show --value -p ActiveState "$service" "$boot_service" | grep -qE '^(de)?activ'; then
     fail 'an earlier guarded change on the host is still undecided. Try again in a minute'
   fi
-  problem=$(run_as_rollback_user true 2>&1) || fail "the host cannot run the rollback as $rollback_user: $problem"
-  if [ "$rollback_kind/$uses_ssh/$activation" = auto/yes/ ] && [ -n "$(list_errors sshd -t)" ]; then
+  if [ "$rollback_kind/$uses_ssh/$activation/$hold_seconds" = auto/yes//0 ] && [ -n "$(list_ssh_errors)" ]; then
     fail "'sshd -t' already fails, so sshd would not start with the present files. Correct them in a step of their own"
   fi
 }
@@ -87,12 +115,13 @@ open_entrance() {
 
 arm() {
   check_host
+  check_start
   trap 'rm -rf -- "$record"' EXIT
   write_record || fail "cannot write $record"
-  [ "$rollback_kind" = written ] || run_rollback flush >/dev/null
+  add_step
   # The guard ends the command's processes itself, because those of a confirmed change or of the rollback must stay.
   problem=$(systemd-run -q --collect --unit="$service" --description='Revert a change unless Cavra confirms it' -p KillMode=process \
-    -p RuntimeMaxSec=$((entry_seconds + command_seconds + confirm_seconds)) -p TimeoutStopSec=$((rollback_seconds + 120)) \
+    -p TimeoutStopSec=$((rollback_seconds + 120)) \
     -p "ExecStopPost=/bin/sh $record/program finish live" /bin/sh "$record/program" watch_command 2>&1) || fail "$problem"
   trap 'systemctl stop "$service"; disarm; forget' EXIT
   problem=$(exec 2>&1; umask 022; mkdir -p -- "$live" "${boot_link%/*}" && : >"$live/$key" && write_boot_unit \
@@ -102,27 +131,57 @@ arm() {
   trap - EXIT
 }
 
-# A login alone would confirm a broken file that is not loaded yet, or that concerns another user.
-check_change() {
+check_undecided() {
   if [ ! -e "$live/$key" ] || [ -L "$record/verdict" ]; then fail 'the host restarted, or the deadline passed'; fi
+}
+
+join() {
+  check_host
+  check_undecided
+  add_step
+  sync -- "$record/steps" "$record"
+  problem=$(exec 2>&1; open_entrance && touch "$live/joined") || fail "$problem"
+}
+
+# The files need not be valid until the unit's last step.
+hold() {
+  check_command expected
+  touch "$live/held.$step" || fail "cannot write $live"
+}
+
+check_command() {
+  check_undecided
   read_entrance
   [ -n "$exit_code" ] || fail 'the command did not end'
   [ "$1" = any ] || [ "$exit_code" = "$expected_code" ] || fail "the command exited with code $exit_code"
+}
+
+# A login alone would confirm a broken file that is not loaded yet, or that concerns another user.
+check_change() {
+  check_command "$1"
   # The lines that quote a file are left out, because it can be private.
   problem=$(list_configuration_errors | grep -vxFf "$record/errors") && fail "$(printf '%s\n' "$problem" | grep -m 1 '^[a-z]*: /' \
     || echo "${problem%%:*} rejects the new configuration")"
 }
 
+# The command's own reload or restart is enough, unless systemd listens for sshd.
 activate() {
-  check_change expected
+  check_change any
   find_ssh_unit
+  [ -n "$activation" ] || [ -e "$record/socket-was-active" ] || return 0
   # An error that was already there would end sshd.
-  if ! systemctl is-active -q "$ssh_unit" || [ -n "$(list_errors sshd -t)" ]; then
-    say note "sshd has not loaded the change, because it is not running or 'sshd -t' still fails"
-    return
+  if [ -n "$(list_ssh_errors)" ]; then
+    say note "sshd has not loaded the change, because 'sshd -t' still fails"
+  elif [ -e "$record/socket-was-active" ]; then
+    problem=$(restart_listener 2>&1) || fail "$problem"
+    say note "restarted ${ssh_unit%.*}.socket, which listens for sshd"
+  elif systemctl is-active -q "$ssh_unit"; then
+    [ "$activation" = reload ] || systemctl daemon-reload
+    problem=$(systemctl "$activation" "$ssh_unit" 2>&1) || fail "$problem"
+    say note "${activation}ed sshd"
+  else
+    say note 'sshd has not loaded the change, because it is not running'
   fi
-  [ "$activation" = reload ] || systemctl daemon-reload
-  problem=$(systemctl "$activation" "$ssh_unit" 2>&1) || fail "$problem"
 }
 
 # confirm expected|any: the argument says which exit codes of the command count.
@@ -163,7 +222,7 @@ forget() {
 
 main() {
   case $CAVRA_CHANGE in
-    arm | activate | 'confirm expected' | 'confirm any' | revert | forget) $CAVRA_CHANGE ;;
+    arm | join | hold | activate | 'confirm expected' | 'confirm any' | revert | forget) $CAVRA_CHANGE ;;
     *) fail 'the request is invalid' ;;
   esac
 }

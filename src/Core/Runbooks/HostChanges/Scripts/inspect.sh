@@ -83,6 +83,7 @@ main() {
   cp --version >/dev/null 2>&1 || tools=busybox
   say host "$me" "$(umask)" "$host_locale" "$tools"
   look_up passwd "$me"
+  [ ! -d "${HOME-}" ] || say home "$(readlink -f -- "$HOME")"
   visit ''
   list_items
   say_acls

@@ -107,7 +107,7 @@ find_config_test() {
   [ "$me" = 0 ] || return 1
   case ${1%.service} in
     nginx) config_test='nginx -tq' ;;
-    ssh | sshd) config_test='sshd -t' ;;
+    ssh | sshd | ssh.socket | sshd.socket) config_test='sshd -t' ;;
     apache2 | httpd) config_test='apachectl -t' ;;
     haproxy) config_test='haproxy -c -f /etc/haproxy/haproxy.cfg' ;;
     *) return 1 ;;

@@ -104,6 +104,13 @@ prepare_restore() {
   for_each check_before_stop "$services"
 }
 
+close_entry() {
+  mark 'done'
+  set +f
+  rm -f -- "$entry"/*.copy "$entry"/*.link
+  set -f
+}
+
 end_failed_restore() {
   # The connection may be gone, and the services must come back all the same.
   trap '' HUP PIPE TERM
@@ -145,11 +152,6 @@ restore() {
   reload_systemd
   [ -z "$services" ] || activate_services
   trap - EXIT
-  for entry in $entries; do
-    mark 'done'
-    set +f
-    rm -f -- "$entry"/*.copy "$entry"/*.link
-    set -f
-  done
+  for entry in $entries; do close_entry; done
   [ -z "$entries$services" ] || rm -f -- "$run/running"
 }

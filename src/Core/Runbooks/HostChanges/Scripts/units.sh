@@ -7,7 +7,13 @@ has_systemd() {
 
 # control VERB NAME
 control() {
-  if has_systemd; then systemctl --no-ask-password "$1" -- "$2"; else env -u TZ -u LC_ALL service "$2" "$1"; fi </dev/null
+  if ! has_systemd; then
+    env -u TZ -u LC_ALL service "$2" "$1"
+  elif needs_socket_restart "$1" "$2"; then
+    restart_ssh_socket "$2"
+  else
+    systemctl --no-ask-password "$1" -- "$2"
+  fi </dev/null
 }
 
 show_unit() {
@@ -82,6 +88,6 @@ check_service() {
 # Enabling and disabling change links with any name, also those of a unit's aliases and its SysV script.
 list_enablement() {
   set +f
-  find /etc/systemd/system /etc/rc[0-6S].d/ -type l -printf '%p\t%l\n' 2>/dev/null | sort
+  find /etc/systemd/system /etc/rc[0-6S].d/ -type l ! -name cavra-guard-boot.service -printf '%p\t%l\n' 2>/dev/null | sort
   set -f
 }

@@ -71,8 +71,7 @@ public sealed class SshConnector : StepConnector
             capabilities = capabilities.Add(BecomeCapability);
         if ((FileEditCommand.Parse(step.Command) ?? FileEditCommand.Parse(step.Rollback?.Command)) is not null)
             capabilities = capabilities.Add(FileEditCommand.Capability);
-        if (step.Guard is not null)
-            capabilities = capabilities.Add(PlannedGuard.Capability);
+        capabilities = capabilities.AddRange(GuardField.ListCapabilities(step));
         if (step.HostChange?.Probe is not null)
             capabilities = capabilities.Add(PlannedProbe.Capability);
         capabilities = capabilities.AddRange(ListOptionCapabilities(step));

@@ -1,0 +1,115 @@
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Guards;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Presets;
+
+/// <summary>Plans lockout guards, and the warnings that replace them. None of the commands runs.</summary>
+public sealed class LockoutGuardPlanTests
+{
+    private const string EditSettings = "echo AllowUsers robin | sudo tee -a /etc/ssh/sshd_config";
+    private const string EditKeys = "echo key >>/home/deploy/.ssh/authorized_keys";
+
+    [Theory]
+    [InlineData("chmod 777 /home/deploy")]
+    [InlineData("chmod -R g+w .")]
+    [InlineData("chmod 777 ~/.*")]
+    [InlineData("sudo chown -R app /home/d*")]
+    [InlineData("sudo chmod 700 /home")]
+    [InlineData("sudo chgrp app /var/lib/deploy")]
+    [InlineData("sudo systemctl daemon-reload && sudo systemctl restart ssh.socket")]
+    [InlineData("sudo cp /srv/port.conf /etc/systemd/system/ssh.socket.d/")]
+    public void Compile_HomeOrSocket_IsGuardedOrElseWarnedAbout(string command)
+    {
+        var plan = TeamPlanFixture.Compile(CreateRequest(command));
+        var duringUpgrade = TeamPlanFixture.Compile(CreateRequest(command) with { HasTenthFormat = false });
+
+        (plan.Steps[0].Guard is not null, HasWarning(plan)).ShouldBe((true, false));
+        plan.Requirements.Capabilities.ShouldContain(PlannedGuard.ExtendedCapability);
+        (duringUpgrade.Steps[0].Guard, HasWarning(duringUpgrade)).ShouldBe((null, true));
+    }
+
+    [Theory]
+    [InlineData("sudo ufw enable", true)]
+    [InlineData("sudo usermod -L deploy", true)]
+    [InlineData("sudo systemctl stop ssh.socket", true)]
+    [InlineData("sudo systemctl mask ssh", true)]
+    [InlineData("rm -r ~/.ssh", true)]
+    [InlineData("sudo setfacl -m u:app:rwx /home/deploy", true)]
+    [InlineData(EditSettings + " && /opt/notify", true)]
+    [InlineData("chmod -R 777 ~/* /home/robin /home/deploy/app", false)]
+    [InlineData("cd /srv/app && rm -r * && /opt/build", false)]
+    [InlineData("sudo usermod -L robin", false)]
+    [InlineData("sudo grep Port /etc/ssh/sshd_config && /opt/notify", false)]
+    [InlineData("sudo iptables -S", false)]
+    public void Compile_NoGuard_WarnsOnlyAboutChangesToLogins(string command, bool hasWarning)
+    {
+        var plan = PlanCompiler.Compile(CreateRequest(command)).Plan!;
+
+        (plan.Steps[0].Guard, HasWarning(plan)).ShouldBe((null, hasWarning));
+    }
+
+    [Fact]
+    public void Compile_Queue_SharesOneGuardAndReloadsOnce()
+    {
+        var request = CreateRequest(EditSettings, "touch /srv/a", EditSettings, EditKeys);
+
+        TeamPlanFixture.Compile(request).Steps.Select(step => step.Guard).ShouldBe(
+            [new(60) { Unit = new(1, 4, 360) }, null, new(60) { Unit = new(1, 4, 60), Activation = "reload" }, new(60) { Unit = new(1, 4, 0) }]);
+        var duringUpgrade = TeamPlanFixture.Compile(request with { HasTenthFormat = false });
+        duringUpgrade.Requirements.Capabilities.ShouldNotContain(PlannedGuard.ExtendedCapability);
+    }
+
+    [Theory]
+    [InlineData("web-2", 1)]
+    [InlineData("web-1 web-2", null)]
+    public void Compile_GuardedStepOnOtherHosts_EndsTheUnitIfTheyOverlap(string hosts, int? firstStep)
+    {
+        var edit = new AdHocCommand(EditSettings) { Hosts = ["web-1"] };
+
+        var plan = TeamPlanFixture.Compile(CreateRequest(edit with { Then = [edit with { Hosts = [.. hosts.Split()] }, edit] }));
+
+        plan.Steps.Select(step => step.Guard!.Unit?.FirstStep).ShouldBe([firstStep, null, firstStep]);
+    }
+
+    [Theory]
+    [InlineData("auto", true, true)]
+    [InlineData("auto", false, false)]
+    [InlineData("/opt/revert", true, false)]
+    public void Compile_UndoOfAGuardedStep_IsGuardedOrElseWarnedAbout(string rollback, bool isUpgraded, bool isGuarded)
+    {
+        var request = CreateRequest(new AdHocCommand(EditSettings) { Hosts = ["web-1"], Rollback = rollback, IsGuarded = true });
+        var steps = TeamPlanFixture.Compile(request).Steps;
+        var part = new UndoPart(new(new(1), "1-1", [1], [1]), ["web-1"], steps) { IsWritten = rollback != "auto" };
+        var undo = UndoRunbookBuilder.BuildRunbook(new("edit", [part], []), TargetEnvironment.Prod);
+
+        var plan = TeamPlanFixture.Compile(request with { Runbook = undo, InfersRollbacks = false, HasTenthFormat = isUpgraded });
+
+        (plan.Steps[^1].Guard is not null, HasWarning(plan)).ShouldBe((isGuarded, !isGuarded));
+    }
+
+    private static bool HasWarning(SessionPlan plan) => PlannedStepFields.GetDisplayValues(plan.Steps[^1]) is { IsDefault: false } fields
+        && fields.Any(field => field.Value == LockoutWarning.Text);
+
+    private static CompileRequest CreateRequest(params string[] texts)
+    {
+        var commands = texts.Select(text => new AdHocCommand(text) { Hosts = ["web-1"] }).ToImmutableArray();
+        return CreateRequest(commands[0] with { Then = commands[1..] });
+    }
+
+    private static CompileRequest CreateRequest(AdHocCommand command)
+    {
+        var request = TeamPlanFixture.CreateRequest(["{name: S, command: [df]}"]);
+        return request with
+        {
+            Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)!,
+            Hosts = request.Hosts.ToDictionary(host => host.Key, host => host.Value with { User = "deploy" }),
+            InfersRollbacks = true,
+            ApproveOnce = true,
+        };
+    }
+}
