@@ -16,7 +16,7 @@ internal sealed class UndoTools(InProcessApiClient api)
     public async Task<CallToolResult> UndoChangesAsync(
         [Description("Why, for the approvers.")] string reason,
         [Description("Undoes everyone's changes in this ticket, unless you list runs.")] string? ticket_id = null,
-        [Description("The IDs of the runs to undo.")] long[]? runs = null)
+        [Description("The IDs of the runs to undo. With ticket_id, even what an irreversible change may need.")] long[]? runs = null)
     {
         var request = new JsonObject { ["reason"] = reason };
         if (!string.IsNullOrEmpty(ticket_id))

@@ -16,10 +16,9 @@ public sealed class JobUndoSelector(
     TimeProvider time)
 {
     private const int MaxUndoneRuns = 100;
-    private const int MaxListedChanges = 1000;
     private const int MaxChangesInRefusal = 10;
 
-    /// <param name="ids">The runs to undo, or none for all runs of the ticket that the actor can see.</param>
+    /// <param name="ids">The runs to undo, or none for all runs of the ticket that the actor can see. With a ticket, they pass its barrier.</param>
     public async Task<UndoSelection> SelectAsync(Actor actor, string? ticket, ImmutableArray<SessionId> ids, CancellationToken cancellationToken)
     {
         if (format.Level < FormatLevel.Ninth)
@@ -33,10 +32,10 @@ public sealed class JobUndoSelector(
             return UndoSelection.Refuse(ApiError.NotFound, $"Run {missing} was not found{(ticket is null ? "" : " in this ticket")}.");
         if (runs.Count == 0)
             return UndoSelection.Refuse(ApiError.NotFound, "The ticket has no runs.");
-        return await SelectChangesAsync(actor, runs, cancellationToken);
+        return await SelectChangesAsync(actor, runs, isSelected: ticket is not null && !ids.IsEmpty, cancellationToken);
     }
 
-    private async Task<UndoSelection> SelectChangesAsync(Actor actor, List<Session> loaded, CancellationToken cancellationToken)
+    private async Task<UndoSelection> SelectChangesAsync(Actor actor, List<Session> loaded, bool isSelected, CancellationToken cancellationToken)
     {
         var runs = loaded.FindAll(run => run.Plan.RunbookId != PlannedUndo.RunbookId && ListChangeSteps(run).Any());
         var finder = await history.CreateFinderAsync(runs, cancellationToken);
@@ -47,29 +46,45 @@ public sealed class JobUndoSelector(
         var changes = new List<RunChange>();
         var remaining = runs.Where(run => !run.Ended).Select(DescribeWaitingRun).ToList();
         // Approvals can come in any order, so the IDs do not tell which run acted first.
-        var byRun = runs.Where(run => run.Ended).Select(finder.ListChanges).Where(list => list.Count > 0);
+        var byRun = runs.Where(run => run.Ended).Select(finder.ListChanges).Where(list => list.Count > 0).ToList();
         foreach (var change in byRun.OrderByDescending(list => (list[^1].StartedAt, list[0].Run.Id.Value)).SelectMany(list => list))
         {
             var denial = permissions.CheckControl(actor, change.Run.Id) ?? accounts.CheckScope(actor, change.Run.Plan.RunbookId, null);
             var problem = denial is null ? UndoableChangeFinder.FindProblem(change, time.GetUtcNow()) : "you are not allowed to control its run";
             if (problem is null)
                 changes.Add(change);
-            if (problem is not null || change is { IsWritten: false, Step.HostChange.IsPartial: true })
-                remaining.Add(change.ToRemaining(problem ?? "only its listed files are restored"));
+            else
+                remaining.Add(change.ToRemaining(problem));
         }
 
+        if (!isSelected && UndoBarrier.Find(changes, byRun.SelectMany(list => list).Except(changes)) is { } barrier)
+            LeaveOut(barrier.Withheld, change => ExplainWithheld(change, barrier));
+        if (!finder.HasUnappliedRestore(changes))
+            LeaveOut(NeedlessRestartRules.ListWritten(changes), _ => NeedlessRestartRules.Reason);
+        var partial = changes.Where(change => change is { IsWritten: false, Step.HostChange.IsPartial: true });
+        remaining.AddRange(partial.Select(change => change.ToRemaining("only its listed files are restored")));
         if (changes.Count == 0)
             return RefuseAsEmpty(remaining);
         if (FindWidthProblem(changes) is { } tooWide)
             return RefuseAsTooWide(tooWide);
-        var request = await requests.BuildAsync(actor, changes, loaded, cancellationToken);
-        var undo = request.Undo! with
+        var selection = await requests.BuildAsync(actor, changes, loaded, remaining, cancellationToken);
+        var undo = selection.Request!.Undo! with
         {
-            RemainingRuns = [.. remaining.Select(change => change.SessionId).Distinct()],
+            RemainingRuns = [.. selection.Remaining.Select(change => change.SessionId).Distinct()],
             Requirements = CombineRequirements(changes),
         };
-        return new(request with { Undo = undo }, null) { Remaining = remaining.Count == 0 ? default : [.. remaining.Take(MaxListedChanges)] };
+        return selection with { Request = selection.Request with { Undo = undo } };
+
+        void LeaveOut(HashSet<RunChange> omitted, Func<RunChange, string> explain)
+        {
+            remaining.InsertRange(0, changes.Where(omitted.Contains).Select(change => change.ToRemaining(explain(change))));
+            changes.RemoveAll(omitted.Contains);
+        }
     }
+
+    private static string ExplainWithheld(RunChange change, UndoBarrier barrier) =>
+        $"{barrier.Irreversible.Label} cannot be undone, and may depend on it. "
+        + $"To undo it anyway, run `cavra run undo --all {ShellQuoting.Quote(change.Run.TicketId)} --only {change.Run.Id}`";
 
     private static IEnumerable<PlannedStep> ListChangeSteps(Session run) => run.Plan.Steps.Where(UndoableChangeFinder.IsChange);
 

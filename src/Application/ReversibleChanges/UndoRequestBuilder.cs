@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
@@ -10,8 +11,11 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.ReversibleChanges;
 
 /// <summary>Builds the request for the run that reverses some changes.</summary>
-public sealed class UndoRequestBuilder(UndoHistoryReader history, RunAuthorizer access, IClusterFormat format, TimeProvider time)
+public sealed class UndoRequestBuilder(
+    UndoHistoryReader history, RunAuthorizer access, ServiceAccountAuthorizer accounts, IClusterFormat format, TimeProvider time)
 {
+    private const int MaxListedChanges = 1000;
+
     /// <summary>Selects the changes of one run. Returns null if the run does not exist.</summary>
     /// <param name="ticket">The new run's ticket, or null for that of the finished run.</param>
     public async Task<UndoSelection?> SelectRunAsync(Actor actor, SessionId id, string? ticket, CancellationToken cancellationToken)
@@ -25,21 +29,49 @@ public sealed class UndoRequestBuilder(UndoHistoryReader history, RunAuthorizer 
         if (finder.ActiveUndo is { } active)
             return UndoSelection.RefuseAsBusy(active);
 
-        var request = await BuildAsync(actor, [.. changes[true]], [run], cancellationToken);
-        request = request with { Undo = request.Undo! with { RemainingSteps = [.. changes[false].Select(change => change.Step.Number)] } };
-        return new(ticket is null ? request : request with { TicketId = ticket, IsTicketGenerated = false }, null);
+        var undone = changes[true].ToList();
+        if (!finder.HasUnappliedRestore(undone))
+            undone.RemoveAll(NeedlessRestartRules.ListWritten(undone).Contains);
+        if (undone.Count == 0)
+            return UndoSelection.Refuse(ApiError.NothingToUndo, $"Run {run.Id} needs no undo: {NeedlessRestartRules.Reason}.");
+
+        var staying = changes[false].Select(change => change.ToRemaining(ExplainRemaining(change)));
+        var selection = await BuildAsync(actor, undone, [run], staying, cancellationToken);
+        var steps = selection.Remaining.Where(change => change.SessionId == id).Select(change => change.StepNumber);
+        var request = selection.Request! with { Undo = selection.Request.Undo! with { RemainingSteps = [.. steps] } };
+        return selection with { Request = ticket is null ? request : request with { TicketId = ticket, IsTicketGenerated = false } };
     }
 
     /// <param name="changes">The changes to reverse, newest first.</param>
     /// <param name="loaded">Runs that need not be loaded again, including those of the changes.</param>
-    internal async Task<PlanRequest> BuildAsync(Actor actor, List<RunChange> changes, List<Session> loaded, CancellationToken cancellationToken)
+    /// <param name="staying">The other changes of the selected runs.</param>
+    internal async Task<UndoSelection> BuildAsync(
+        Actor actor, List<RunChange> changes, List<Session> loaded, IEnumerable<RemainingChange> staying, CancellationToken cancellationToken)
     {
-        var runs = changes.Select(change => change.Run).DistinctBy(run => run.Id).ToList();
-        var newest = runs[0];
-        var restarts = LaterRestartFinder.Find(changes, await AddLaterRunsAsync(actor, changes, loaded, cancellationToken));
-        var parts = UndoPartBuilder.Build(changes, restarts, canExtend: format.Level >= FormatLevel.Ninth);
+        var runs = await AddLaterRunsAsync(actor, changes, loaded, cancellationToken);
+        var permissions = await access.LoadAsync(actor.Tenant, runs.Select(run => run.Id), cancellationToken);
+        var controlled = runs.FindAll(
+            run => permissions.CheckControl(actor, run.Id) is null && accounts.CheckScope(actor, run.Plan.RunbookId, null) is null);
+        var outline = new UndoOutline(changes, controlled, format.Level);
+        var finder = await history.CreateFinderAsync(runs, cancellationToken);
+        var later = outline.SelectLaterChanges(runs.Where(run => run.Plan.RunbookId != PlannedUndo.RunbookId).SelectMany(finder.ListChanges));
+        var newest = changes[0].Run;
+        var titles = changes.DistinctBy(change => change.Run.Id).Select(change => change.Run.Plan.Title).Reverse();
+        var undo = new UndoableChanges(string.Join('\n', titles), outline.BuildParts(finder.HasUnappliedRestore(changes)), [])
+        {
+            Runbook = new(newest.Plan.RunbookId, newest.Plan.RunbookVersion, Owner: null),
+            Warnings = [.. new UndoWarningFormatter(changes).ListWarnings(later)],
+        };
+        var unselected = later.Select(change => change.ToRemaining("it ran later, and may have used what this undo reverses"));
+        var repeated = outline.Repeated.Select(change => (change.Run.Id, change.Step.Number));
+        var remaining = staying.Concat(unselected).ExceptBy(repeated, change => (change.SessionId, change.StepNumber));
+        return new(CreateRequest(actor, newest, outline, undo), null) { Remaining = [.. remaining.Take(MaxListedChanges)] };
+    }
+
+    private static PlanRequest CreateRequest(Actor actor, Session newest, UndoOutline outline, UndoableChanges undo)
+    {
         var generatesTicket = GeneratedTicket.IsGenerated(newest.TicketId);
-        var strictest = runs.Concat(restarts.Select(restart => restart.Source.Run))
+        var strictest = outline.Sources.Select(change => change.Run)
             .FirstOrDefault(run => run.Plan.EnvironmentProfile == EnvironmentProfile.ProdCritical, newest);
         return new()
         {
@@ -48,12 +80,12 @@ public sealed class UndoRequestBuilder(UndoHistoryReader history, RunAuthorizer 
             IsTicketGenerated = generatesTicket,
             RunbookId = PlannedUndo.RunbookId,
             EnvironmentProfile = strictest.Plan.EnvironmentProfile,
-            Undo = new(string.Join('\n', runs.Select(run => run.Plan.Title).Reverse()), parts, [])
-            {
-                Runbook = new(newest.Plan.RunbookId, newest.Plan.RunbookVersion, Owner: null),
-            },
+            Undo = undo,
         };
     }
+
+    private string ExplainRemaining(RunChange change) =>
+        UndoableChangeFinder.FindProblem(change, time.GetUtcNow()) ?? "only the undo of its whole ticket runs its written rollback";
 
     /// <summary>A runbook's written rollbacks are meant for a failure, so only the undo of a job runs them.</summary>
     private bool IsUndoneWithRun(RunChange change)
@@ -76,22 +108,17 @@ public sealed class UndoRequestBuilder(UndoHistoryReader history, RunAuthorizer 
         if (!hasChanges && finder.FindCompletingUndo(run) is { } undo)
             return $"Run {undo} has already undone run {run.Id}.";
         if (!hasChanges && latest is not null)
-        {
-            var reason = UndoableChangeFinder.FindProblem(latest, time.GetUtcNow()) ?? "only the undo of its whole ticket runs its written rollback";
-            return $"Step {latest.Step.Number} of run {run.Id} cannot be undone: {reason}.";
-        }
-
+            return $"Step {latest.Step.Number} of run {run.Id} cannot be undone: {ExplainRemaining(latest)}.";
         if (!hasChanges)
             return $"Run {run.Id} left no changes in place that can be undone.";
         return UndoableChangeFinder.GetDeadline(run) <= time.GetUtcNow() ? $"The saved copies of run {run.Id} have expired." : null;
     }
 
-    /// <summary>Returns the runs whose restarts the actor may repeat.</summary>
     private async Task<List<Session>> AddLaterRunsAsync(
         Actor actor, List<RunChange> changes, List<Session> loaded, CancellationToken cancellationToken)
     {
         var runs = loaded.ToList();
-        foreach (var ticket in changes.Where(change => change.Hosts is not [null]).GroupBy(change => change.Run.TicketId, StringComparer.Ordinal))
+        foreach (var ticket in changes.GroupBy(change => change.Run.TicketId, StringComparer.Ordinal))
         {
             var start = ticket.Min(change => change.StartedAt);
             var listed = await history.ListTicketAsync(actor, ticket.Key, cancellationToken);
@@ -99,7 +126,6 @@ public sealed class UndoRequestBuilder(UndoHistoryReader history, RunAuthorizer 
             runs.AddRange(await history.LoadVisibleAsync(actor, [.. later.Except(loaded.Select(run => run.Id))], cancellationToken));
         }
 
-        var permissions = await access.LoadAsync(actor.Tenant, runs.Select(run => run.Id), cancellationToken);
-        return runs.FindAll(run => permissions.CheckControl(actor, run.Id) is null);
+        return runs;
     }
 }

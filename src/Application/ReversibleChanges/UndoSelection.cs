@@ -8,8 +8,8 @@ namespace Cavra.Actors.Application.ReversibleChanges;
 /// <summary>The request that starts an undo, or the reason why there is none.</summary>
 public sealed record UndoSelection(PlanRequest? Request, Refusal? Refusal)
 {
-    /// <summary>The changes of a job that stay. Unset if there are none.</summary>
-    public ImmutableArray<RemainingChange> Remaining { get; init; }
+    /// <summary>The changes that stay.</summary>
+    public ImmutableArray<RemainingChange> Remaining { get; init; } = [];
 
     internal static UndoSelection Refuse(ApiError error, string detail) => new(null, Refusal.Create(error, detail));
 

@@ -18,7 +18,7 @@ internal static class RunUndoCommand
             SkipsReads = true,
         };
         var all = new Option<string?>("--all") { Description = "Undo all of a ticket's changes, also with written rollbacks", HelpName = "TICKET" };
-        var only = new Option<long[]>("--only") { Description = "With --all, undo only this run of the ticket (repeatable)", HelpName = "RUN" };
+        var only = new Option<long[]>("--only") { Description = "With --all, undo only this run, even if an irreversible change followed (repeatable)", HelpName = "RUN" };
         var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket of the new run (default: the finished run's)", HelpName = "ID" };
         var reason = new Option<string?>("--reason", "-r") { Description = "Reason for undoing the run (shown to approvers)", HelpName = "TEXT" };
         var command = new Command("undo", Description) { id, all, only, ticket, reason };

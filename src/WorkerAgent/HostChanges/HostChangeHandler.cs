@@ -126,8 +126,11 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
     private static IEnumerable<string> ListRunKeys(PlannedUndo? undo) =>
         undo?.ListRuns().Concat(undo.Assumed.IsDefault ? [] : undo.Assumed).Select(run => run.RunKey) ?? [];
 
-    private static string FormatSelection(PlannedUndo undo) =>
-        $"all {HostScriptClient.FormatSteps(undo.Steps)} {HostScriptClient.FormatSteps(undo.ConfirmedSteps)} undo";
+    private static string FormatSelection(PlannedUndo undo)
+    {
+        var extent = undo.IsSelfContained ? "alone" : "all";
+        return $"{extent} {HostScriptClient.FormatSteps(undo.Steps)} {HostScriptClient.FormatSteps(undo.ConfirmedSteps)} undo";
+    }
 
     private static async Task<Dictionary<string, T>> ForEachHostAsync<T>(ImmutableArray<PlannedHost> hosts, Func<string, Task<T>> run)
     {

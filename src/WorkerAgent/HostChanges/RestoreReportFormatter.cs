@@ -39,6 +39,13 @@ internal static class RestoreReportFormatter
         ? $"This repeats the ticket's later {verb} of {service}, so that it uses the restored files.\n"
         : $"The ticket's later {verb} of {service} is not repeated, because it is not running.\n";
 
+    private static string FormatService(string[] line) => line switch
+    {
+        [var name, "active", "start"] => $"leave service {name} running, without a restart",
+        [var name, "inactive", not "stop"] => $"start service {name}",
+        _ => $"{line[2]} service {line[0]}",
+    };
+
     private static string FormatChanges(HostReport report, Func<string, string> mask)
     {
         var originals = report.GetFiles("original");
@@ -47,7 +54,7 @@ internal static class RestoreReportFormatter
             .Concat(report.GetLines("tree").Select(line => line[0]))
             .Concat(report.GetLines("remove").Select(line => $"delete the link {line[0]}"))
             .Concat(report.GetLines("create").Select(line => $"create the link {line[0]}"))
-            .Concat(report.GetLines("service").Select(line => $"{(line is [_, "inactive", not "stop"] ? "start" : line[2])} service {line[0]}"));
+            .Concat(report.GetLines("service").Select(FormatService));
         var warnings = report.GetLines("warning").Select(line => $"Warning: {line[0]}.\n").Distinct(StringComparer.Ordinal);
         return string.Concat(warnings) + FileChangeFormatter.Format(files, services, mask);
     }

@@ -52,6 +52,7 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
         var restored = FindEvidence(await ApproveAsync(undo));
 
         (await ReadAsync()).ShouldBe(Original);
+        (await RunAsync("run", "logs", $"{undo}")).ShouldContain("deleted 1 row");
         $"{changed["table"]} {changed["deleted"]} {changed["updated"]} {changed["inserted"]}".ShouldBe("public.accounts 0 1 1");
         $"{restored["after_hash"]}".ShouldBe($"{changed["before_hash"]}");
         $"{restored["after_hash"]}".ShouldNotBe($"{changed["after_hash"]}");
@@ -86,6 +87,33 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
         (await RunAsync("approvals", $"{undo}")).ShouldNotContain("anyway");
         await ApproveAsync(undo);
         (await ReadAsync()).ShouldBe(Original);
+    }
+
+    [Fact]
+    public async Task Undo_SettingThatWasReloaded_ReloadsAgain()
+    {
+        const string Setting = "log_parameter_max_length";
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100));
+        await fixture.QueryAsync($"GRANT ALTER SYSTEM ON PARAMETER {Setting} TO writer; GRANT EXECUTE ON FUNCTION pg_reload_conf TO writer");
+        var change = await ChangeAsync($"ALTER SYSTEM SET {Setting} = 77", "rollback", $"ALTER SYSTEM RESET {Setting}");
+        await ChangeAsync("SELECT pg_reload_conf()", "no_rollback", "it only reloads");
+        await poller.UntilAsync(async () => await fixture.QueryAsync($"SHOW {Setting}") == "77B");
+
+        await ApproveFullyAsync(await PostAsync($"/api/v1/executions/{change}/undo", []));
+
+        await poller.UntilAsync(async () => await fixture.QueryAsync($"SHOW {Setting}") == "-1");
+        await fixture.QueryAsync($"REVOKE ALL ON PARAMETER {Setting} FROM writer; REVOKE ALL ON FUNCTION pg_reload_conf FROM writer");
+
+        async Task<long> ChangeAsync(string sql, string field, string value) => await ApproveFullyAsync(
+            await PostAsync("/api/v1/commands", new() { ["database"] = _name, ["ticket_id"] = _name, ["command"] = sql, [field] = value }));
+
+        async Task<long> ApproveFullyAsync(long run)
+        {
+            if ((await WaitForApprovalAsync(run)).Contains("2 of", StringComparison.Ordinal))
+                await Client.ApproveStepAsync(run, 1, voter: "approver2");
+            await ApproveAsync(run, step: 1);
+            return run;
+        }
     }
 
     [Fact]

@@ -20,7 +20,8 @@ internal sealed class UndoEndpoints(
     private const int MaxTicketLength = 200;
 
     private static readonly ListShape RunsShape = new(
-        "The runs to undo (default: all runs of the ticket)", new IntegerShape("A run ID", 1, long.MaxValue), 1, UndoHistoryReader.MaxRuns);
+        "The runs to undo (default: all runs of the ticket). With ticket_id, also their changes that precede an irreversible one",
+        new IntegerShape("A run ID", 1, long.MaxValue), 1, UndoHistoryReader.MaxRuns);
 
     private static readonly ApiError[] ErrorCodes =
     [
@@ -116,7 +117,7 @@ internal sealed class UndoEndpoints(
         {
             var start = new SessionStartRequest(request) { Origin = CreateSessionHandler.CreateOrigin(request.Actor, reason) };
             var result = await createHandler.StartOrReplayAsync(context, start, mark);
-            return result.Body is { } view ? view with { NotUndone = selection.Remaining } : result;
+            return result.Body is { } view && !selection.Remaining.IsEmpty ? view with { NotUndone = selection.Remaining } : result;
         }
 
         // A retry finds the undo that its first attempt started, and must get that run instead of the refusal.

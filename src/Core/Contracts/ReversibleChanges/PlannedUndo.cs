@@ -29,6 +29,12 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     /// <summary>The later restarts and reloads to repeat when the files are restored. Default: none.</summary>
     [Id(232), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<HostChangeItem> Restarts { get; init; }
 
+    /// <summary>
+    /// Whether no other step restores anything that the step's services could read. A host then skips their restart if it restores no file. This
+    /// only removes an action, so it is not part of the step's digest. Default: false.
+    /// </summary>
+    [Id(520), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsSelfContained { get; init; }
+
     /// <summary>Whether the step needs <see cref="JobCapability"/>.</summary>
     [JsonIgnore] public bool IsExtended => !Older.IsDefaultOrEmpty || !Assumed.IsDefaultOrEmpty || !Restarts.IsDefaultOrEmpty;
 
@@ -84,6 +90,9 @@ public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Part
 
     /// <summary>In the undo of a job, what its runs needed from their workers.</summary>
     [Id(231)] public WorkerRequirements? Requirements { get; init; }
+
+    /// <summary>Sentences for approvers about the later changes that stay.</summary>
+    [Id(520)] public ImmutableArray<string> Warnings { get; init; }
 }
 
 /// <summary>The changes in one cluster, or those that one user made with the same steps on some hosts.</summary>
@@ -97,6 +106,6 @@ public sealed record UndoPart(PlannedUndo Undo, ImmutableArray<string> Hosts, Im
     /// <summary>The runbooks of the steps' runs, whose owners the planner looks up. Unset if a server of an earlier release sent the part.</summary>
     [Id(230)] public ImmutableArray<SourceRunbook> Runbooks { get; init; }
 
-    /// <summary>Whether the part runs the written rollback of its only step.</summary>
+    /// <summary>Whether the part runs the written rollback of its only step. If it reverses no steps, that is a reload to repeat.</summary>
     [Id(231)] public bool IsWritten { get; init; }
 }

@@ -105,7 +105,7 @@ public sealed record SessionView
     /// <summary>The run that undid this run's automatic changes. Absent in lists and in historical views (additive).</summary>
     [Id(230), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionId? UndoneBy { get; init; }
 
-    /// <summary>The changes that stay. Present only in the first response that starts the undo of a job (additive).</summary>
+    /// <summary>The changes that stay. Present only in the first response that starts an undo (additive).</summary>
     [Id(231), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<RemainingChange> NotUndone { get; init; }
 
     /// <summary>What to check before continuing or rolling back a paused run whose locks were taken over. Otherwise omitted.</summary>

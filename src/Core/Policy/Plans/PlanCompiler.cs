@@ -83,6 +83,8 @@ public static class PlanCompiler
             .Select((s, i) => (Planned: interner.InternStep(planner.PlanStep(i + 1, s.Phase, s.Step)), s.Step)).ToList();
         if (AutomaticRollbackInferrer.AddRollbacks(request, steps, profile) is { } completed)
             return PlanSteps(request with { Runbook = completed, InfersRollbacks = false }, inputs, profile, interner);
+        if (ReloadRollbackInferrer.AddRollbacks(request.Runbook, steps) is { } withReloads)
+            return PlanSteps(request with { Runbook = withReloads }, inputs, profile, interner);
         GuardUnitPlanner.JoinGuards(request, steps);
         HostChangePlanner.CompletePreviews(steps);
         steps = [.. RepeatedStepMerger.MarkRepeatedSteps(

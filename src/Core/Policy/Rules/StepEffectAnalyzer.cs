@@ -48,6 +48,9 @@ public static class StepEffectAnalyzer
             && EmptyRollbackRule.ChangesNothing(connector.ToPolicyCommand(step, step.Rollback!.Command), connector.RequiresHosts, PolicyData.Default);
     }
 
+    /// <summary>Returns whether a query calls an administrative function, such as <c>pg_reload_conf</c>.</summary>
+    public static bool HasSqlAction(PlannedStep step) => GetFacts(step, StepConnectorRegistry.GetForStep(step)).HasSqlAction;
+
     private static bool IsRolledBackPreview(PlannedStep step) =>
         step is { IsDryRun: true, Database: not null } && step.Decision.Rules.All(rule => rule.Id != RowPreviewRule.FunctionRuleId);
 
@@ -82,12 +85,12 @@ public static class StepEffectAnalyzer
             var analysis = CommandAnalyzer.Analyze(command, isOnHosts: true);
             var users = analysis.Commands.Select(FindSudoUser).OfType<string>().Distinct(StringComparer.Ordinal);
             var hasAction = analysis.Commands.Any(SqlActionFinder.HasAction);
-            return new(!hasAction && ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), [.. users]);
+            return new(!hasAction && ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), hasAction, [.. users]);
         });
 
     // Policy does not follow options such as `sudo -i`. Naming the login user then would understate the command's rights.
     private static string? FindSudoUser(AnalyzedCommand command) =>
         command.BecomeUser ?? (BecomeInvocation.IsSudoOrDoas(command.Program) && !command.AppearsReadOnly ? "an unknown user" : null);
 
-    private sealed record CommandFacts(bool AppearsReadOnly, ImmutableArray<string> SudoUsers);
+    private sealed record CommandFacts(bool AppearsReadOnly, bool HasSqlAction, ImmutableArray<string> SudoUsers);
 }

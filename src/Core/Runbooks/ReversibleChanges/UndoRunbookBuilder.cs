@@ -44,6 +44,9 @@ public static class UndoRunbookBuilder
 
         foreach (var restart in part.Undo.Restarts.IsDefault ? [] : part.Undo.Restarts.Take(MaxListedSteps))
             sentences.Add($"This undo repeats the ticket's later {restart.Name} of {restart.Target}.");
+        if (part is { IsWritten: true, Undo.Steps.IsEmpty: true })
+            return $"This undo repeats a command of run {part.Undo.Run} to apply what it restores: {AdHocRunbookBuilder.FormatStepName(part.Steps[0].Name)}";
+        sentences.AddRange(changes.Warnings.IsDefault ? [] : changes.Warnings);
         // The approvers of the undo may have no access to these runs, so their commands are not named.
         if (!changes.RemainingRuns.IsDefaultOrEmpty)
             sentences.Add($"Some changes are not undone: see {FormatNumbers("run", changes.RemainingRuns.Select(run => run.Value))}.");
@@ -87,7 +90,7 @@ public static class UndoRunbookBuilder
     };
 
     private static string FormatRuns(IEnumerable<UndoPart> parts) =>
-        FormatNumbers("run", parts.SelectMany(part => part.Undo.ListRuns()).Select(run => run.Run.Value));
+        FormatNumbers("run", parts.SelectMany(part => part.Undo.ListRuns()).Where(run => !run.Steps.IsEmpty).Select(run => run.Run.Value));
 
     private static string FormatSteps(ImmutableArray<int> steps) => FormatNumbers("step", steps.Select(step => (long)step));
 

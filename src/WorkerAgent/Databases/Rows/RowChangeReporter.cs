@@ -24,6 +24,9 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
     internal static string FormatCounts(IEnumerable<TableChange> changes) => string.Concat(
         changes.SelectMany(SplitByAction).Select(part => $"{part.Verb} {part.Change.Table.Name}: {FormatCount(part.Change.Rows.Count)}\n"));
 
+    internal static IEnumerable<string> ListResults(IEnumerable<TableChange> changes) =>
+        changes.SelectMany(SplitByAction).Select(part => $"{part.Participle} {FormatCount(part.Change.Rows.Count)} of {part.Change.Table.Name}");
+
     internal static string FormatConflicts(IEnumerable<TableChange> conflicts) =>
         $"{string.Join(", ", conflicts.Select(conflict => $"{FormatCount(conflict.Rows.Count)} of {conflict.Table.Name}"))} changed after the step";
 

@@ -86,7 +86,7 @@ internal sealed class RowRestorer(DatabaseStepContext context, RowChangeSession 
     {
         foreach (var undo in undos)
             await _reporter.ReportEvidenceAsync(undo.Changes, undo.Exemptions);
-        var lines = ListChanges(undos).ConvertAll(change => $"restored {RowChangeReporter.FormatCount(change.Rows.Count)} of {change.Table.Name}");
+        var lines = RowChangeReporter.ListResults(ListChanges(undos));
         return string.Join('\n', lines.DefaultIfEmpty("nothing to restore: the change is not in effect"));
     }
 

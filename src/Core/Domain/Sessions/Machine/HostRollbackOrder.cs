@@ -13,11 +13,13 @@ internal static class HostRollbackOrder
 
     /// <param name="numbers">The steps to roll back, newest first.</param>
     public static ImmutableArray<int> PutFilesBeforeServices(SessionPlan plan, ImmutableArray<int> numbers) =>
-        PutFilesBeforeServices([.. numbers.Select(number => plan.Steps[number - 1])]);
+        PutFilesBeforeServices([.. numbers.Select(number => plan.Steps[number - 1])], plan.Steps);
 
     /// <param name="steps">The steps to roll back, newest first.</param>
-    public static ImmutableArray<int> PutFilesBeforeServices(List<PlannedStep> steps)
+    /// <param name="planned">All steps, including those that have not run.</param>
+    public static ImmutableArray<int> PutFilesBeforeServices(List<PlannedStep> steps, IReadOnlyList<PlannedStep> planned)
     {
+        steps = WrittenActivationOrder.PutFilesFirst(steps, planned);
         if (!steps.Exists(RestoresServices) || steps.DistinctBy(step => (IsRestoredOnHosts(step), step.HostChange?.Account)).Count() == 1)
             return [.. steps.Select(step => step.Number)];
         return [.. steps.SelectMany(step => ListStepsToMoveAhead(step, steps).Append(step)).Select(step => step.Number).Distinct()];
@@ -33,8 +35,14 @@ internal static class HostRollbackOrder
         // If an earlier step stopped the service, that step's rollback activates it.
         var activates = ListServices(step, "restart", "reload", "stop").Any(service => !earlier.Exists(other => Stops(other, service)));
         var files = earlier.Where(other => !RestoresServices(other)).TakeWhile(other => activates || IsRestoredOnHosts(other)).ToList();
+        // An activation waits for the older version of this step's file, which cannot come back before this one.
+        if (files.Exists(other => ListPaths(other).Intersect(ListPaths(step), StringComparer.Ordinal).Any()))
+            files.RemoveAll(ActivationRules.IsWrittenActivation);
         return files.Take(files.FindLastIndex(other => !AreRestoredTogether(step, other)) + 1);
     }
+
+    private static IEnumerable<string> ListPaths(PlannedStep step) =>
+        (step.HostChange?.Items ?? []).Where(item => item.IsChangedPath).Select(item => item.Target);
 
     private static bool Stops(PlannedStep step, string service)
     {

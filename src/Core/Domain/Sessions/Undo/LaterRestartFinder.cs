@@ -14,7 +14,7 @@ internal static class LaterRestartFinder
     public static List<LaterRestart> Find(List<RunChange> undone, IEnumerable<Session> runs)
     {
         var undoneSet = undone.ToHashSet();
-        var filesByHost = undone.Where(change => change.RestoresFiles || (change.IsWritten && !UndoOrder.IsWrittenActivation(change)))
+        var filesByHost = undone.Where(change => ActivationRules.RestoresContent(change.Step))
             .SelectMany(change => change.Hosts.OfType<string>().Select(host => (host, change))).ToLookup(pair => pair.host, pair => pair.change);
         var found = new List<LaterRestart>();
         foreach (var restarts in runs.SelectMany(ListRestarts).OrderBy(restart => restart.Source.StartedAt).GroupBy(restart => restart.Host))
@@ -28,18 +28,14 @@ internal static class LaterRestartFinder
 
     private static bool IsCovered(LaterRestart restart, HashSet<RunChange> undone) =>
         undone.TryGetValue(restart.Source, out var change) && change.Hosts.Contains(restart.Host)
-        && (!change.IsWritten || restart.Operation.Name == "start" || UndoOrder.IsWrittenActivation(change));
+        && (!change.IsWritten || restart.Operation.Name == "start" || ActivationRules.IsWrittenActivation(change.Step));
 
     private static bool MayHaveActivated(LaterRestart restart, RunChange change, IEnumerable<LaterRestart> onHost)
     {
-        var run = restart.Source.Run;
-        if (run.Id == change.Run.Id)
-            return restart.Source.Step.Number > change.Step.Number;
-        if (restart.Source.StartedAt < change.StartedAt || run.TicketId != change.Run.TicketId)
+        if (!restart.Source.FollowsInJob(change))
             return false;
-        // A person's implicit investigations all have the same ticket.
-        if (GeneratedTicket.IsGenerated(run.TicketId) && run.ParentId != change.Run.ParentId)
-            return false;
+        if (restart.Source.Run.Id == change.Run.Id)
+            return true;
         var own = onHost.Where(other => other.Source.Run.Id == change.Run.Id && other.Source.Step.Number >= change.Step.Number).ToList();
         return own.Count == 0 || own.Exists(other => other.Item.Target == restart.Item.Target);
     }

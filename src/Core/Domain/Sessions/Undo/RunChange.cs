@@ -18,6 +18,28 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
 
     public bool RestoresFiles => HostChangeRules.IsRestoredOnHosts(Step) && Kind.ListRestoredObjects(Step).Any();
 
+    /// <summary>Whether the undo runs the step's own command again, instead of reversing it.</summary>
+    public bool IsRepeated { get; init; }
+
+    public bool IsIrreversible => IrreversibleChangeRules.IsIrreversible(Run, Step.Number);
+
+    public string Label => $"step {Step.Number} of run {Run.Id}";
+
+    /// <summary>Sorts changes from the oldest to the newest.</summary>
+    public (DateTimeOffset Time, long Run, int Step) Position => (StartedAt, Run.Id.Value, Step.Number);
+
+    public IEnumerable<string> Places => Hosts is [null] ? ActivationRules.ListPlaces(Step) : Hosts.OfType<string>();
+
+    public bool Follows(RunChange other) => Run.Id == other.Run.Id ? Step.Number > other.Step.Number : Position.CompareTo(other.Position) > 0;
+
+    /// <summary>A person's implicit investigations all have the same ticket, but are separate jobs.</summary>
+    public bool FollowsInJob(RunChange other) => Follows(other)
+        && Run.TicketId == other.Run.TicketId
+        && (!GeneratedTicket.IsGenerated(Run.TicketId) || Run.ParentId == other.Run.ParentId);
+
+    public bool MayRead(RunChange other) =>
+        Places.Intersect(other.Places, StringComparer.Ordinal).Any() || ActivationRules.MayConfigureDatabase(other.Step, Step);
+
     public bool SharesHostWith(RunChange other) => Hosts.OfType<string>().Intersect(other.Hosts, StringComparer.Ordinal).Any();
 
     public RemainingChange ToRemaining(string detail) => new(Run.Id, Step.Number, Step.Name, detail);

@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
@@ -29,7 +30,7 @@ internal static class SkippedPreparationFinder
         if (step.Ask is not null)
             return progress.State == StepState.Succeeded;
         var isRead = step.IsProvenReadOnly || step.IsRepeatableCheck || step.IsDryRun;
-        return progress.MayHaveActed && !isRead && step.Rollback is not { Automatic: true };
+        return progress.MayHaveActed && !isRead && step.Rollback is not { Automatic: true } && !ReloadDetector.IsRestartOrReload(step);
     }
 
     /// <summary>A host's files are restored together, so a maintenance flag that the run set and cleared is not set again.</summary>

@@ -1,5 +1,4 @@
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Runbooks.HostChanges;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
 
@@ -10,27 +9,13 @@ internal static class UndoOrder
     public static List<RunChange> Sort(List<RunChange> changes)
     {
         var numbered = changes.Select((change, index) => change.Step with { Number = changes.Count - index }).ToList();
-        var sorted = HostRollbackOrder.PutFilesBeforeServices(numbered).Select(number => changes[^number]).ToList();
-        if (!sorted.SequenceEqual(changes))
-            KeepFilesInOrder(sorted, changes);
-        foreach (var activation in Enumerable.Reverse(changes).Where(IsWrittenActivation))
-            MoveAfterLast(sorted, activation, activation.SharesHostWith);
-        return sorted;
+        var sorted = HostRollbackOrder.PutFilesBeforeServices(numbered, numbered).Select(number => changes[^number]).ToList();
+        if (sorted.SequenceEqual(changes))
+            return sorted;
+        KeepFilesInOrder(sorted, changes);
+        var steps = changes.Zip(numbered).ToDictionary();
+        return WrittenActivationOrder.PutFilesFirst(sorted.ConvertAll(change => steps[change]), numbered).ConvertAll(step => changes[^step.Number]);
     }
-
-    /// <summary>Returns whether a written rollback only makes files take effect: it restarts services, or repeats its own step.</summary>
-    public static bool IsWrittenActivation(RunChange change)
-    {
-        if (change.Step is not { Rollback: { Automatic: false } rollback, Hosts.IsDefaultOrEmpty: false } step)
-            return false;
-        var effects = HostCommandAnalyzer.Analyze(step, rollback.Command);
-        if (!effects.Operations.All(IsActivation))
-            return false;
-        return (effects.Problem is null && effects.Operations.Any()) || rollback.Command.Equals(step.Command);
-    }
-
-    private static bool IsActivation(HostOperation operation) => operation
-        is { Kind: HostOperationKind.EnterDirectory } or { Kind: HostOperationKind.Service, Name: "restart" or "reload" or "daemon-reload" };
 
     /// <summary>A step that edits a file and restarts a service waits for other rollbacks. The older versions of its files must wait too.</summary>
     private static void KeepFilesInOrder(List<RunChange> sorted, List<RunChange> changes)

@@ -12,7 +12,8 @@ internal sealed class UndoPartBuilder
 
     /// <param name="changes">The changes to reverse, newest first.</param>
     /// <param name="canExtend">Whether all servers know <see cref="PlannedUndo.IsExtended"/> steps.</param>
-    public static ImmutableArray<UndoPart> Build(List<RunChange> changes, List<LaterRestart> restarts, bool canExtend)
+    /// <param name="canSkipRestarts">Whether to set <see cref="PlannedUndo.IsSelfContained"/>.</param>
+    public static ImmutableArray<UndoPart> Build(List<RunChange> changes, List<LaterRestart> restarts, bool canExtend, bool canSkipRestarts)
     {
         var builder = new UndoPartBuilder();
         var sorted = UndoOrder.Sort(changes);
@@ -27,8 +28,15 @@ internal sealed class UndoPartBuilder
         var written = changes.FindAll(change => change.IsWritten);
         var ages = changes.Index().ToDictionary(entry => entry.Item, entry => entry.Index);
         var alike = builder._groups.Select(group => (Group: group, Undo: CreateUndo(group, ages, canExtend)))
+            .Select(entry => entry with { Undo = entry.Undo with { IsSelfContained = canSkipRestarts && IsSelfContained(entry.Group, changes) } })
             .GroupBy(entry => FormatKey(entry.Group, entry.Undo), StringComparer.Ordinal);
         return [.. alike.Select(same => CreatePart([.. same.Select(entry => entry.Group)], same.First().Undo, written))];
+    }
+
+    private static bool IsSelfContained(Group group, List<RunChange> changes)
+    {
+        var hasServices = group.Restarts.Count > 0 || group.Changes.Exists(change => change.Step.HostChange is { HasServices: true });
+        return hasServices && !group.IsWritten && !NeedlessRestartRules.MayAffect(changes.Except(group.Changes), group.Target.Host);
     }
 
     private void AddChange(RunChange change, string? host, RunChange? previous)
@@ -102,6 +110,7 @@ internal sealed class UndoPartBuilder
     private static string FormatKey(Group group, PlannedUndo undo) => string.Join(
         '\n',
         group.Target.Scope,
+        undo.IsSelfContained,
         string.Join(';', undo.ListRuns().Select(run => run.Format())),
         undo.Assumed.IsDefault ? "" : string.Join(';', undo.Assumed.Select(run => run.Format())),
         string.Join(';', group.Restarts.Select(restart => $"{restart.Source.Run.Id} {restart.Source.Step.Number} {restart.Item}")));
@@ -120,6 +129,8 @@ internal sealed class UndoPartBuilder
             IsWritten = group.IsWritten,
             Runbooks = [.. sources.Select(change => new SourceRunbook(change.Run.Plan.RunbookId, change.Run.Plan.RunbookVersion, null)).Distinct()],
         };
+        if (group.Changes is [{ IsRepeated: true }])
+            return part with { Undo = undo with { Steps = [], ConfirmedSteps = [] } };
         if (part.IsWritten)
             return part;
         var skipped = sources.GroupBy(change => change.Run.Id).SelectMany(run => SkippedPreparationFinder.Find(

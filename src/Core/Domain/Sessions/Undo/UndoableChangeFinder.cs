@@ -34,7 +34,8 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
 
     public static bool IsChange(PlannedStep step) => step switch
     {
-        { IsDryRun: true } or { IsRepeatableCheck: true } or { Omitted: not null } => false,
+        { IsDryRun: true } or { Omitted: not null } => false,
+        { IsRepeatableCheck: true } => StepEffectAnalyzer.HasSqlAction(step),
         { Ask: not null } => step.Rollback is not null || step.Irreversible,
         _ => IsAutomatic(step) || StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Action == EffectAction.Change,
     };
@@ -53,6 +54,11 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
             return "its rollback needs an output that the step did not produce";
         return WrittenRollbackBuilder.FindProblem(step) ?? (StepEffectAnalyzer.HasEmptyRollback(step) ? "its rollback changes nothing" : null);
     }
+
+    /// <summary>Returns whether an undo or a rollback ended halfway, so that restored files may still lack their restart.</summary>
+    public bool HasUnappliedRestore(IEnumerable<RunChange> changes) =>
+        undos.Any(undo => undo.State != SessionState.Completed && ListChanges(undo).Count > 0)
+        || changes.DistinctBy(change => change.Run.Id).Any(change => change.Run.Steps.Any(step => step.RollbackAttempt > 0));
 
     /// <summary>Lists the changes that are in place, newest first.</summary>
     public List<RunChange> ListChanges(Session run) =>

@@ -1,11 +1,15 @@
 # shellcheck shell=dash disable=SC2034,SC2154
 # Compares the recorded changes with the host's present state, and reports what a restore would do. It changes nothing.
 
+# See superseded.sh.
+superseded='' superseded_notes='' corrected_states=''
+
 # Reads the `record`, and fails if the step left its path alone. If the original file still exists, `holder` is where the step left it, and
 # `holder_state` how.
 read_change() {
   local destination holder_record="$record.after" entry_run="${entry%/*}"
   [ ! -e "$record.same" ] || return 1
+  if contains "$superseded" "$record"; then return 1; fi
   after_state='' after_stamp='' after_size='' holder='' holder_state='' holder_stamp=''
   if [ -e "$entry/ended" ]; then
     [ ! -e "$record.shared" ] || holder_record=$record.shared
@@ -17,6 +21,7 @@ read_change() {
     after_state=$saved_state after_stamp=$saved_stamp after_size=$saved_size
   fi
   read_record "$record"
+  [ -z "$corrected_states" ] || read_corrected_state
   returning=${path%/*}/.cavra-moved-${entry_run##*/}-${record##*/}
   [ "$saved_state$saved_stamp" != "$after_state$after_stamp" ]
 }
@@ -214,6 +219,7 @@ say_changes() {
     say_trees
     list_enablement_changes
   done
+  [ -z "$superseded_notes" ] || printf '%s\n' "${superseded_notes#?}"
   say_services
   printf '%s\n' "$conflicts"
   say token "$token"

@@ -123,9 +123,16 @@ classify_restored_path() {
   case $path in /etc/*) restores=${restores:-settings} ;; *) restores=data ;; esac
 }
 
-# Succeeds if the rollback of the whole run restores no file that a service could have read.
+# Succeeds if the rollback of the whole run, or the whole undo, restores no file that a service could have read.
 is_run_intact() {
   local number=0 entry
+  if [ "${selection-}" = alone ]; then
+    for entry in $entries; do
+      if [ -e "$entry/restored" ] && [ ! -e "$entry/intact" ]; then return 1; fi
+    done
+    [ -z "$restores" ]
+    return
+  fi
   [ "$scope" = run ] || return 1
   while entry=$run/$((number += 1)) && [ -d "$entry" ]; do
     [ -e "$entry/intact" ] || return 1
@@ -161,6 +168,7 @@ plan_services() {
     [ -e "$entry/restored" ] || for_each_record classify_restored_path
     for_each_tree classify_tree
   done
+  if is_run_intact; then restarts=''; fi
   read_running_units
   for_each name_service "$actions"
   for_each plan_service "$actions"

@@ -5,12 +5,12 @@
 # those that earlier calls restore. Each line of the third is "SERVICE VERB", for a later restart or reload to repeat.
 older_runs='' assumed_runs='' restarts=''
 
-# select_entries STEP|all STEPS: sets `entries`, newest first. A step that used a service takes all STEPS with it, so that the service is
-# activated once, with all files restored.
+# select_entries STEP|all|alone STEPS: sets `entries`, newest first. A step that used a service takes all STEPS with it, so that the service is
+# activated once, with all files restored. `alone` is like `all`, in an undo whose other steps restore nothing for the services here.
 select_entries() {
   local number=0 own='' all='' entry_step takes_all=''
   found='' newer=''
-  [ "$1" != all ] || takes_all=yes
+  case $1 in all | alone) takes_all=yes ;; esac
   [ ! -e "$base" ] || check_base
   while entry=$run/$((number += 1)) && [ -d "$entry" ]; do
     read_step || continue
@@ -47,6 +47,7 @@ add_run() {
 # select_runs STEP STEPS REQUIRED_STEPS
 select_runs() {
   local selected=''
+  selection=$1
   select_entries "$1" "$2"
   require_steps "$3"
   for_each add_run "$assumed_runs"
@@ -54,6 +55,7 @@ select_runs() {
   selected=$entries
   for_each add_run "$older_runs"
   entries=$selected
+  [ "$scope" != undo ] || find_superseded_records
   plan_services
 }
 

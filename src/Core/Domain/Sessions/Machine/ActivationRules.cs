@@ -1,0 +1,52 @@
+using System.Runtime.CompilerServices;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>Tells the rollbacks that restore files or data from the activations, which only make them take effect.</summary>
+internal static class ActivationRules
+{
+    private static readonly ConditionalWeakTable<StepCommand, HostCommandEffects> EffectsByCommand = [];
+
+    /// <summary>Returns whether a written rollback restarts or reloads services, or repeats its own step.</summary>
+    public static bool IsWrittenActivation(PlannedStep step) => HasWrittenRollback(step) && (IsOwnRollback(step) || IsRolledBackByReload(step));
+
+    public static bool IsRolledBackByReload(PlannedStep step) => HasWrittenRollback(step) && ReloadDetector.IsRepeatable(ToRollbackStep(step));
+
+    /// <summary>A command that edits or renames files can be its own inverse, as a swap is, and so can SQL.</summary>
+    public static bool IsOwnRollback(PlannedStep step)
+    {
+        if (!HasWrittenRollback(step) || step.Database is not null || !step.Command.Equals(step.Rollback!.Command))
+            return false;
+        var effects = EffectsByCommand.GetValue(step.Command, command => HostCommandAnalyzer.Analyze(step, command));
+        return effects.Operations.All(operation => operation.Kind is not (HostOperationKind.Edit or HostOperationKind.Move));
+    }
+
+    /// <summary>Returns whether the step's rollback may change what a service reads.</summary>
+    public static bool RestoresContent(PlannedStep step)
+    {
+        if (step.Rollback is { Automatic: true })
+            return step.HostChange?.Items.Any(item => item.IsChangedPath) ?? true;
+        return HasWrittenRollback(step) && !IsOwnRollback(step) && !ReloadDetector.IsRestartOrReload(ToRollbackStep(step));
+    }
+
+    /// <summary>Lists the hosts on which a step acts, or else a key for its other target.</summary>
+    public static IEnumerable<string> ListPlaces(PlannedStep step) => step switch
+    {
+        { Hosts.IsDefaultOrEmpty: false } => step.Hosts.Select(host => host.Name),
+        { Database: { } database } => [$"database {database.Name}"],
+        { Cluster: { } cluster } => [$"cluster {cluster.Name}"],
+        _ when !step.Writable.IsDefaultOrEmpty || StepConnectorRegistry.FindForStep(step) is { HasMachineAccess: true } => ["the worker"],
+        _ => [],
+    };
+
+    /// <summary>The inventory does not say on which host a database has its configuration.</summary>
+    public static bool MayConfigureDatabase(PlannedStep change, PlannedStep reload) => reload.Database is not null && !change.Hosts.IsDefaultOrEmpty;
+
+    private static bool HasWrittenRollback(PlannedStep step) => step is { Rollback: { Automatic: false, Ask: null }, IsProvenReadOnly: false };
+
+    private static PlannedStep ToRollbackStep(PlannedStep step) => step with { Command = step.Rollback!.Command };
+}

@@ -1,0 +1,30 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Policy.Rules;
+
+namespace Cavra.Actors.Domain.Sessions.Undo;
+
+/// <summary>A job's last irreversible change. As in a <see cref="RollbackBarrier"/>, it can depend on any earlier change.</summary>
+/// <param name="Withheld">The changes that only their selection by a person can reverse.</param>
+internal sealed record UndoBarrier(RunChange Irreversible, HashSet<RunChange> Withheld)
+{
+    /// <summary>Returns null if no reversible change precedes an irreversible one.</summary>
+    public static UndoBarrier? Find(List<RunChange> reversible, IEnumerable<RunChange> staying)
+    {
+        if (staying.Where(change => change.IsIrreversible).MaxBy(change => change.Position) is not { } irreversible)
+            return null;
+        var earlier = reversible.FindAll(irreversible.Follows);
+        if (earlier.Count == 0)
+            return null;
+        var boundary = reversible.Except(earlier).Where(change => EndsOutage(change, earlier)).MaxBy(change => change.Position) ?? irreversible;
+        var later = reversible.FindAll(change => change.Follows(boundary));
+        var idle = later.Where(change => AppliesFiles(change) && earlier.Exists(change.MayRead))
+            .Where(change => !later.Exists(other => ActivationRules.RestoresContent(other.Step) && change.MayRead(other)));
+        return new(irreversible, [.. reversible.Except(later), .. idle]);
+    }
+
+    /// <summary>Reversing a start, but not the earlier stop, would leave the service down.</summary>
+    private static bool EndsOutage(RunChange change, List<RunChange> earlier) =>
+        earlier.Exists(other => change.Hosts.Intersect(other.Hosts).Any() && ServiceStopFinder.IsStoppedBy(change.Step, other.Step));
+
+    private static bool AppliesFiles(RunChange change) => ReloadDetector.IsRepeatable(change.Step) || ActivationRules.IsOwnRollback(change.Step);
+}

@@ -1,0 +1,44 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Domain.Sessions.Undo;
+
+/// <summary>Tells the approvers of an undo about the later changes that it leaves in place.</summary>
+internal sealed class UndoWarningFormatter(List<RunChange> undone)
+{
+    private const int MaxNamedChanges = 5;
+
+    private readonly HashSet<string> _places = [.. undone.SelectMany(change => change.Places)];
+
+    public IEnumerable<string> ListWarnings(List<RunChange> later)
+    {
+        if (later.Count > 0)
+            yield return $"These later commands are not reversed, so their effects stay live: {FormatChanges(later)}.";
+        if (later.Where(change => change.IsIrreversible).MaxBy(change => change.Position) is not { } irreversible)
+            yield break;
+        var removed = undone.FindAll(change => irreversible.Follows(change) && !ReloadDetector.IsRestartOrReload(change.Step));
+        if (removed.Count > 0)
+            yield return $"This undo reverses {FormatChanges(removed)}, although {FormatChange(irreversible)} cannot be undone and may depend on it. A copy made there may be the only one.";
+    }
+
+    private string FormatChanges(List<RunChange> changes)
+    {
+        var names = string.Join(", ", changes.OrderBy(change => change.Position).Take(MaxNamedChanges).Select(FormatChange));
+        return changes.Count > MaxNamedChanges ? $"{names} and {changes.Count - MaxNamedChanges} more" : names;
+    }
+
+    private string FormatChange(RunChange change) =>
+        CanName(change) ? $"{change.Label} ({AdHocRunbookBuilder.FormatStepName(change.Step.Name)})" : change.Label;
+
+    /// <summary>Whoever sees the undo may have no access to another runbook, or to a run on other targets.</summary>
+    private bool CanName(RunChange change)
+    {
+        if (undone.Exists(other => other.Run.Id == change.Run.Id))
+            return true;
+        var plan = change.Run.Plan;
+        var places = plan.Steps.SelectMany(step => ActivationRules.ListPlaces(step).DefaultIfEmpty(""));
+        return plan.RunbookId == AdHocCommand.RunbookId && plan.Steps.All(step => step.Cluster is null) && _places.IsSupersetOf(places);
+    }
+}
