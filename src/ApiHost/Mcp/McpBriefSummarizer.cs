@@ -102,7 +102,8 @@ internal static class McpBriefSummarizer
     private static void AddPendingApproval(JsonObject result, JsonObject session)
     {
         if (McpSessionSummarizer.GetPendingApprovals(session).FirstOrDefault() is not { } approval) return;
-        result["waits_for"] = new JsonArray(McpSessionSummarizer.CopyProperties(approval, "step_numbers", "covers", "quorum", "expires_at"));
+        result["waits_for"] = new JsonArray(
+            McpSessionSummarizer.CopyProperties(approval, "step_numbers", "covers", "quorum", "expires_at", "time_limit"));
         result["next"] = McpSessionSummarizer.ApprovalHint;
     }
 

@@ -36,7 +36,7 @@ internal static class McpSessionSummarizer
         summary["steps"] = ToolResultFactory.CloneProperty(session, "steps");
         var pending = GetPendingApprovals(session).ToList();
         if (pending.Count == 0) return summary;
-        summary["waits_for"] = new JsonArray([.. pending.Select(a => CopyProperties(a, "step_numbers", "quorum", "expires_at"))]);
+        summary["waits_for"] = new JsonArray([.. pending.Select(a => CopyProperties(a, "step_numbers", "quorum", "expires_at", "time_limit"))]);
         summary["next"] = ApprovalHint;
         return summary;
     }

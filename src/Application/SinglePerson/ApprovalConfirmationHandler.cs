@@ -41,6 +41,7 @@ public sealed class ApprovalConfirmationHandler(IApprovalReader approvals, Shell
             ("Starts", item.Origin?.Window?.Describe()),
             ("Warning", item.RestoreWarning),
             ("On failure", item.FailureEffect),
+            ("Time limit", item.TimeLimit),
             ("Needs approval because", string.Join('\n', item.Rules.Select(rule => rule.Reason))),
         ];
         if (item.GrantScope is { } scope && (confirmation.GrantSeconds ?? scope.Runs?.Seconds) is { } seconds)

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
@@ -81,6 +82,8 @@ internal static class SqlRunWatcher
 
         internal override void PrintEvent(SessionEvent envelope)
         {
+            if (StopHint.ForEvent(session, envelope) is { } hint)
+                PrintStatus(hint);
             if (envelope.Event == "approval.requested")
             {
                 var subject = envelope.Payload.StepNumbers.All(number => IsPreview(number)) ? " of the preview" : "";

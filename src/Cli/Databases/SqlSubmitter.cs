@@ -70,7 +70,7 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
         {
             Body = request.ToContent(),
             IdempotencyKey = key,
-            Prefer = "wait=1",
+            Prefer = $"wait=1, {Wire.CommandStreamNames.AttendedPreference}",
         };
         // After Ctrl-C, the response is still needed to cancel the run.
         using var abandon = new CancellationTokenSource();

@@ -9,6 +9,8 @@ namespace Cavra.Actors.Cli.Investigations;
 /// <summary>Starts commands in the investigation of a ticket, in the one that the user has joined, or else in an implicit one.</summary>
 internal sealed class CommandSubmitter(string? ticket, string? environment)
 {
+    private const string Preferences = $"{CommandStreamNames.Preference}, {CommandStreamNames.AttendedPreference}";
+
     private static readonly string[] SelectionFields = [CommandStreamNames.UseJoinedField, "ticket_id", "environment"];
 
     /// <summary>The paused run that records the commands, instead of an investigation.</summary>
@@ -57,7 +59,7 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
 
     private static Task<SessionView> SendAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key) =>
         call.Api.SendAsync<SessionView>(
-            new(HttpMethod.Post, commands.Path) { Body = request.ToContent(), IdempotencyKey = key, Prefer = CommandStreamNames.Preference },
+            new(HttpMethod.Post, commands.Path) { Body = request.ToContent(), IdempotencyKey = key, Prefer = Preferences },
             call.CancellationToken);
 
     private static async Task<SessionView> PostAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key)

@@ -49,7 +49,7 @@ internal sealed class DoCommand
         HelpName = "NAME",
     };
     private readonly Option<string?> _become = new("--become") { Description = "User to run the command as, such as root", HelpName = "USER" };
-    private readonly Option<string?> _timeout = new("--timeout") { Description = "Command timeout, such as 30s (default: 5m)", HelpName = "TIME" };
+    private readonly Option<string?> _timeout = new("--timeout") { Description = "Command timeout, such as 30s (default: 5m, or 1h for a change)", HelpName = "TIME" };
     private readonly Option<string?> _rollback = new("--rollback")
     {
         Description = "Command that undoes the change. Specify `auto` to restore the files, services or Kubernetes objects that the main command changed. "

@@ -7,8 +7,8 @@ using Cavra.Actors.Runbooks;
 namespace Cavra.Actors.Cli.Investigations;
 
 /// <summary>
-/// Shows a remote command as if it ran locally. Its output goes to the matching stream, and status messages appear only when it waits or
-/// fails.
+/// Shows a remote command as if it ran locally. Its output goes to the matching stream, and status messages appear only when it waits,
+/// starts a change or fails.
 /// </summary>
 internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession run, SessionView session) : SessionWatchView
 {
@@ -36,6 +36,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         var isDiff = _diffSteps.Contains(step);
         _isTruncated |= !isDiff && payload.Truncated;
         _isMasked |= !isDiff && payload.Redactions.Count > 0;
+        if (StopHint.ForEvent(session, envelope) is { } hint)
+            PrintStatus(hint);
         switch (envelope.Event)
         {
             case "execution.step.output":

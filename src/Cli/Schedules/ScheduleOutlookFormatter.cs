@@ -19,6 +19,7 @@ internal static class ScheduleOutlookFormatter
             ("warning", problem.Length > 0 ? $"a run cannot start now: {problem}" : ""),
             ("approval", FormatApprovals(outlook, canStart: problem.Length == 0)),
             ("unattended", outlook.GrantOffer.GrantId.Length > 0 ? "" : GrantRequestCommand.FormatOffer(outlook.GrantOffer)),
+            ("time limit", outlook.TimeLimit),
             ("on failure", FormatRecipients(outlook.FailureChannels)),
             ("to fix", nextCommand.Split(' ', 2) is [_, var arguments] ? $"as an admin, run: {commandName} {arguments}" : ""),
         ];

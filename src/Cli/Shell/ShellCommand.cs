@@ -25,7 +25,7 @@ internal sealed class ShellCommand
     private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason to show to approvers", HelpName = "TEXT" };
     private readonly Option<string?> _timeout = new("--timeout")
     {
-        Description = "Timeout of each command (default: 5m, or 30s for SQL)",
+        Description = "Timeout of each command (default: 1h for a change, 5m for a read, 30s for a query)",
         HelpName = "TIME",
     };
 

@@ -25,6 +25,7 @@ public sealed class ScheduleOutlookTests(ApiFixture fixture)
         foreach (var outlook in responses.Select(response => response["outlook"]))
         {
             (outlook.GetProperty("environment").GetString(), outlook.GetProperty("approvals").GetArrayLength()).ShouldBe((environment, approvals));
+            outlook.GetProperty("time_limit").GetString().ShouldBe("5m");
             outlook.GetProperty("failure_channels").GetArrayLength().ShouldBe(0);
             outlook.GetProperty("next_command").GetString().ShouldBe("cavra notification channel add alerts");
         }

@@ -78,6 +78,18 @@ public sealed class NotificationRenderingTests
     }
 
     [Fact]
+    public void BuildRequest_Approval_ShowsItsTimeLimit()
+    {
+        var provider = new SlackNotificationProvider();
+        var settings = new NotificationProviderSettings { Name = "c", Type = provider.Type, Url = new Uri("https://x") };
+        var content = CreateContent("approval.requested", ApprovalPayload.Replace("\"quorum\"", "\"time_limit\":\"1h\",\"quorum\""));
+
+        using var body = JsonDocument.Parse(provider.BuildRequest(settings, content)!.Body);
+
+        body.RootElement.GetRawText().ShouldContain("limit: 1h");
+    }
+
+    [Fact]
     public void BuildRequest_AssuranceAlert_ShowsMessageAndTitleOnce()
     {
         const string Alert = """

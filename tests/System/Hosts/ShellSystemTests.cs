@@ -30,8 +30,10 @@ public sealed class ShellSystemTests : IClassFixture<NginxHostFixture>
 
         (await _site.RunCliAsync("run", "show", $"{run}")).ShouldContain("+events { worker_connections 2048; }");
         (await _site.RunOnWebAsync("cat /etc/nginx/nginx.conf")).ShouldBe(original);
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMatch("limit:? +1h");
         await _site.ApproveAsync(run, "completed");
         await terminal.WaitForAsync(Prompt);
+        terminal.Screen.ShouldContain($"run cancel {run}");
         await WaitForAnswerAsync("2048");
 
         await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":undo", Waiting)), "completed");

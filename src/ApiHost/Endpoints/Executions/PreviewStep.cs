@@ -54,7 +54,7 @@ internal sealed record PreviewStep : ApprovalStep
     public BlastRadius BlastRadius { get; }
     public string SandboxProfile { get; }
     public ImmutableArray<string> Controls { get; }
-    public int TimeoutS { get; }
+    public new int TimeoutS { get; }
     public ImmutableArray<string> Services { get; }
     public PreviewBudget? ActionBudget { get; }
     public string Digest { get; }

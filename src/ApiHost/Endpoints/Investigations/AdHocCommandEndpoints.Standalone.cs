@@ -66,7 +66,7 @@ internal sealed partial class AdHocCommandEndpoints
         if (request is null) return;
         var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(author.Actor.Tenant, request.Ticket, context.RequestAborted);
         var planRequest = open is null
-            ? CreateStandalonePlanRequest(author.Actor, request)
+            ? CreateStandalonePlanRequest(context, author.Actor, request)
             : await JoinOrWriteProblemAsync(context, author.Actor, open, request);
         if (planRequest is null) return;
         var startRequest = new SessionStartRequest(planRequest)
@@ -87,12 +87,14 @@ internal sealed partial class AdHocCommandEndpoints
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body, isPreview: true))
             return ApiResult<PreviewSheet>.ProblemWritten;
         var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(actor.Tenant, request.Ticket, context.RequestAborted);
-        var planRequest = open is null ? CreateStandalonePlanRequest(actor, request) : await JoinOrWriteProblemAsync(context, actor, open, request);
+        var planRequest = open is null
+            ? CreateStandalonePlanRequest(context, actor, request)
+            : await JoinOrWriteProblemAsync(context, actor, open, request);
         if (planRequest is null) return ApiResult<PreviewSheet>.ProblemWritten;
         return await previewEndpoints.BuildPreviewAsync(context, planRequest, requireReadOnly: false);
     }
 
-    private static PlanRequest CreateStandalonePlanRequest(Actor actor, StandaloneRequest request)
+    private static PlanRequest CreateStandalonePlanRequest(HttpContext context, Actor actor, StandaloneRequest request)
     {
         var command = request.Body.Command;
         // Like a run, a command without targets defaults to dev. That guess must not fix the environment of a ticket's investigation.
@@ -110,7 +112,7 @@ internal sealed partial class AdHocCommandEndpoints
             InferAmong = PlanRequestReader.AllEnvironments,
             RunbookId = request.Body.RunbookId,
             InputsJson = request.Body.Inputs,
-            Command = command,
+            Command = MarkIfAttended(context, command),
             ApproveOnce = command is { Then.IsEmpty: false },
         };
     }

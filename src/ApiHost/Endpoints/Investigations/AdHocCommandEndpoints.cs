@@ -142,7 +142,7 @@ internal sealed partial class AdHocCommandEndpoints(
             MaxRows = body.ReadInt32("max_rows", "The number of rows that the SQL can change. If it changes more, nothing is committed", 0, int.MaxValue),
             Cwd = body.ReadString("cwd", "The absolute path of the directory on the hosts in which the command starts", MaxPathLength),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
-            Timeout = body.ReadName("timeout", "The command timeout (default: 5m, or 30s for SQL)", MaxNameLength),
+            Timeout = body.ReadName("timeout", "The command timeout (default: 5m, or 30s for SQL; 1h for a change with the header 'Prefer: attended')", MaxNameLength),
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services, Kubernetes objects or rows", AdHocCommand.MaxTextLength),
             IsRollbackDefault = body.Flag("rollback_is_default", "The client chose 'rollback' for its user, so a failed read after the last change does not start it") == true,
             IsGuarded = body.Flag("guard", "Have each host run the rollback by itself, unless a new login confirms the change within a minute") == true,
@@ -254,10 +254,17 @@ internal sealed partial class AdHocCommandEndpoints(
             EnvironmentProfile = parent.Profile,
             RunbookId = request.RunbookId,
             InputsJson = request.Inputs,
-            Command = command,
+            Command = MarkIfAttended(context, command),
             // Request one approval for all commands, so that the approver sees them on one page.
             ApproveOnce = command is { Then.IsEmpty: false },
         };
+    }
+
+    private static AdHocCommand? MarkIfAttended(HttpContext context, AdHocCommand? command)
+    {
+        var preferences = context.Request.Headers.GetCommaSeparatedValues("Prefer");
+        var isAttended = preferences.Contains(CommandStreamNames.AttendedPreference, StringComparer.OrdinalIgnoreCase);
+        return command is null ? null : command with { IsAttended = isAttended };
     }
 
     private async ValueTask<CommandParent?> FindInvestigationParentAsync(HttpContext context, bool isStarting)

@@ -2,6 +2,7 @@ using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Notifications;
 using Cavra.Actors.Domain.Schedules;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
@@ -43,6 +44,7 @@ internal sealed class ScheduleOutlookBuilder(IGrainFactory grains, INotification
         {
             Environment = environment,
             Approvals = approvals,
+            TimeLimit = TimeLimitFormatter.Format(reply.Plan?.Steps ?? []),
             ApprovalChannels = approvalChannels,
             FailureChannels = failureChannels,
             Problem = reply.Problems.FirstOrDefault()?.Detail,

@@ -75,13 +75,22 @@ internal sealed class NotebookClient(ApiCommandContext call, Investigation inves
         request.Diff = request.Database is null ? null : true;
         try
         {
-            return await Resource.Commands.PostAsync(request, call.CancellationToken);
+            return await SendAsync(request);
         }
         catch (CliFailureException error) when (error.Details.Errors.ContainsKey("diff"))
         {
             // A server of an earlier release does not know the field.
-            return await Resource.Commands.PostAsync(CreateRequest(block, overrides), call.CancellationToken);
+            return await SendAsync(CreateRequest(block, overrides));
         }
+
+        Task<SessionView> SendAsync(CommandOfHandRequest body) => call.Api.SendAsync<SessionView>(
+            new(HttpMethod.Post, Resource.Commands.Path)
+            {
+                Body = body.ToContent(),
+                IdempotencyKey = Guid.NewGuid().ToString("N"),
+                Prefer = Wire.CommandStreamNames.AttendedPreference,
+            },
+            call.CancellationToken);
     }
 
     /// <summary>Asks for the policy entries that would allow a block, with the variables that earlier blocks set.</summary>

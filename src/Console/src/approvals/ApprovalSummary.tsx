@@ -32,6 +32,7 @@ export function ApprovalSummary({ item, isOpen, isDestructive }: { item: Approva
         {undo && <span className="muted">{undo.detail}</span>}
         {isDestructive && <Chip tone="bad">Destructive</Chip>}
         {item.blast_radius === 'high' && <Chip tone="bad">High blast radius</Chip>}
+        {item.time_limit && <span className="muted">Time limit: {item.time_limit}.</span>}
       </p>
       {item.failure_effect && <p className="muted">{item.failure_effect}</p>}
     </div>

@@ -107,7 +107,7 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
           <Field label="Hosts for this block" mono {...field('hosts')} />
           <Field label="Cluster for this block" mono {...field('cluster')} />
           <Field label="Run as user" mono {...field('become')} />
-          <Field label="Timeout" mono hint="The default is 5m." {...field('timeout')} />
+          <Field label="Timeout" mono hint="The default is 5m, or 1h for a change." {...field('timeout')} />
         </div>
       )}
       {canRun && showsRollback ? (

@@ -1,12 +1,10 @@
 import { Link } from '@tanstack/react-router'
-import { live } from '../api/queries'
-import { post } from '../api/request'
 import { Command } from '../design/Command'
 import { Mark } from '../design/Mark'
 import { lookOf, sessionLooks } from '../design/states'
-import { confirm } from '../shell/confirm'
 import { TakeOverButton } from '../workspace/TakeOver'
 import { UserText } from '../workspace/UserText'
+import { CancelButton } from './CancelButton'
 import { RunOutput } from './RunOutput'
 import { useRun } from './useNotebook'
 import { StepRows } from '../databases/StepRows'
@@ -17,13 +15,6 @@ export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCa
   if (!run) return null
   const step = run.steps.findLast((candidate) => candidate.started_at) ?? run.steps[0]
   const detail = step?.exit_code ? `Exit code ${step.exit_code}` : run.state !== 'completed' && (step?.detail ?? run.detail)
-  const cancel = () =>
-    confirm({
-      title: `Cancel run ${id}?`,
-      effect: 'The command is cancelled. If it has already started and has a rollback, Cavra runs the rollback.',
-      verb: 'Cancel run',
-      run: (reason) => post('/api/v1/executions/{id}/cancel', { params: { path: { id } }, body: { reason } }),
-    })
   return (
     <div className="block-output stack tight">
       <div className="row wrap small">
@@ -33,11 +24,7 @@ export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCa
           <UserText>{[detail, step?.is_unchanged && 'Nothing was changed', `Started by ${run.requested_by}`].filter(Boolean).join(' · ')}</UserText>
         </span>
         {canCancel && <TakeOverButton run={run} />}
-        {canCancel && live(run) && (
-          <button type="button" className="button small" onClick={cancel}>
-            Cancel run
-          </button>
-        )}
+        {canCancel && <CancelButton run={run} />}
         <Link to="/executions/$id" params={{ id: String(id) }}>
           {run.state === 'waiting_for_approval' ? `Review run ${id}` : `Open run ${id}`}
         </Link>

@@ -1,10 +1,12 @@
 import { Link } from '@tanstack/react-router'
+import { useMe } from '../api/session'
 import type { Session } from '../api/shapes'
 import { Command, Visible } from '../design/Command'
 import { Mark } from '../design/Mark'
 import { sessionLooks } from '../design/states'
 import { timeOfDay } from '../design/Time'
 import { PersonName } from '../people/names'
+import { CancelButton } from './CancelButton'
 import { RunOutput } from './RunOutput'
 import { useCommandsBelow, useTold } from './useInvestigation'
 import { useRun } from './useNotebook'
@@ -66,6 +68,7 @@ function shownOf({ steps, outputs }: Session): string[] {
 function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
   const id = listed.session_id
   const run = useRun(id)
+  const canCancel = useMe().can('operator')
   // Reading rows is audited, and each host takes a request, so earlier results load only on request.
   const [showsRows, setShowsRows] = useState(isLatest)
   const hasSeveralHosts = run?.steps.some((s) => (s.hosts?.length ?? 0) > 1)
@@ -81,6 +84,7 @@ function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
           </span>
         ))}
         <span className="grow">{listed.runbook_id === 'command' ? <Command command={listed.title ?? ''} inline /> : <span className="mono">{listed.runbook_id}</span>}</span>
+        {canCancel && run && <CancelButton run={run} />}
         <Link to="/executions/$id" params={{ id: String(id) }} className="small" title={`Open run ${id}`}>
           {look && listed.state !== 'completed' ? <Mark look={look} /> : <span className="tone-ok">ok</span>}
         </Link>

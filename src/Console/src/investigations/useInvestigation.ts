@@ -54,7 +54,10 @@ export function useActing(id: number) {
   const below = () => Promise.all([['sessions', 'below', id], notebookKey(id)].map((queryKey) => queries.invalidateQueries({ queryKey })))
   const whole = () => queries.invalidateQueries({ queryKey: ['investigation', id] })
   return {
-    run: useMutation({ mutationFn: (body: HandCommand) => post('/api/v1/investigations/{id}/commands', { params: of(id), body }), onSuccess: below }),
+    run: useMutation({
+      mutationFn: (body: HandCommand) => post('/api/v1/investigations/{id}/commands', { params: of(id), body, headers: { Prefer: 'attended' } }),
+      onSuccess: below,
+    }),
     say: useMutation({ mutationFn: (text: string) => post('/api/v1/investigations/{id}/comments', { params: of(id), body: { text } }), onSuccess: whole }),
     close: useMutation({ mutationFn: (outcome: string) => post('/api/v1/investigations/{id}/close', { params: of(id), body: { outcome } }), onSuccess: whole }),
   }

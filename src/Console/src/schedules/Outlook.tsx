@@ -25,6 +25,7 @@ export function Outlook({ outlook, schedule, canLeave = false }: { outlook: Sche
       )}
       {offer?.problem && <p className="small muted">A standing approval cannot cover these runs. {offer.problem}</p>}
       {schedule && offer?.next_command && <GrantRequestButton trigger={{ schedule }} isPrimary />}
+      {outlook.time_limit && <p>Time limit: {outlook.time_limit}.</p>}
       {outlook.failure_channels.length > 0 ? (
         <p>A failure notifies {describeRecipients(outlook.failure_channels)}.</p>
       ) : (

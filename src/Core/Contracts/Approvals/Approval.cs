@@ -147,6 +147,9 @@ public sealed record ApprovalRequest
     /// <summary>What a failure of the covered steps will do.</summary>
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? FailureEffect { get; init; }
 
+    /// <summary>How long the covered steps can run.</summary>
+    [Id(520), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? TimeLimit { get; init; }
+
     /// <summary>
     /// Returns true if the approval is valid on the given worker. Automatic approvals are valid on every worker because policy would reach
     /// the same decision.

@@ -70,6 +70,10 @@ public record ApprovalStep
     [Id(16), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepEffect? Effect { get; init; }
 
+    /// <summary>Seconds until the step is stopped (additive). Default: unknown.</summary>
+    [Id(520), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int TimeoutS { get; init; }
+
     /// <summary>Creates the approver's view of a planned step.</summary>
     /// <param name="fields">The step's other runbook fields.</param>
     public static ApprovalStep FromPlannedStep(PlannedStep step, ImmutableArray<NamedValue> fields, StepEffect effect) => new()
@@ -90,5 +94,6 @@ public record ApprovalStep
         Fields = fields,
         ReadOnly = step.IsProvenReadOnly,
         Effect = effect,
+        TimeoutS = step.TimeoutSeconds,
     };
 }

@@ -62,6 +62,9 @@ public record ApprovalView
     /// <summary>Why a standing approval does not cover these steps (additive).</summary>
     [Id(330), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? GrantProblem { get; init; }
 
+    /// <summary>How long the covered steps can run, such as <c>30s to 1h per step</c>; absent if approval is automatic (additive).</summary>
+    [Id(520), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? TimeLimit { get; init; }
+
     public ApprovalView() { }
 
     [SetsRequiredMembers]
@@ -79,6 +82,7 @@ public record ApprovalView
         ExpiresAt = request.ExpiresAt;
         EscalatedFrom = request.EscalatedFrom;
         GrantScope = request.GrantScope;
+        TimeLimit = request.TimeLimit;
         GrantId = Grant.FromApproval(approval)?.GrantId;
         if (!request.Rules.IsDefault) GrantProblem = request.Rules.FirstOrDefault(rule => rule.Id == Grant.NotCoveredRuleId)?.Reason;
     }

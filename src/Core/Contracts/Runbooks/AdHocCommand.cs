@@ -29,6 +29,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The command's timeout, such as <c>5m</c>.</summary>
     [Id(3)] public string? Timeout { get; init; }
 
+    /// <summary>Whether a person watches this command and its follow-ups, and can stop them.</summary>
+    [Id(520)] public bool IsAttended { get; init; }
+
     /// <summary>The rollback command, as typed in a shell.</summary>
     [Id(4)] public string? Rollback { get; init; }
 

@@ -27,4 +27,7 @@ public sealed record ScheduleOutlook
 
     /// <summary>The standing approval that covers the runs, or how to request one. Null if none is needed or the policy allows none.</summary>
     [Id(330)] public GrantOffer? GrantOffer { get; init; }
+
+    /// <summary>How long the steps can run, such as <c>5m per step</c>; null if no plan can be built.</summary>
+    [Id(520)] public string? TimeLimit { get; init; }
 }

@@ -81,6 +81,7 @@ internal static class ApprovalProjection
             json.WriteString("title", request.Title);
             json.WriteString("sentence", ApprovalSentenceFormatter.Format(request));
             if (request.FailureEffect is { } failure) json.WriteString("failure_effect", failure);
+            if (request.TimeLimit is { } limit) json.WriteString("time_limit", limit);
             json.WriteString("environment", request.Environment.ToWireName());
             json.WriteString("quorum", request.Quorum);
             if (request.GrantScope is { } scope) json.WriteString("grant_summary", scope.Summary);

@@ -45,6 +45,7 @@ public static class PlanCompiler
         var (planner, steps) = PlanSteps(request, inputs, profile, interner);
         UnchangedRunRule.Apply(request, steps);
         TrailingReadRule.Apply(request, steps);
+        AttendedTimeoutRule.Apply(steps);
         foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. steps.Select(s => s.Planned)]))
             planner.HostProblems.TryAdd(number, problem);
         foreach (var (key, problem) in wavePlanner.Problems)

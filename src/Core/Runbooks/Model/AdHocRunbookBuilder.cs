@@ -41,6 +41,7 @@ public static class AdHocRunbookBuilder
                 Steps =
                 [.. runbook.Steps.Zip(command.GetAllCommands(), (step, source) => RestoreForeignTemplates(step, source, formatLevel))
                     .Zip(command.GetAllCommands(), MarkRollback)
+                    .Zip(command.GetAllCommands(), (step, source) => step with { CanExtendTimeout = command.IsAttended && source.Timeout is null })
                     .Zip(command.GetAllCommands(), FileCopyCommand.AddToStep)]
             };
         var errors = loaded.Problems

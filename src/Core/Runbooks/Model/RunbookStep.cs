@@ -17,6 +17,9 @@ public sealed record RunbookStep
     public string? Description { get; internal set; }
     public StepCommand Command { get; internal set; } = new() { Argv = [""] };
     public TimeSpan Timeout { get; internal set; } = DefaultTimeout;
+
+    /// <summary>Whether the step is an attended ad hoc command that sets no timeout.</summary>
+    internal bool CanExtendTimeout { get; init; }
     public BlastRadius BlastRadius { get; internal set; } = BlastRadius.Low;
     public bool Critical { get; internal set; }
     public bool Destructive { get; internal set; }

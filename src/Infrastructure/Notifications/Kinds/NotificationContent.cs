@@ -216,6 +216,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         yield return $"Run {GetFieldText("session_id")} for {GetFieldText("ticket_id")}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}.";
         if (EventType == "approval.expired") yield return "You can still approve or reject it.";
         if (GetFieldText("failure_effect") is { Length: > 0 } failure) yield return failure;
+        if (GetFieldText("time_limit") is { Length: > 0 } limit) yield return $"Time limit: {limit}.";
         if (GetFieldText("grant_kind") == "reads") yield return $"Also asks for one hour of {GetFieldText("grant_summary")}.";
         if (GetFieldText("grant_kind") == "runs") yield return $"Approves the commands, not a diff, of future {GetFieldText("grant_summary")}.";
         if (GetFieldText("grant_problem") is { Length: > 0 } problem) yield return problem;

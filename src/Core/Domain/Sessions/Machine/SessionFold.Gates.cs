@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -68,6 +69,7 @@ internal static partial class SessionFold
             Commands = [.. steps.Select(s => s.GetDisplayCommand())],
             Steps = [.. BuildApprovalSteps(session, steps)],
             FailureEffect = FailurePolicyFormatter.Format(session, steps),
+            TimeLimit = e is ApprovalResolved { Automatic: true } ? null : TimeLimitFormatter.Format(steps),
             BlastRadius = steps.Max(s => s.BlastRadius),
             Quorum = e.Quorum,
             Digest = e.Digest,
