@@ -29,8 +29,8 @@ internal sealed class SimulatedCluster
         _run = run;
         _storeFaults = new StoreFaultInjector(run);
         if (run.HasGrants) run.Grants = new(run, _storeFaults);
-        _store = new SimulatedStore(_storeFaults, new CommitInvariantChecker(run));
         _targets = new SimulatedTargetStore(_storeFaults);
+        _store = new SimulatedStore(_storeFaults, new CommitInvariantChecker(run), _targets);
         _server = new SimulatedCavraServer(run, _store, _targets, new SimulatedReminderStore(_storeFaults));
         _storeFaults.CrashServer = _server.Crash;
         _admin = new SimulatedAdmin(run, _server, _store);

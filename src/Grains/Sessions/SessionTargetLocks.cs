@@ -15,9 +15,6 @@ namespace Cavra.Actors.Grains.Sessions;
 /// </summary>
 internal sealed class SessionTargetLocks(SessionContext context, StoredSession stored, ITargetStore targets)
 {
-    /// <summary>The maximum clock skew between servers. A late release must not free a lock that was acquired again after it.</summary>
-    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(3);
-
     private const int MaxExplainedHolders = 3;
     private readonly HashSet<RunKey> _finishedOrphans = [];
     private RunKey? _recordedAttempt;
@@ -158,15 +155,14 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         if (SessionTargetRules.CanReleaseUnusedLocks(session))
         {
             // Waiting sessions need no notification: the lock grain rechecks them every few seconds.
-            _releaseDue = !await context.TryApplyEffectAsync(() =>
-                targets.ReleaseLocksExceptAsync(session.Tenant, session.Id, [.. session.ActedOn], context.UtcNow + MaxClockSkew));
+            _releaseDue = !await context.TryApplyEffectAsync(() => ReleaseUnusedLocksAsync(session));
             return;
         }
 
         // Keep the targets locked while an orphaned attempt may still act. Waiting sessions retry until it has ended. Before the session's
         // end, such an attempt's targets count as acted on.
         if (!SessionTargetRules.CanReleaseAllLocks(session) || (session.Ended && await HasActiveOrphanAsync(session))
-            || await context.TryApplyEffectAsync(() => GetLockGrain(session).ReleaseLocksAsync(session.Id)))
+            || await context.TryApplyEffectAsync(() => ReleaseAllLocksAsync(session)))
             _releaseDue = false;
     }
 
@@ -181,6 +177,16 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         if (session.State == SessionState.WaitingForApproval && !session.Steps.Any(s => s.Dispatched)) return;
         if (SessionTargetRules.HasTargets(session.Plan)
             && (SessionTargetRules.CanReleaseAllLocks(session) || SessionTargetRules.CanReleaseUnusedLocks(session))) _releaseDue = true;
+    }
+
+    private Task ReleaseUnusedLocksAsync(Session session) =>
+        targets.ReleaseLocksAsync(session.Tenant, session.Id, session.LastSeq, [.. session.ActedOn]);
+
+    private async Task ReleaseAllLocksAsync(Session session)
+    {
+        // The lock grain does not know how current this activation is, so it keeps the locks that an active session has used.
+        if (!session.Ended) await targets.ReleaseLocksAsync(session.Tenant, session.Id, session.LastSeq);
+        await GetLockGrain(session).ReleaseLocksAsync(session.Id);
     }
 
     /// <summary>Asks the paused runs to yield their locks. Returns true if any of them has.</summary>
@@ -216,7 +222,7 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         await context.TryApplyEffectAsync(async () =>
         {
             await GetLockGrain(session).AcquireLocksAsync(request with { Targets = [] });
-            await targets.ReleaseLocksExceptAsync(session.Tenant, session.Id, [.. session.ActedOn], context.UtcNow + MaxClockSkew);
+            await ReleaseUnusedLocksAsync(session);
         });
         return decision;
     }

@@ -158,6 +158,7 @@ internal sealed partial class StoredSession
             Hosts = SessionRowBuilder.BuildChangedHostRows(before, after, now),
             Assignments = assignments,
             Leases = extras.Leases,
+            RequiredLocks = SessionTargetRules.GetAcquiredTargets(before, after),
             Plan = before is null ? after.Plan : null,
             Idempotency = extras.Command?.Idempotency,
             IdempotentStatus = extras.Command switch { CreateSession => 201, RollBackSession => 202, _ => 200 },

@@ -19,7 +19,8 @@ namespace Cavra.Actors.Grains.Targets;
 /// </remarks>
 [Reentrant]
 [GrainType("targetlocks")]
-internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider time, ILogger<TargetLocksGrain> log) : Grain, ITargetLocks
+internal sealed partial class TargetLocksGrain(ITargetStore store, ISessionJournal journal, TimeProvider time, ILogger<TargetLocksGrain> log)
+    : Grain, ITargetLocks
 {
     /// <summary>The maximum budget window (<c>action_budget.per</c>). Older actions are not counted.</summary>
     private static readonly TimeSpan MaxBudgetWindow = TimeSpan.FromDays(366);
@@ -57,7 +58,7 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
         await _gate.RunAsync(session, [], () =>
         {
             _queue.Remove(session);
-            return store.ReleaseLocksAsync(Tenant, session);
+            return store.ReleaseLocksAsync(Tenant, session, knownSeq: 0);
         });
         _releaseCount++;
         await GrantQueuedRequestsAsync();
@@ -155,8 +156,10 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
         var freed = false;
         foreach (var session in holders.Select(h => h.HeldBySession).Distinct())
         {
+            // Read first, so that the holder's answer covers at least this event.
+            var knownSeq = await journal.GetLastSequenceAsync(session);
             if (await GrainFactory.GetGrain<IExecutionSession>(session.Value).IsUsingTargetsAsync()) continue;
-            await store.ReleaseLocksAsync(Tenant, session);
+            await store.ReleaseLocksAsync(Tenant, session, knownSeq);
             freed = true;
         }
 

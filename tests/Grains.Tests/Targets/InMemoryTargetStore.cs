@@ -50,13 +50,7 @@ internal sealed class InMemoryTargetStore : ITargetStore
     public Task<ImmutableArray<TargetLockView>> GetLockHoldersAsync(TenantId tenant, ImmutableArray<string> targets) => RunUnderLockAsync(() =>
         targets.Where(t => _locks.ContainsKey((tenant, t))).Select(t => new TargetLockView(t, _locks[(tenant, t)])).ToImmutableArray());
 
-    public Task ReleaseLocksAsync(TenantId tenant, SessionId session) => RunUnderLockAsync(() =>
-    {
-        foreach (var held in _locks.Where(l => l.Key.Tenant == tenant && l.Value == session).Select(l => l.Key).ToList()) _locks.Remove(held);
-        return true;
-    });
-
-    public Task ReleaseLocksExceptAsync(TenantId tenant, SessionId session, ImmutableArray<string> retainedTargets, DateTimeOffset acquiredBefore) =>
+    public Task ReleaseLocksAsync(TenantId tenant, SessionId session, long knownSeq, params ImmutableArray<string> retainedTargets) =>
         RunUnderLockAsync(() =>
     {
         foreach (var (key, _) in _locks.Where(l => l.Key.Tenant == tenant && l.Value == session && !retainedTargets.Contains(l.Key.Target)).ToList())

@@ -45,6 +45,7 @@ internal sealed class LivenessChecker(SimulationContext run, SimulatedStore stor
     private void CheckAll(DateTimeOffset now)
     {
         var healthySince = GetLaterTime(run.GroundTruth.ServerUpSince, run.GroundTruth.StoreHealthySince);
+        foreach (var session in store.Sessions) CheckLocksHeld(session);
         if (!run.GroundTruth.IsServerUp || run.GroundTruth.IsSplitBrain(now) || now - healthySince < LossDetectionTimeout) return;
         foreach (var session in store.Sessions)
             if (session.State is { Ended: false } state) CheckSessionProgress(now, healthySince, session, state);
@@ -53,6 +54,14 @@ internal sealed class LivenessChecker(SimulationContext run, SimulatedStore stor
         foreach (var task in store.Approvals)
             if (task.State is ApprovalState.Pending or ApprovalState.Notified && task.Request.ExpiresAt + OverdueTimeout < now)
                 ReportViolation("C04", $"approval {task.Request.ApprovalId} is open {(now - task.Request.ExpiresAt).TotalSeconds:0} s after its SLA");
+    }
+
+    /// <summary>Hazard B08: even in a split brain, a session that relies on its locks has their rows.</summary>
+    private void CheckLocksHeld(SimulatedSessionRecord session)
+    {
+        if (session.State is not { Ended: false, HoldsTargets: true }) return;
+        foreach (var target in session.LockedTargets.Where(target => targets.Locks.GetValueOrDefault(target) != session.Id))
+            ReportViolation("B08", $"session {session.Id} relies on {target} without its lock");
     }
 
     private void CheckSessionProgress(DateTimeOffset now, DateTimeOffset healthySince, SimulatedSessionRecord session, Session state)

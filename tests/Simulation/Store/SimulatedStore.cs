@@ -10,7 +10,7 @@ namespace Cavra.Actors.Simulation;
 /// The simulated database. Its data survives server restarts, and it enforces the real store's constraints: versions, one active session
 /// per ticket, and idempotency keys. <see cref="StoreFaultInjector"/> injects its failures.
 /// </summary>
-internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvariantChecker checker)
+internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvariantChecker checker, SimulatedTargetStore targets)
     : ISessionJournal, IApprovalStore, IWorkerStore, IFeatureFlagStore, IRecoveryReader, IAuditLog
 {
     private readonly SortedDictionary<long, SimulatedSessionRecord> _sessions = [];
@@ -124,6 +124,7 @@ internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvar
 
         if (commit.Idempotency is { } mark && _keys.TryGetValue(mark.Key, out var earlier))
             return new(AppendOutcome.KeyUsed, EarlierRequest: earlier);
+        if (!targets.TryApplyCommit(commit)) return new(AppendOutcome.Conflict);
         if (stored is null)
         {
             var ticket = commit.Row.Static!.TicketId;

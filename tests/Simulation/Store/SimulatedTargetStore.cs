@@ -13,6 +13,7 @@ namespace Cavra.Actors.Simulation;
 internal sealed class SimulatedTargetStore(StoreFaultInjector storeFaults) : ITargetStore
 {
     private readonly SortedDictionary<string, SessionId> _locks = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _usedSeqs = [];
     private readonly List<TargetAction> _actions = [];
 
     /// <summary>The session that holds each locked target.</summary>
@@ -40,17 +41,30 @@ internal sealed class SimulatedTargetStore(StoreFaultInjector storeFaults) : ITa
         storeFaults.ExecuteReadAsync<ImmutableArray<TargetLockView>>(
             () => [.. targets.Where(_locks.ContainsKey).Select(t => new TargetLockView(t, _locks[t]))]);
 
-    public Task ReleaseLocksAsync(TenantId tenant, SessionId session) => WriteOrThrowAsync($"free the targets of {session}", () =>
-    {
-        foreach (var target in _locks.Where(l => l.Value == session).Select(l => l.Key).ToList()) _locks.Remove(target);
-    });
-
-    public Task ReleaseLocksExceptAsync(TenantId tenant, SessionId session, ImmutableArray<string> retainedTargets, DateTimeOffset acquiredBefore) =>
-        WriteOrThrowAsync($"free the targets of {session} but {string.Join(' ', retainedTargets)}", () =>
+    public Task ReleaseLocksAsync(TenantId tenant, SessionId session, long knownSeq, params ImmutableArray<string> retainedTargets) =>
+        WriteOrThrowAsync($"free the targets of {session} at {knownSeq} but [{string.Join(' ', retainedTargets)}]", () =>
         {
             foreach (var target in _locks.Where(l => l.Value == session && !retainedTargets.Contains(l.Key)).Select(l => l.Key).ToList())
+            {
+                if (_usedSeqs.GetValueOrDefault(target) > knownSeq) continue;
                 _locks.Remove(target);
+                _usedSeqs.Remove(target);
+            }
         });
+
+    /// <summary>Checks and marks the lock rows as part of a commit. Returns false if the session lacks a lock that it relies on.</summary>
+    public bool TryApplyCommit(SessionCommit commit)
+    {
+        var held = _locks.Where(l => l.Value == commit.Session).Select(l => l.Key).ToList();
+        if (!commit.RequiredLocks.All(held.Contains)) return false;
+        foreach (var target in held)
+        {
+            if (!commit.Row.IsActive) _usedSeqs.Remove(target);
+            else if (!commit.RequiredLocks.IsEmpty) _usedSeqs[target] = commit.Events[^1].EventId;
+        }
+
+        return true;
+    }
 
     public Task RecordAttemptAsync(
         TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset timestamp) =>

@@ -15,6 +15,7 @@ public sealed partial class CommitQueryPlanTests
     [Theory]
     [InlineData((int)CommitRowKinds.None)]
     [InlineData((int)CommitRowKinds.Steps)]
+    [InlineData((int)CommitRowKinds.Locks)]
     public async Task CommitSql_PlannedOnEmptyTables_UsesSessionIdIndex(int rowKinds)
     {
         await using var database = await TestDatabase.CreateAsync();

@@ -77,6 +77,9 @@ public sealed record SessionCommit
     /// <summary>The leases of local credentials to add to the ledger.</summary>
     public ImmutableArray<LeaseRow> Leases { get; init; } = [];
 
+    /// <summary>The targets whose locks the session relies on from this commit on. The commit conflicts unless it holds all of them.</summary>
+    public ImmutableArray<string> RequiredLocks { get; init; } = [];
+
     /// <summary>Whether the commit only warms up the journal. Its session does not exist, so its conflict is expected.</summary>
     public bool IsRehearsal { get; init; }
 }

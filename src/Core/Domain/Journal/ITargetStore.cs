@@ -16,13 +16,11 @@ public interface ITargetStore : ITargetActionReader
     /// <summary>Returns the current locks on the given targets.</summary>
     Task<ImmutableArray<TargetLockView>> GetLockHoldersAsync(TenantId tenant, ImmutableArray<string> targets);
 
-    /// <summary>Releases all locks that the session holds.</summary>
-    Task ReleaseLocksAsync(TenantId tenant, SessionId session);
-
-    /// <summary>
-    /// Releases the locks that the session acquired before <paramref name="acquiredBefore"/>, except those in <paramref name="retainedTargets"/>.
-    /// </summary>
-    Task ReleaseLocksExceptAsync(TenantId tenant, SessionId session, ImmutableArray<string> retainedTargets, DateTimeOffset acquiredBefore);
+    /// <summary>Releases the session's locks, except those in <paramref name="retainedTargets"/>.</summary>
+    /// <param name="knownSeq">
+    /// The session's last event that the caller knows. Locks that a later commit relies on are kept, unless the session has ended.
+    /// </param>
+    Task ReleaseLocksAsync(TenantId tenant, SessionId session, long knownSeq, params ImmutableArray<string> retainedTargets);
 
     /// <summary>Records a step attempt against each of its targets. Idempotent.</summary>
     Task RecordAttemptAsync(TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset timestamp);

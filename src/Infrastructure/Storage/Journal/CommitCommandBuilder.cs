@@ -26,6 +26,8 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
 
     internal LeaseRowSet Leases { get; } = new();
 
+    internal RequiredLockRowSet Locks { get; } = new();
+
     internal bool IsEmpty => CreatedSessions.Count + ChangedSessions.Count == 0;
 
     internal void Clear()
@@ -39,6 +41,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
         Assignments.Clear();
         Audit.Clear();
         Leases.Clear();
+        Locks.Clear();
         Notifications.Clear();
     }
 
@@ -58,6 +61,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
         foreach (var assignment in commit.Assignments) Assignments.Add((session, assignment));
         foreach (var entry in commit.Audit) Audit.Add((session, entry));
         foreach (var lease in commit.Leases) Leases.Add((session, lease));
+        foreach (var target in commit.RequiredLocks) Locks.Add((session, target));
         foreach (var notice in commit.Outbox)
         {
             foreach (var provider in routing.GetQueues(commit.Tenant, notice))
@@ -71,6 +75,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
         var command = new NpgsqlBatchCommand(CommitSqlBuilder.GetCommitSql(parts));
         var parameters = command.Parameters;
         if (parts.HasFlag(CommitRowKinds.IdempotencyKeys)) IdempotencyKeys.AddParameters(parameters);
+        if (parts.HasFlag(CommitRowKinds.Locks)) Locks.AddParameters(parameters);
         if (parts.HasFlag(CommitRowKinds.Creates)) CreatedSessions.AddParameters(parameters);
         else ChangedSessions.AddParameters(parameters);
         Events.AddParameters(parameters);
@@ -89,6 +94,7 @@ internal sealed class CommitCommandBuilder(NotificationRoutingTable routing)
             | (Hosts.Count > 0 ? CommitRowKinds.Hosts : CommitRowKinds.None)
             | (Assignments.Count > 0 ? CommitRowKinds.Assignments : CommitRowKinds.None)
             | (Leases.Count > 0 ? CommitRowKinds.Leases : CommitRowKinds.None)
+            | (Locks.Count > 0 ? CommitRowKinds.Locks : CommitRowKinds.None)
             | (Audit.Count > 0 ? CommitRowKinds.Audit : CommitRowKinds.None)
             | (Notifications.Count > 0 ? CommitRowKinds.Notifications : CommitRowKinds.None)
             | (IdempotencyKeys.Count > 0 ? CommitRowKinds.IdempotencyKeys : CommitRowKinds.None);

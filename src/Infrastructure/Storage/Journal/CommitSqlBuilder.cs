@@ -16,6 +16,7 @@ internal enum CommitRowKinds
     IdempotencyKeys = 32,
     Hosts = 64,
     Leases = 128,
+    Locks = 256,
 }
 
 /// <summary>
@@ -160,6 +161,23 @@ internal static class CommitSqlBuilder
         )
         """;
 
+    // Locking the rows keeps a concurrent release from deleting them between this check and the commit.
+    private const string FindMissingLocksCte = """
+        needed AS (SELECT session_id, target COLLATE "C" FROM {0}), held AS (
+            SELECT session_id, target FROM target_locks WHERE session_id = ANY (ARRAY(SELECT session_id FROM needed)) FOR UPDATE
+        ), missing AS (SELECT * FROM needed EXCEPT SELECT * FROM held),
+
+        """;
+
+    private const string LocksHeldCondition = " AND u.session_id <> ALL (ARRAY(SELECT session_id FROM missing))";
+
+    private const string MarkLocksUsedCte = """
+        , lk AS (
+            UPDATE target_locks l SET used_seq = u.last_event_seq FROM asked u JOIN won USING (session_id)
+            WHERE l.session_id = ANY (ARRAY(SELECT session_id FROM needed)) AND l.session_id = u.session_id
+        )
+        """;
+
     private const string KeyUnusedCondition = """
         AND NOT EXISTS (
             SELECT FROM marks m JOIN idempotency_keys k ON k.tenant_id = m.tenant_id AND k.key = m.key WHERE m.session_id = u.session_id)
@@ -184,14 +202,20 @@ internal static class CommitSqlBuilder
         var text = new StringBuilder("WITH ");
         if (parts.HasFlag(CommitRowKinds.IdempotencyKeys))
             text.Append("marks AS (SELECT * FROM ").Append(rows.IdempotencyKeys.BuildUnnestSql("m", ref nextParameter)).Append("), ");
+        var fenceCondition = parts.HasFlag(CommitRowKinds.IdempotencyKeys) ? KeyUnusedCondition : "";
+        if (parts.HasFlag(CommitRowKinds.Locks))
+        {
+            AppendCte(FindMissingLocksCte, rows.Locks.BuildUnnestSql("r", ref nextParameter));
+            fenceCondition += LocksHeldCondition;
+        }
+
         var sessions = creates
             ? rows.CreatedSessions.BuildUnnestSql("u", ref nextParameter)
             : rows.ChangedSessions.BuildUnnestSql("u", ref nextParameter);
         var columns = string.Join(", ", creates
             ? rows.CreatedSessions.TableColumns
             : rows.ChangedSessions.TableColumns.Select(FormatColumnAssignment).OfType<string>());
-        AppendCte((creates ? InsertSessionsCte : UpdateSessionsCte).Replace("{2}", columns, StringComparison.Ordinal), sessions,
-            parts.HasFlag(CommitRowKinds.IdempotencyKeys) ? KeyUnusedCondition : "");
+        AppendCte((creates ? InsertSessionsCte : UpdateSessionsCte).Replace("{2}", columns, StringComparison.Ordinal), sessions, fenceCondition);
         AppendCte(InsertEventsCte, rows.Events.BuildUnnestSql("e", ref nextParameter));
         if (creates) AppendCte(InsertStepsCte, rows.Steps.BuildUnnestSql("d", ref nextParameter));
         else if (parts.HasFlag(CommitRowKinds.Steps)) AppendCte(UpdateStepsCte, rows.Steps.BuildUnnestSql("d", ref nextParameter));
@@ -201,6 +225,7 @@ internal static class CommitSqlBuilder
         if (parts.HasFlag(CommitRowKinds.Notifications)) AppendCte(InsertOutboxCte, rows.Notifications.BuildUnnestSql("n", ref nextParameter));
         if (parts.HasFlag(CommitRowKinds.Leases)) AppendCte(InsertLeasesCte, rows.Leases.BuildUnnestSql("c", ref nextParameter));
         if (parts.HasFlag(CommitRowKinds.IdempotencyKeys)) text.Append(InsertIdempotencyKeysCte);
+        if (parts.HasFlag(CommitRowKinds.Locks)) text.Append(MarkLocksUsedCte);
         return text.Append("\nSELECT session_id FROM won").ToString();
 
         void AppendCte(string template, string source, string condition = "")

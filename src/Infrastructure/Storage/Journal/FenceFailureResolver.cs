@@ -44,6 +44,8 @@ internal static class FenceFailureResolver
             if (storedSeq is not null) return new(AppendOutcome.Conflict);
             return reader.IsDBNull(3) ? null : new AppendResult(AppendOutcome.TicketBusy, new SessionId(reader.GetInt64(3)));
         }
+        // A lock was released after the session acquired it, so the session must acquire it and decide again.
+        if (!pending.Commit.RequiredLocks.IsEmpty) return new(AppendOutcome.Conflict);
         return storedSeq == pending.Commit.ExpectedSeq ? null : new AppendResult(AppendOutcome.Conflict);
     }
 

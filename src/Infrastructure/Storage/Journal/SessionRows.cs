@@ -177,3 +177,12 @@ internal sealed class AssignmentRowSet : SqlRowSet<(long Session, AssignmentRow 
         AddTextColumn("failure_reason", r => r.Row.FailureReason);
     }
 }
+
+internal sealed class RequiredLockRowSet : SqlRowSet<(long Session, string Target)>
+{
+    internal RequiredLockRowSet()
+    {
+        AddBigintColumn("session_id", r => r.Session);
+        AddTextColumn("target", r => r.Target);
+    }
+}

@@ -33,12 +33,13 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
         ORDER BY target
         """;
 
-    private const string ReleaseAllLocksSql = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2";
+    private const string UndoAcquireSql = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2 AND taken_at = $3 AND used_seq = 0";
 
-    private const string UndoAcquireSql = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2 AND taken_at = $3";
-
-    private const string ReleaseOtherLocksSql =
-        "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2 AND target <> ALL ($3) AND taken_at < $4";
+    // A concurrent commit has locked the rows, so this waits for it and then sees its used_seq.
+    private const string ReleaseLocksSql = """
+        DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2 AND target <> ALL ($3)
+            AND (used_seq <= $4 OR NOT EXISTS (SELECT FROM execution_sessions s WHERE s.session_id = $2 AND s.live))
+        """;
 
     private const string InsertActionsSql = """
         INSERT INTO target_actions (tenant_id, target, session_id, step_number, attempt, at)
@@ -79,13 +80,9 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
                 targets.Any(TargetLockNames.HasScopes) ? SelectOverlappingHoldersSql : SelectHoldersSql, tenant.Value, targets.ToArray()),
             DatabaseExecutor.CreateArrayReader(ReadLock));
 
-    public Task ReleaseLocksAsync(TenantId tenant, SessionId session)
-        => database.QueryAsSystemAsync(
-            DatabaseExecutor.CreateCommand(ReleaseAllLocksSql, tenant.Value, session.Value), (_, _) => Task.FromResult(true));
-
-    public Task ReleaseLocksExceptAsync(TenantId tenant, SessionId session, ImmutableArray<string> retainedTargets, DateTimeOffset acquiredBefore) =>
+    public Task ReleaseLocksAsync(TenantId tenant, SessionId session, long knownSeq, params ImmutableArray<string> retainedTargets) =>
         database.QueryAsSystemAsync(
-            DatabaseExecutor.CreateCommand(ReleaseOtherLocksSql, tenant.Value, session.Value, retainedTargets.ToArray(), acquiredBefore.UtcDateTime),
+            DatabaseExecutor.CreateCommand(ReleaseLocksSql, tenant.Value, session.Value, retainedTargets.ToArray(), knownSeq),
             (_, _) => Task.FromResult(true));
 
     public Task RecordAttemptAsync(

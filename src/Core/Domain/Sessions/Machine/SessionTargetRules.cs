@@ -24,6 +24,14 @@ internal static class SessionTargetRules
         return [.. all];
     }
 
+    /// <summary>Returns the targets whose locks the session acquired for a decision, and relies on once that is committed.</summary>
+    public static ImmutableArray<string> GetAcquiredTargets(Session? before, Session after)
+    {
+        if (before is null) return [];
+        if (after.HoldsTargets && !before.HoldsTargets) return GetPlanTargets(after.Plan);
+        return after.YieldedTargets.IsEmpty ? [.. before.YieldedTargets] : [];
+    }
+
     public static bool HasTargets(SessionPlan plan)
     {
         foreach (var step in plan.Steps)
