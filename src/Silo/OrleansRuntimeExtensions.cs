@@ -1,4 +1,5 @@
 using Cavra.Actors.Assurance;
+using Cavra.Actors.Grains.Operations;
 using Cavra.Actors.Silo.Changes;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
@@ -58,6 +59,7 @@ internal static class OrleansRuntimeExtensions
         if (settings.TracesGrainCalls) silo.AddActivityPropagation();
         // Register after Orleans' providers: the last one to set a property wins.
         silo.Services.AddSingleton<Orleans.Metadata.IGrainPropertiesProvider, ReleasedGrainNameProvider>();
+        silo.Services.AddSingleton<GrainReloader>().AddSingleton<IConfigureGrainContextProvider>(s => s.GetRequiredService<GrainReloader>());
         silo.Configure<GrainDirectoryOptions>(o => o.CacheSize = MaxCachedGrainLocations);
         if (cluster.IsShared)
         {

@@ -1,3 +1,6 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+
 namespace Cavra.Actors.Simulation;
 
 /// <summary>
@@ -29,6 +32,12 @@ internal sealed class ClusterGroundTruth
     /// <summary>The number of attempts to create a session. Each attempt has an activation that may query the store once a second.</summary>
     public int CreateAttempts { get; set; }
 
+    /// <summary>When the database last lost commits, or null if it never has.</summary>
+    public DateTimeOffset? CommitsLostAt { get; private set; }
+
+    /// <summary>The event of every command that was ever committed, including those that the database has lost since.</summary>
+    public Dictionary<RunKey, PolicyDecided> Dispatches { get; } = [];
+
     public DateTimeOffset FaultFreeSince { get; set; }
 
     public Dictionary<string, SimulatedWorker> Workers { get; } = new(StringComparer.Ordinal);
@@ -52,6 +61,13 @@ internal sealed class ClusterGroundTruth
     {
         StoreHealthySince = until;
         if (IsSplitBrain(now) && SplitUntil < until) SplitUntil = until;
+    }
+
+    /// <summary>As in a split brain, workers and unfinished turns act on another state than the stored one for a while.</summary>
+    public void RecordLostCommits(DateTimeOffset now)
+    {
+        CommitsLostAt = now;
+        if (SplitUntil < now) SplitUntil = now;
     }
 
     /// <summary>Records that the older of two servers has exited.</summary>

@@ -19,6 +19,7 @@ internal sealed class SimulatedCluster
     private readonly StoreFaultInjector _storeFaults;
     private readonly SimulatedTargetStore _targets;
     private readonly SimulatedCavraServer _server;
+    private readonly SimulatedStandby _standby;
     private readonly SimulatedAdmin _admin;
     private readonly SimulatedWorker[] _workers;
     private readonly int[] _tickets;
@@ -31,7 +32,9 @@ internal sealed class SimulatedCluster
         if (run.HasGrants) run.Grants = new(run, _storeFaults);
         _targets = new SimulatedTargetStore(_storeFaults);
         _store = new SimulatedStore(_storeFaults, new CommitInvariantChecker(run), _targets);
-        _server = new SimulatedCavraServer(run, _store, _targets, new SimulatedReminderStore(_storeFaults));
+        var reminders = new SimulatedReminderStore(_storeFaults);
+        _server = new SimulatedCavraServer(run, _store, _targets, reminders);
+        _standby = new SimulatedStandby(run, _storeFaults, _store, reminders, _server);
         _storeFaults.CrashServer = _server.Crash;
         _admin = new SimulatedAdmin(run, _server, _store);
         _store.EventChecker = new EventConsistencyChecker(run, _store);
@@ -136,6 +139,8 @@ internal sealed class SimulatedCluster
         {
             await _run.DelayAsync(random.NextSeconds(0.5, 10));
             if (_run.ShouldInjectFault(plan.Outage)) StartStoreOutage();
+            if (_run.ShouldInjectFault(plan.Overload)) _storeFaults.StartOverload(_run.NextFaultDuration(plan.Overload, 30, 180));
+            if (_run.ShouldInjectFault(plan.Failover)) _ = _standby.LagAndTakeOverAsync();
             if (_run.ShouldInjectFault(plan.HostCrash)) _server.Crash();
             if (_run.ShouldInjectFault(plan.WorkerCrash)) _ = KillAndRestartWorkerAsync(PickWorker(plan.WorkerCrash));
             if (_run.ShouldInjectFault(plan.WorkerStop)) _ = StopAndRestartWorkerAsync(PickWorker(plan.WorkerStop));
@@ -251,7 +256,7 @@ internal sealed class SimulatedCluster
             // After a split brain, the last writer may be gone. The other server notices only when it writes, and an ended session never
             // writes again.
             if (_run.GroundTruth.SplitUntil > default(DateTimeOffset) && stored.State!.Ended && view?.LastEventSeq < stored.LastSeq) continue;
-            if (view is not null) _run.Model.OnSessionRead(view);
+            if (view is not null && !_run.Model.HasStopped) _run.Model.OnSessionRead(view);
             if (view?.State != stored.State!.State || view.LastEventSeq != stored.LastSeq)
                 _run.ReportViolation(
                     "memory",

@@ -28,6 +28,8 @@ internal sealed class SimulationContext : IDisposable
             Configuration = new(this);
         }
 
+        if (scope.Allowed.HasFlag(FaultKinds.Failover) && GetRandom("failovers").NextBool(0.15)) Plan = Plan with { Failover = 0.2 };
+        if (scope.Allowed.HasFlag(FaultKinds.Overload) && GetRandom("overloads").NextBool(0.1)) Plan = Plan with { Overload = 0.1 };
         WallClock = new SimulatedWallClock(this);
         Timeline = new SimulationTimeline(Time, Time.Start);
         Model = new ReferenceModelAdapter(this);

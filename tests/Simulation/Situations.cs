@@ -132,6 +132,9 @@ internal static class CoverageSituation
     public const string StoppedByPolicy = "step stopped by a new requirement";
     public const string StoppedByInventory = "step stopped by a changed host";
     public const string AskedUnderNewPolicy = "approval requested for a new requirement";
+    public const string CommitsLost = "failover lost commits of an active session";
+    public const string LostChangeRepeatedOnRequest = "lost change repeated after a person continued";
+    public const string SustainedOverload = "store overloaded for a long time";
     public const string RollbackInFreeze = "rollback ran during a freeze";
     public const string PreviewChanged = "preview showed something else right before its step";
 

@@ -19,7 +19,7 @@ internal sealed record BackupLocations(DataDirectory Data, string? SettingsDirec
     private static readonly string[] RuntimeEntries =
     [
         "logs", "postgres", PrivateDatabaseLocation.LocationFileName, "pids.json", "up.lock", "dev.json", "triage", "redis", "demo", "demo.lock",
-        "demo-kube", "lost+found",
+        "demo-kube", "commits", "lost+found",
     ];
 
     internal bool IsPackaged => SettingsDirectory == PackageSettings;

@@ -44,6 +44,9 @@ internal sealed partial class ExecutionSession : ISessionViewer
         }
     }
 
+    /// <summary>Lets the callers that wait for the end return, so that a deactivation need not wait for them. Safe on any thread.</summary>
+    internal void ReleaseWaiters() => _endSignal?.TrySetResult();
+
     // Lists show a new session as soon as it is committed, which can be before this grain gets the commit's result.
     private async ValueTask<Session?> FindSessionAsync() => await GetLastKnownSessionAsync() ?? await _stored.ReadLatestAsync();
 

@@ -152,6 +152,11 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     {
         if (!_releaseDue) return;
 
+        // The locks of a step whose start was lost are gone too. Take them back, unless another run has them by now.
+        if (session is { IsReconciling: true, State: SessionState.Paused, ActedOn.IsEmpty: false }
+            && !await context.TryApplyEffectAsync(() => targets.AcquireLocksAsync(session.Tenant, session.Id, [.. session.ActedOn], context.UtcNow)))
+            return;
+
         if (SessionTargetRules.CanReleaseUnusedLocks(session))
         {
             // Waiting sessions need no notification: the lock grain rechecks them every few seconds.

@@ -168,11 +168,16 @@ internal sealed partial class StoredSession(
             var history = loadHistory is null ? await journal.LoadHistoryAsync(context.Id) : await loadHistory();
             Current = history is null ? null : SessionHistoryFold.ReplayEvents(history);
             _lastHash = history is null ? default : history.Events[^1].Hash;
-            IsStale = false;
+            var restoreId = Current is { Ended: false } && history!.RestoreId != Current.RestoreId ? history.RestoreId : null;
+            IsStale = restoreId is not null;
             var isFirstLoad = _isFirstAccess;
             _isFirstAccess = false;
             listener.OnLoaded(isFirstLoad);
-            return true;
+
+            // No turn may act on a state that lacks commits, so the session stays stale until it has recorded that.
+            if (restoreId is not null)
+                IsStale = !await TryCommitDecisionAsync(SessionMachine.ReconcileLostCommits(Current!, restoreId, CreateDecisionContext("system")));
+            return !IsStale;
         }
         catch (StoreUnavailableException e)
         {

@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Failover;
 using Cavra.Actors.Storage.LocalServer;
 using Cavra.Actors.Storage.Schema;
 using Microsoft.Extensions.Logging;
@@ -52,6 +53,9 @@ public sealed partial class PostgresStorage
     ) => MigrateAndOpenAsync(
         cluster.OwnerConnectionString, role => (cluster.GetConnectionString(role), false), options, replay, time, loggerFactory, cancellationToken);
 
+    /// <summary>Adds a callback that runs when a failover has lost commits, before the database is used again. It must not block.</summary>
+    public void OnCommitsLost(Action callback) => _connections.Failover?.OnCommitsLost(callback);
+
     /// <summary>Waits for queued appends to complete, then closes the connections.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -74,11 +78,26 @@ public sealed partial class PostgresStorage
     {
         var logger = loggerFactory.CreateLogger("Cavra.Actors.Storage.Schema");
         var layout = await SchemaMigrator.ApplyMigrationsAsync(ownerConnectionString, SchemaMigrator.EmbeddedMigrations, logger, cancellationToken);
+        var failover = options.ClusterId is null ? null : await StartFailoverGuardAsync(new(ownerConnectionString, layout, options, logger));
         var splitter = await PackedEventRowSplitter.StartAsync(ownerConnectionString, layout, logger, time, cancellationToken);
-        return new(new StorageConnections(getConnectionString, options, layout), replay, time, loggerFactory)
+        return new(new StorageConnections(getConnectionString, options, layout, failover), replay, time, loggerFactory)
         {
             _splitter = splitter,
             _indexBuilder = BackgroundIndexBuilder.StartIfNeeded(ownerConnectionString, layout, logger, time),
         };
+
+        async Task<FailoverGuard> StartFailoverGuardAsync(FailoverGuard guard)
+        {
+            try
+            {
+                await guard.StartAsync(cancellationToken);
+                return guard;
+            }
+            catch
+            {
+                await guard.DisposeAsync();
+                throw;
+            }
+        }
     }
 }

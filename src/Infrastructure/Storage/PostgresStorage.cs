@@ -86,9 +86,9 @@ public sealed partial class PostgresStorage : IAsyncDisposable
         _groupCommit = new(connections, time, loggerFactory.CreateLogger("Cavra.Actors.Storage.Journal"));
         Database = new(connections);
         var plans = new StoredPlanCache(Database);
-        var histories = new SessionHistoryLoader(Database, plans, connections.Options.DecryptHistory);
+        var histories = new SessionHistoryLoader(Database, plans, connections.Options.DecryptHistory, connections.Failover?.Witness);
         _sessionIds = new SessionIdAllocator(Database, _sessionIdLock, time);
-        Journal = new SessionJournal(_groupCommit, histories, plans);
+        Journal = new SessionJournal(_groupCommit, histories, plans, connections.Failover?.Witness);
         SessionOverviews = new SessionOverviewStore(Database, histories);
         _planIndexer = new(Database, connections.Options.MaskSecrets, time, loggerFactory.CreateLogger<PlanIndexer>());
         Sessions = new SessionReader(Database, histories, plans, replay, new(Database, _planIndexer));

@@ -50,6 +50,12 @@ public sealed record StorageOptions
     /// </summary>
     public string? ClusterId { get; init; }
 
+    /// <summary>Where this server remembers its latest commits, to check them after a failover. Null if it hosts no grains.</summary>
+    public string? WitnessDirectory { get; init; }
+
+    /// <summary>How long the other servers have to check their commits after a failover, before those count as lost.</summary>
+    public TimeSpan WitnessTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>Determines which providers receive notifications. Default: none.</summary>
     public NotificationRoutingTable NotificationRoutes { get; init; } = new([]);
 

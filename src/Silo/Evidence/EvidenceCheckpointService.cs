@@ -37,6 +37,7 @@ internal sealed partial class EvidenceCheckpointService(
     private readonly DataDirectory _data = new(place.DataDirectory);
     private AnchorFile? _file;
     private bool _isSigningDown;
+    private volatile bool _isRestoreCheckDue = true;
 
     // When the oldest of the pending heads first failed to be written, in UTC ticks, or 0 if none has.
     private long _postponedAtTicks;
@@ -92,7 +93,8 @@ internal sealed partial class EvidenceCheckpointService(
     {
         await LoadUnanchoredHeadsAsync(stoppingToken);
         await CheckSigningKeyAsync(stoppingToken);
-        var areRestoresSigned = await TrySignRestoresAsync(stoppingToken);
+        storage.Storage.OnCommitsLost(() => _isRestoreCheckDue = true);
+        await SignRestoresIfDueAsync(stoppingToken);
         using var timer = new PeriodicTimer(settings.CheckpointInterval, time);
         var nextTick = timer.WaitForNextTickAsync(stoppingToken).AsTask();
         var nextRequest = _requests.Reader.WaitToReadAsync(stoppingToken).AsTask();
@@ -102,7 +104,7 @@ internal sealed partial class EvidenceCheckpointService(
             {
                 if (!await nextTick) return;
                 await WriteCheckpointAsync([], includeChanged: true, stoppingToken);
-                areRestoresSigned = areRestoresSigned || await TrySignRestoresAsync(stoppingToken);
+                await SignRestoresIfDueAsync(stoppingToken);
                 nextTick = timer.WaitForNextTickAsync(stoppingToken).AsTask();
             }
             else
@@ -154,6 +156,13 @@ internal sealed partial class EvidenceCheckpointService(
         {
             ReportSigningProblem(e.Message);
         }
+    }
+
+    private async Task SignRestoresIfDueAsync(CancellationToken cancellationToken)
+    {
+        if (!_isRestoreCheckDue) return;
+        _isRestoreCheckDue = false;
+        if (!await TrySignRestoresAsync(cancellationToken)) _isRestoreCheckDue = true;
     }
 
     /// <summary>Signs each new restore. The CLI cannot do that, because the key is encrypted in the database, or is in Vault.</summary>

@@ -109,6 +109,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloIdentity identity, Ti
             OnChanged = Changes.AddChange,
             DecryptHistory = history => new ShellStateProtector(Secrets.Values).DecryptHistoryAsync(history),
             Meter = meter,
+            WitnessDirectory = settings.Cluster.IsClient ? null : Path.Combine(identity.DataDirectory, "commits"),
             MaskSecrets = Redaction is { } rules ? text => MaskSecrets(text, rules) : null,
             ArtifactLifetime = settings.ArtifactLifetime,
             SavedCopyLifetime = settings.Sessions.SavedCopyLifetime,

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Cavra.Actors.Grains.Operations;
 using Cavra.Actors.Operations;
 using Microsoft.Extensions.Hosting;
@@ -8,11 +9,13 @@ namespace Cavra.Actors.Silo.Lifetime;
 /// <summary>
 /// Runs one background recovery sweep after the server starts listening, to reactivate everything that was active when the previous server
 /// stopped. A reactivated session gives its worker a grace period to reconnect, and reactivating 10,000 sessions takes longer than that
-/// period. The sweep therefore waits until workers can connect.
+/// period. The sweep therefore waits until workers can connect. It runs again whenever a failover has lost commits.
 /// </summary>
 internal sealed partial class StartupRecoveryService(
     IGrainFactory grains,
     ServerListeningSignal listening,
+    SiloStorage storage,
+    GrainReloader reloader,
     IServiceProvider services,
     TimeProvider time,
     ILogger<StartupRecoveryService> log
@@ -22,15 +25,28 @@ internal sealed partial class StartupRecoveryService(
     private static readonly TimeSpan ListeningTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
+    private readonly Channel<bool> _sweepRequests = Channel.CreateBounded<bool>(1);
+
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         GrainTelemetry.InitializeInstruments(services);
+        storage.Storage.OnCommitsLost(() =>
+        {
+            reloader.DeactivateAll();
+            _sweepRequests.Writer.TryWrite(true);
+        });
         return base.StartAsync(cancellationToken);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await Task.WhenAny(listening.WhenListening, Task.Delay(ListeningTimeout, time, stoppingToken));
+        await SweepAsync(stoppingToken);
+        await foreach (var _ in _sweepRequests.Reader.ReadAllAsync(stoppingToken)) await SweepAsync(stoppingToken);
+    }
+
+    private async Task SweepAsync(CancellationToken stoppingToken)
+    {
         while (!stoppingToken.IsCancellationRequested)
         {
             try
@@ -51,6 +67,6 @@ internal sealed partial class StartupRecoveryService(
         }
     }
 
-    [LoggerMessage(2103, LogLevel.Warning, "Could not reactivate existing runs and approvals after startup; will retry")]
+    [LoggerMessage(2103, LogLevel.Warning, "Could not reactivate existing runs and approvals; will retry")]
     private partial void LogRecoveryFailed(Exception error);
 }

@@ -55,7 +55,7 @@ internal sealed class SessionScenario
     public IReadOnlyList<StoredEvent> StoredEvents => _stored;
     public Session Current => Session!;
     public SessionState State => Current.State;
-    public AssignmentId Assignment => AssignmentId.ForSession(TestSessionId, Current.Fence);
+    public AssignmentId Assignment => Current.Placement.Assignment ?? AssignmentId.ForSession(TestSessionId, Current.Fence);
     public WorkerId Worker => Current.Placement.Worker ?? Current.Former!.Placement.Worker!.Value;
 
     public SessionDecision ApplyInput(SessionInput input, string actor = "system")
@@ -105,6 +105,14 @@ internal sealed class SessionScenario
         OfferWorker(worker);
         ReportFrame(CreateAck()).ShouldBeOfType<SessionDecision.Accepted>();
         ReportFrame(CreatePreflight()).ShouldBeOfType<SessionDecision.Accepted>();
+        return this;
+    }
+
+    /// <summary>Tells the session that the database may have lost whatever followed its current state.</summary>
+    public SessionScenario LoseLaterCommits()
+    {
+        var decision = (SessionDecision.Accepted)SessionMachine.ReconcileLostCommits(Current, "restore-1", CreateContext("system"));
+        StoreEvents(decision.Session, decision.Events);
         return this;
     }
 

@@ -59,6 +59,13 @@ public sealed partial class VirtualSilo
         AbandonActivations(Directory.GetActivations(), new GrainHostUnavailableException("The grain host crashed; whether the call took effect is not known."));
     }
 
+    /// <summary>Deactivates every grain after its running calls. Queued calls go to the next activation.</summary>
+    public void ReloadGrains()
+    {
+        foreach (var activation in Directory.GetActivations())
+            activation.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "The grains reload."), drainFirst: false);
+    }
+
     /// <summary>Waits for running and queued calls and timer ticks. Unlike a call, this does not count as activity of a grain.</summary>
     public Task WaitUntilIdleAsync(CancellationToken cancellationToken) => DrainCallsAsync(cancellationToken);
 

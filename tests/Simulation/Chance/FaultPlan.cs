@@ -36,7 +36,13 @@ public enum FaultKinds
     /// <summary>An admin tightens the policy, or edits or removes a host, while runs wait and execute.</summary>
     Config = 512,
 
-    All = 1023,
+    /// <summary>The database fails over to a standby that lacks the latest commits.</summary>
+    Failover = 1024,
+
+    /// <summary>For minutes, the database answers slowly and rejects most writes.</summary>
+    Overload = 2048,
+
+    All = 4095,
 }
 
 /// <summary>
@@ -72,6 +78,8 @@ internal sealed record FaultPlan
     public double Backout { get; init; }
     public double ClockStep { get; init; }
     public double Restrict { get; init; }
+    public double Failover { get; init; }
+    public double Overload { get; init; }
 
     /// <summary>Weight of the fault that delays the server's timers for a period.</summary>
     public double Starved { get; init; }

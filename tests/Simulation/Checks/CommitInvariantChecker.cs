@@ -20,6 +20,8 @@ internal sealed class CommitInvariantChecker(SimulationContext run)
     /// <summary>Workers that went offline. Tracked separately because the draining state overwrites the offline state in the store.</summary>
     private readonly HashSet<string> _offlineWorkers = [];
 
+    public Action Capture() => SimulatedStandby.Capture(_activeSessionByTicket) + SimulatedStandby.Capture(_offlineWorkers);
+
     /// <summary>Checks a commit on its own, before it is applied.</summary>
     public void CheckBeforeAppend(SimulatedSessionRecord session, SessionCommit commit)
     {
@@ -48,6 +50,8 @@ internal sealed class CommitInvariantChecker(SimulationContext run)
             $"session {session.Id}",
             $"{string.Join(", ", commit.Events.Select(FormatEvent))} -> {state.State} #{Convert.ToHexStringLower(commit.Events[^1].Hash.AsSpan(0, 3))}"
         );
+        foreach (var sent in newEvents.OfType<PolicyDecided>().Where(e => e.AssignmentId is not null))
+            run.GroundTruth.Dispatches[new(sent.AssignmentId!.Value, sent.Step!.Value, sent.Attempt, sent.IsRollback)] = sent;
         CheckTimestamps(session, newEvents);
         run.Model.OnSessionCommitted(commit);
         CheckSecretsMasked(commit, newEvents);
@@ -173,8 +177,12 @@ internal sealed class CommitInvariantChecker(SimulationContext run)
     private void CheckFenceSequence(SimulatedSessionRecord session)
     {
         var fence = 0;
-        foreach (var assigned in session.DecodedEvents.OfType<SessionAssigned>())
-            if (assigned.Attempt != ++fence) run.ReportViolation("I6", $"session {session.Id}: fence {assigned.Attempt} follows {fence - 1}");
+        foreach (var sessionEvent in session.DecodedEvents)
+        {
+            if (sessionEvent is SessionDirective { Directive: SessionDirective.Reconcile }) fence += LostCommitRules.SkippedFences;
+            if (sessionEvent is SessionAssigned assigned && assigned.Attempt != ++fence)
+                run.ReportViolation("I6", $"session {session.Id}: fence {assigned.Attempt} follows {fence - 1}");
+        }
     }
 
     /// <summary>Invariant I5: each step attempt ends only once.</summary>

@@ -137,7 +137,8 @@ internal sealed class EventConsistencyChecker(SimulationContext run, SimulatedSt
             break;
         }
 
-        if (output.StreamSeq != previousSeq + 1)
+        var followsLostOutput = session.RestoreId is not null && output.StreamSeq > previousSeq;
+        if (output.StreamSeq != previousSeq + 1 && !followsLostOutput)
             ReportViolation("output", session, $"piece {output.StreamSeq} of step {output.Step} stands where {previousSeq + 1} belongs");
     }
 

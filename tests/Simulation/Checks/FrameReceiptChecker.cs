@@ -25,6 +25,9 @@ internal sealed class FrameReceiptChecker(SimulationContext run, SimulatedStore 
         for (var i = 0; i < frames.Length; i++)
         {
             var (frame, receipt) = (frames[i], receipts[i]);
+
+            // Acknowledged output and results can be among the lost commits.
+            if (run.GroundTruth.CommitsLostAt is not null && store.FindSession(frame.SessionId) is not { RestoreId: null }) continue;
             if (frame is StepResultFrame { LastStreamSeq: > 0 } last && receipt is { Code: null, Duplicate: false })
                 CheckOutputComplete(last);
             if (!IsSplitBrain && frame is AssignmentAckFrame or PreflightFrame && receipt.Code is null && staleFrames.Contains(frame))

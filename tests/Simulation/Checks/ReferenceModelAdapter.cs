@@ -22,7 +22,7 @@ internal sealed class ReferenceModelAdapter
     public ReferenceModelAdapter(SimulationContext run)
     {
         _run = run;
-        _model = new(_fleet, () => _run.GroundTruth.IsSplitBrain(_run.Time.GetUtcNow()), what => run.ReportViolation("model", what));
+        _model = new(_fleet, () => _run.GroundTruth.IsSplitBrain(_run.Time.GetUtcNow()), ReportObjection);
     }
 
     public void OnServerStarted() => _serverUpSince = _run.Time.GetUtcNow();
@@ -42,6 +42,7 @@ internal sealed class ReferenceModelAdapter
 
     public void OnSessionCommitted(SessionCommit commit)
     {
+        if (HasStopped) return;
         (_fleet.ClockTolerance, _fleet.CanOverbook) = (Slack, _run.GroundTruth.CanOverbookWorkers(_run.Time.GetUtcNow()));
         _model.CheckCommit(commit.Session.Value, [.. commit.Events.Select(ToModelEvent)]);
     }
@@ -116,7 +117,15 @@ internal sealed class ReferenceModelAdapter
             }
         );
 
+    /// <summary>The model's history cannot go back, so only the invariants are checked after the database has lost commits.</summary>
+    public bool HasStopped => _run.GroundTruth.CommitsLostAt is not null;
+
     private TimeSpan Slack => _run.GroundTruth.GetClockTolerance(_run.Time.GetUtcNow());
+
+    private void ReportObjection(string description)
+    {
+        if (!HasStopped) _run.ReportViolation("model", description);
+    }
 
     /// <summary>Runs a model check on a worker and reports any failure as a violation, unless a split brain explains it.</summary>
     /// <param name="markedUnhealthyAt">
@@ -136,7 +145,7 @@ internal sealed class ReferenceModelAdapter
         }
         catch (Objection e)
         {
-            _run.ReportViolation("model", $"{workerId}: {e.Message}");
+            ReportObjection($"{workerId}: {e.Message}");
         }
     }
 

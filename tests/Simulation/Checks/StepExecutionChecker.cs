@@ -13,7 +13,7 @@ namespace Cavra.Actors.Simulation;
 internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore store)
 {
     private readonly TargetExclusionChecker _targets = new(run, store);
-    private readonly HashSet<(long Session, int Step, int Attempt, string? RollbackOf)> _startedAttempts = [];
+    private readonly RepeatedChangeChecker _repeats = new(run, store);
     private readonly Dictionary<(long Session, int Step), RunKey> _running = [];
 
     /// <summary>The checker for the individual hosts of a step.</summary>
@@ -21,25 +21,25 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
 
     public void OnStepStarted(string worker, CommandFrame command, Func<bool> isWorkerAlive)
     {
-        _targets.OnStepStarted(command, isWorkerAlive);
+        var key = new RunKey(command.AssignmentId, command.StepNumber, command.Attempt, command.IsRollback);
+        _repeats.OnStepStarted(worker, command.SessionId, key);
+
+        // The command's decision, approval and locks were lost with it.
+        if (_repeats.IsLost(command.SessionId, key)) return;
+        _targets.OnStepStarted(command, () => isWorkerAlive() && !_repeats.IsLost(command.SessionId, key));
         if (
             run.GroundTruth.Workers[worker] is { IsLegacyVersion: false } simulatedWorker
             && simulatedWorker.RunningStepCount > store.FindWorker(new(worker))!.Registration.MaxConcurrency
         )
             run.ReportViolation("turn", $"{worker} runs {simulatedWorker.RunningStepCount} steps at once");
         var session = store.FindSession(command.SessionId);
-        var key = new RunKey(command.AssignmentId, command.StepNumber, command.Attempt, command.IsRollback);
         if (session?.State is null)
         {
             run.ReportViolation("I2", $"{worker} runs {key} of a session that is not stored");
             return;
         }
 
-        // A lost rollback may be requested again under a new fence. A step attempt must never run twice, under any fence.
-        if (!_startedAttempts.Add(
-            (command.SessionId.Value, command.StepNumber, command.Attempt, command.IsRollback ? command.AssignmentId.Value : null)))
-            run.ReportViolation("once", $"{worker} runs {key} a second time");
-        if (_running.TryGetValue((command.SessionId.Value, command.StepNumber), out var other))
+        if (_running.TryGetValue((command.SessionId.Value, command.StepNumber), out var other) && !_repeats.IsLost(command.SessionId, other))
         {
             // Overlap is allowed only with an execution on a lost worker: its outcome is unknown and it may still be running out of reach.
             if (session.DecodedEvents.OfType<WorkerLost>().Any(e => e.AssignmentId == other.Assignment))

@@ -74,6 +74,15 @@ internal sealed class SimulatedCavraServer(
         _ = RunRecoverySweepAsync(Generation);
     }
 
+    /// <summary>Does what each running server does when it learns that the database lost commits.</summary>
+    public void ReloadGrains()
+    {
+        _previousSilo?.ReloadGrains();
+        if (!IsUp) return;
+        _silo!.ReloadGrains();
+        _ = RunRecoverySweepAsync(Generation);
+    }
+
     public void Crash()
     {
         if (!IsUp) return;

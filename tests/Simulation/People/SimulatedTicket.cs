@@ -53,9 +53,11 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
         while (!run.HasEnded)
         {
             var active = store.Sessions.FirstOrDefault(s => s.Static.TicketId == _name && s.Row.IsActive);
-            if (active is null) return;
+
+            // A failover can revive a session that has ended.
+            if (active is null && (run.Plan.Failover == 0 || run.FaultsStopped)) return;
             await run.DelayAsync(_random.NextSeconds(0.2, 6));
-            await ActOnSessionAsync(active);
+            if (active is not null) await ActOnSessionAsync(active);
         }
     }
 

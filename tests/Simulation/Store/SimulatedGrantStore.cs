@@ -53,6 +53,21 @@ internal sealed class SimulatedGrantStore(SimulationContext run, StoreFaultInjec
     public Task<IReadOnlyList<TenantId>> ListTenantsAsync(DateTimeOffset now, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
+    /// <summary>Returns an action that loses all later uses and revocations, and suspends every grant.</summary>
+    public Action Capture()
+    {
+        var earlier = _grants.ToList();
+        return () =>
+        {
+            for (var index = 0; index < _grants.Count; index++)
+            {
+                var grant = earlier.ElementAtOrDefault(index) ?? _grants[index];
+                _grants[index] = grant with { Stop = new(GrantState.Suspended, "A failover lost commits.", faults.Now) };
+                _stoppedAt.TryAdd(grant.GrantId, faults.Now);
+            }
+        };
+    }
+
     private AppendOutcome Save(Grant grant)
     {
         var index = _grants.FindIndex(stored => stored.GrantId == grant.GrantId && stored.Version == grant.Version);

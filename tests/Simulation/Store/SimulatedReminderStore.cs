@@ -42,6 +42,8 @@ internal sealed class SimulatedReminderStore(StoreFaultInjector storeFaults) : I
         return true;
     });
 
+    public Action Capture() => SimulatedStandby.Capture(_rows);
+
     private int FindRowIndex(GrainId grain, string name) => _rows.FindIndex(r => r.GrainId == grain && r.ReminderName == name);
 
     private Task<T> ExecuteOrFailIfDownAsync<T>(Func<T> work)

@@ -29,6 +29,8 @@ internal sealed class SimulatedSessionRecord(SessionCommit firstCommit)
     /// <summary>When an append last ended in a way that makes the grain reload the session.</summary>
     public DateTimeOffset LastForcedReloadAt { get; set; }
 
+    public string? RestoreId { get; set; }
+
     public long LastSeq => Events.Count;
 
     /// <summary>All targets of the plan once a command with targets has been dispatched, and none before.</summary>
@@ -40,7 +42,13 @@ internal sealed class SimulatedSessionRecord(SessionCommit firstCommit)
         [.. DecodedEvents.OfType<RunEnded>().Where(e => e.Outcome != StepOutcome.NotRun && !Plan.Steps[e.Step!.Value - 1].Targets.IsDefaultOrEmpty)
             .SelectMany(e => Plan.Steps[e.Step!.Value - 1].Targets).Distinct()];
 
-    public SessionHistory ToHistory() => new(_tenant, Plan, Static, [.. Events]);
+    public SessionHistory ToHistory() => new(_tenant, Plan, Static, [.. Events]) { RestoreId = RestoreId };
+
+    public Action Capture()
+    {
+        var earlier = (Row, State, RestoreId);
+        return SimulatedStandby.Capture(Events) + SimulatedStandby.Capture(DecodedEvents) + (() => (Row, State, RestoreId) = earlier);
+    }
 
     public void ApplyCommit(SessionCommit commit)
     {

@@ -35,6 +35,14 @@ internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvar
 
     public SimulatedSessionRecord? FindSession(SessionId session) => _sessions.GetValueOrDefault(session.Value);
 
+    /// <summary>Returns an action that takes the database back to its current state.</summary>
+    public Action Capture()
+    {
+        var rewind = SimulatedStandby.Capture(_sessions) + SimulatedStandby.Capture(_keys) + SimulatedStandby.Capture(_workers)
+            + SimulatedStandby.Capture(_approvals) + SimulatedStandby.Capture(_assignments) + targets.Capture() + checker.Capture();
+        return Sessions.Aggregate(rewind, (others, session) => others + session.Capture());
+    }
+
     public async ValueTask<AppendResult> AppendCommitAsync(SessionCommit commit)
     {
         var result = default(AppendResult);

@@ -83,6 +83,8 @@ internal sealed class SimulatedTargetStore(StoreFaultInjector storeFaults) : ITa
     ) => storeFaults.ExecuteReadAsync<ImmutableArray<TargetAction>>(
         () => [.. _actions.Where(a => targets.Contains(a.Target) && a.At > since).OrderBy(a => a.At)]);
 
+    public Action Capture() => SimulatedStandby.Capture(_locks) + SimulatedStandby.Capture(_usedSeqs) + SimulatedStandby.Capture(_actions);
+
     private async Task WriteOrThrowAsync(string description, Action write)
     {
         var outcome = await storeFaults.ExecuteWriteAsync(description, () =>

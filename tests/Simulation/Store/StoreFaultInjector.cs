@@ -8,6 +8,7 @@ internal sealed class StoreFaultInjector(SimulationContext run)
 {
     private static readonly TimeSpan NormalLatency = TimeSpan.FromMilliseconds(1);
     private DateTimeOffset _outageUntil;
+    private DateTimeOffset _overloadUntil;
 
     /// <summary>The callback that kills the server. Set by the cluster.</summary>
     public Action CrashServer { get; set; } = static () => { };
@@ -16,12 +17,21 @@ internal sealed class StoreFaultInjector(SimulationContext run)
 
     public bool IsDown => !run.FaultsStopped && run.Time.GetUtcNow() < _outageUntil;
 
+    private bool IsOverloaded => !run.FaultsStopped && Now < _overloadUntil;
+
+    public void StartOverload(TimeSpan duration)
+    {
+        run.AddTimelineEntry("store", $"overloaded for {duration.TotalSeconds:0.0} s");
+        run.RecordSituation(CoverageSituation.SustainedOverload);
+        _overloadUntil = Now + duration;
+        RecordUnhealthyPeriod();
+    }
+
     public void StartOutage(TimeSpan duration)
     {
         run.AddTimelineEntry("store", $"outage for {duration.TotalSeconds:0.0} s");
-        var now = run.Time.GetUtcNow();
-        _outageUntil = now + duration;
-        run.GroundTruth.RecordStoreOutage(now, _outageUntil);
+        _outageUntil = Now + duration;
+        RecordUnhealthyPeriod();
     }
 
     /// <summary>
@@ -76,9 +86,12 @@ internal sealed class StoreFaultInjector(SimulationContext run)
         if (run.GroundTruth.CountRequestAndDetectBusyLoop(run.Time.GetUtcNow())) run.ReportViolation("storm", "the store is asked in a loop without a pause");
     }
 
+    private void RecordUnhealthyPeriod() => run.GroundTruth.RecordStoreOutage(Now, _outageUntil > _overloadUntil ? _outageUntil : _overloadUntil);
+
     private Task SimulateLatencyAsync()
     {
         RecordRequest();
+        if (IsOverloaded) return run.DelayAsync(run.GetRandom("overloads").NextSeconds(0.1, 4));
         var wait = run.ShouldInjectFault(run.Plan.StoreSlow) ? run.NextFaultDuration(run.Plan.StoreSlow, 0.05, 8) : NormalLatency;
         return run.DelayAsync(wait);
     }
@@ -86,6 +99,7 @@ internal sealed class StoreFaultInjector(SimulationContext run)
     private StoreWriteFault? PickWriteFault()
     {
         if (run.FaultsStopped) return null;
+        if (IsOverloaded && run.GetRandom("overloads").NextBool(0.7)) return StoreWriteFault.Overloaded;
         if (run.ShouldInjectFault(run.Plan.StoreBefore)) return StoreWriteFault.Before;
         if (run.ShouldInjectFault(run.Plan.StoreConflict)) return StoreWriteFault.Conflict;
         if (run.ShouldInjectFault(run.Plan.StoreOverloaded)) return StoreWriteFault.Overloaded;

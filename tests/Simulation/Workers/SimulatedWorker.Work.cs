@@ -29,7 +29,9 @@ internal sealed partial class SimulatedWorker
 
         if (_journal.Released.Contains(frame.AssignmentId) || run.ShouldInjectFault(run.Plan.WorkerRefuses))
         {
-            EnqueueFrame(SimulatedFrameFactory.CreateAck(frame, "full"));
+            // The reference model knows only plain refusals.
+            var isStale = run.GroundTruth.CommitsLostAt is not null && _journal.Released.Contains(frame.AssignmentId);
+            EnqueueFrame(SimulatedFrameFactory.CreateAck(frame, isStale ? "stale_assignment" : "full"));
             return;
         }
 

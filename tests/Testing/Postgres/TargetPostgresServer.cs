@@ -45,6 +45,8 @@ public sealed class TargetPostgresServer : IAsyncDisposable
     /// <summary>The password of both users.</summary>
     public string Password { get; } = Guid.NewGuid().ToString("N");
 
+    public string OwnerConnectionString => $"Host=127.0.0.1;Port={Port};Username=owner;Password={Password};Database=postgres";
+
     /// <param name="settings">Additions to the connection string.</param>
     public async Task<NpgsqlConnection> ConnectAsync(string user, string settings = "")
     {
@@ -75,6 +77,23 @@ public sealed class TargetPostgresServer : IAsyncDisposable
     public Task CrashAsync() => RunToolAsync("pg_ctl", "stop", "--mode=immediate");
 
     public Task RecoverAsync() => RunToolAsync("pg_ctl", "start", "--log=log");
+
+    /// <summary>Creates a standby that has every commit until now, and receives no later ones.</summary>
+    public Task CreateStandbyAsync() => RunToolAsync(
+        "pg_basebackup", "--pgdata=standby", "--checkpoint=fast", "--no-sync", $"--dbname=host=127.0.0.1 port={Port} user=owner password={Password}");
+
+    /// <summary>Crashes the server, and promotes the standby at the same address.</summary>
+    /// <param name="keepsTimeline">Starts the copy like a disk snapshot instead.</param>
+    public async Task FailOverAsync(bool keepsTimeline = false)
+    {
+        await CrashAsync();
+        var data = Path.Combine(_folder, "data");
+        Directory.Delete(data, recursive: true);
+        Directory.Move(Path.Combine(_folder, "standby"), data);
+        if (!keepsTimeline) await File.WriteAllTextAsync(Path.Combine(data, "standby.signal"), "");
+        await RecoverAsync();
+        if (!keepsTimeline) await RunToolAsync("pg_ctl", "promote");
+    }
 
     public async ValueTask DisposeAsync()
     {

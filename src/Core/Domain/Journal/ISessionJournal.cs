@@ -189,4 +189,8 @@ public sealed record OutboxRow(string EventType, string Key, string PayloadJson)
 }
 
 /// <summary>The stored plan and events from which a session is rebuilt.</summary>
-public sealed record SessionHistory(TenantId Tenant, SessionPlan Plan, SessionStaticRow Static, ImmutableArray<StoredEvent> Events);
+public sealed record SessionHistory(TenantId Tenant, SessionPlan Plan, SessionStaticRow Static, ImmutableArray<StoredEvent> Events)
+{
+    /// <summary>The latest restore or failover that may have lost events of this active session, or null.</summary>
+    public string? RestoreId { get; init; }
+}

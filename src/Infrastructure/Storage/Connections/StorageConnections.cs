@@ -1,3 +1,4 @@
+using Cavra.Actors.Storage.Failover;
 using Cavra.Actors.Storage.Operations;
 using Cavra.Actors.Storage.Schema;
 using Npgsql;
@@ -20,14 +21,16 @@ internal sealed class StorageConnections : IAsyncDisposable
     internal StorageConnections(
         Func<string, (string ConnectionString, bool MustSetRole)> getConnectionString,
         StorageOptions options,
-        DatabaseLayout? layout = null
+        DatabaseLayout? layout = null,
+        FailoverGuard? failover = null
     )
     {
         layout ??= DatabaseLayout.Default;
         Options = options;
+        Failover = failover;
         _commandTimeoutSeconds = Math.Clamp((int)options.CommandTimeout.TotalSeconds, 1, 60);
         var (append, mustSetRole) = getConnectionString(layout.WriterRole);
-        _appendSetupSql = layout.BuildConnectionSetupSql(mustSetRole ? layout.WriterRole : null);
+        _appendSetupSql = failover?.AdmissionSql + layout.BuildConnectionSetupSql(mustSetRole ? layout.WriterRole : null);
         _appendConnectionString = ConfigureConnectionString(append, poolSize: 0).ConnectionString;
         WriterConnectionString = mustSetRole
             ? new NpgsqlConnectionStringBuilder(append) { Options = "-c role=" + layout.WriterRole }.ConnectionString
@@ -38,6 +41,9 @@ internal sealed class StorageConnections : IAsyncDisposable
     }
 
     internal StorageOptions Options { get; }
+
+    /// <summary>Null for a private PostgreSQL server, which has no standby.</summary>
+    internal FailoverGuard? Failover { get; }
 
     internal Func<int, NpgsqlDataSource> CreateWriterDataSource { get; }
 
@@ -71,7 +77,8 @@ internal sealed class StorageConnections : IAsyncDisposable
                 SET statement_timeout = {_commandTimeoutSeconds * 1000};
                 SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off';
                 """, connection);
-            await command.ExecuteNonQueryAsync(cancellationToken);
+            var timeline = await command.ExecuteScalarAsync(cancellationToken);
+            Failover?.EnsureAdmitted(timeline);
             return connection;
         }
         catch
@@ -85,6 +92,7 @@ internal sealed class StorageConnections : IAsyncDisposable
     {
         await SystemDataSource.DisposeAsync();
         await TenantDataSource.DisposeAsync();
+        if (Failover is not null) await Failover.DisposeAsync();
     }
 
     private NpgsqlDataSource BuildDataSource((string ConnectionString, bool MustSetRole) source, DatabaseLayout layout, string role, int poolSize)
@@ -93,7 +101,7 @@ internal sealed class StorageConnections : IAsyncDisposable
         {
             ConnectionStringBuilder = { ConnectionString = ConfigureConnectionString(source.ConnectionString, poolSize).ConnectionString },
         };
-        if (layout.BuildConnectionSetupSql(source.MustSetRole ? role : null) is { Length: > 0 } setupSql)
+        if (Failover?.AdmissionSql + layout.BuildConnectionSetupSql(source.MustSetRole ? role : null) is { Length: > 0 } setupSql)
             builder.UsePhysicalConnectionInitializer(
                 connection => ExecuteSql(connection, setupSql), connection => ExecuteSqlAsync(connection, setupSql));
         return builder.Build();
@@ -116,16 +124,18 @@ internal sealed class StorageConnections : IAsyncDisposable
     };
 
 #pragma warning disable CA2100 // Quoted names.
-    private static void ExecuteSql(NpgsqlConnection connection, string sql)
+    private void ExecuteSql(NpgsqlConnection connection, string sql)
     {
         using var command = new NpgsqlCommand(sql, connection);
-        command.ExecuteNonQuery();
+        var timeline = command.ExecuteScalar();
+        Failover?.EnsureAdmitted(timeline);
     }
 
-    private static async Task ExecuteSqlAsync(NpgsqlConnection connection, string sql)
+    private async Task ExecuteSqlAsync(NpgsqlConnection connection, string sql)
     {
         await using var command = new NpgsqlCommand(sql, connection);
-        await command.ExecuteNonQueryAsync();
+        var timeline = await command.ExecuteScalarAsync();
+        Failover?.EnsureAdmitted(timeline);
     }
 #pragma warning restore CA2100
 }

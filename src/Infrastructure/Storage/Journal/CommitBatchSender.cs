@@ -155,4 +155,13 @@ internal sealed class StoredPlanTracker
             if (_evictionQueue.Count > Capacity) _plans.Remove(_evictionQueue.Dequeue());
         }
     }
+
+    internal void Clear()
+    {
+        lock (_lock)
+        {
+            _plans.Clear();
+            _evictionQueue.Clear();
+        }
+    }
 }

@@ -28,6 +28,7 @@ internal sealed class GroupCommitWriter : IAsyncDisposable
         _timeoutTicks = (long)(_options.AppendTimeout.TotalSeconds * _clock.TimestampFrequency);
         _metrics = _options.Meter is { } meter ? new JournalMetrics(meter, () => Interlocked.Read(ref _pendingCount)) : null;
         var knownPlans = new StoredPlanTracker();
+        connections.Failover?.OnCommitsLost(knownPlans.Clear);
         _lanes = [.. Enumerable.Range(0, Math.Clamp(_options.AppendConnections, 1, 4)).Select(n =>
             new CommitLane(n, connections, new CommitBatchSender(knownPlans, _options, time), OnAppendCompleted, _clock, logger, _metrics))];
     }

@@ -1,8 +1,10 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Failover;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Wire;
 using Npgsql;
@@ -10,7 +12,8 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Sessions;
 
 /// <summary>Loads the plan and events from which a session's state is rebuilt.</summary>
-internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlanCache plans, Func<SessionHistory, Task<SessionHistory>> decrypt)
+internal sealed class SessionHistoryLoader(
+    DatabaseExecutor database, StoredPlanCache plans, Func<SessionHistory, Task<SessionHistory>> decrypt, CommitWitness? witness)
 {
     // Sessions run one step at a time, so output events are contiguous. Replay needs only the last chunk of each sequence to know how far
     // the output got.
@@ -21,6 +24,16 @@ internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlan
         ) e
         WHERE event_type <> '{EventTypes.StepOutput}' OR following IS DISTINCT FROM '{EventTypes.StepOutput}'
         ORDER BY event_id
+        """;
+
+    // A run that waited for approval in a backup keeps waiting, because its approvers see the restore's warning.
+    private const string SelectRestoreSql = $"""
+        SELECT comment_id FROM (
+            SELECT comment_id, created_at FROM run_comments WHERE tenant_id = $1 AND session_id = $2 AND comment_id LIKE '{RestoreNames.IdPrefix}%'
+            ORDER BY comment_seq DESC LIMIT 1
+        ) c
+        WHERE comment_id LIKE '%{WitnessStore.IdSuffix}' OR NOT EXISTS (
+            SELECT FROM approval_tasks a WHERE a.session_id = $2 AND a.requested_at < c.created_at AND (a.undecided OR a.resolved_at >= c.created_at))
         """;
 
     internal const string StaticRowColumns = """
@@ -51,7 +64,16 @@ internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlan
         var events = await database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(SelectEventsSql, session.Value, upTo),
             (reader, token) => StoredEventRowMapper.ReadEventRangeAsync(reader, session, 0, upTo, token));
-        return await decrypt(new(tenant, plan, row, events));
+        var history = await decrypt(new(tenant, plan, row, events));
+        var isActive = events is [.., { EventType: not (EventTypes.SessionCompleted or EventTypes.SessionFailed or EventTypes.SessionCancelled) }];
+        if (upTo != long.MaxValue || !isActive) return history;
+
+        // A grain also acts on a commit whose response it never got.
+        witness?.RecordHead(session, events[^1].EventId, isOwnCommit: false);
+        var restoreId = await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(SelectRestoreSql, tenant.Value, session.Value),
+            static async (reader, token) => await reader.ReadAsync(token) ? reader.GetString(0) : null);
+        return history with { RestoreId = restoreId };
     }
 
     /// <summary>Builds a history from all of a session's events. It skips the same output events as <see cref="SelectEventsSql"/>.</summary>

@@ -90,6 +90,10 @@ internal sealed record SessionPaused : ReasonedEvent
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? RollbackIfStoppedBy { get; init; }
+
+    /// <summary>True if the run may have done more than its events show, because the database lost commits. Its approvals no longer count.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayHaveContinued { get; init; }
 }
 
 /// <summary>Recorded when a paused run resumes.</summary>
@@ -110,6 +114,7 @@ internal sealed record SessionDirective : SessionEvent
     internal const string TakeOver = "takeover";
     internal const string Yield = "yield_locks";
     internal const string Reacquire = "reacquire_locks";
+    internal const string Reconcile = "reconcile";
 
     public override string Type => EventTypes.SessionDirective;
     public required string Directive { get; init; }
@@ -120,6 +125,10 @@ internal sealed record SessionDirective : SessionEvent
     /// <summary>The ID of the operator's emergency login, if any.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? EmergencyLogin { get; init; }
+
+    /// <summary>For the directive <c>reconcile</c>, which Cavra records itself: the restore or failover that may have lost later events.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? RestoreId { get; init; }
 
     /// <summary>The owner of the service account that retried or resumed the run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -31,6 +31,9 @@ internal static class ApprovalGateEvaluator
         "retry.asked-again", "the step is being retried, and the approval covered only the previous attempt");
     private static readonly RuleHit WorkerChangedRule = new(
         "approval.worker-changed", "the step was approved for a different worker, so it must be approved again");
+    private static readonly RuleHit CommitsLostRule = new(
+        "approval.commits-lost", "the database lost commits after the step was approved, so it may already have run");
+
     private static readonly ImmutableArray<RuleHit> VerdictRule = [new("policy.require_approval", "policy requires approval")];
 
     /// <summary>
@@ -47,7 +50,7 @@ internal static class ApprovalGateEvaluator
             case RetryGate.None:
                 // An approval is bound to one worker and does not carry over to a replacement worker.
                 return WasStepEverApproved(session, nextStep) && GetCoveringApprovals(session, nextStep, progress.Attempt).IsEmpty
-                    ? (UnplannedGateIndex, CreateSingleStepGate(step, [WorkerChangedRule]))
+                    ? (UnplannedGateIndex, CreateSingleStepGate(step, [ExplainLapsedApproval(session, nextStep)]))
                     : null;
             case RetryGate.Human:
                 return session.IsStepApproved(nextStep, progress.Attempt) ? null : (UnplannedGateIndex, CreateSingleStepGate(step, RetryRule));
@@ -113,6 +116,12 @@ internal static class ApprovalGateEvaluator
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString())));
     }
 
+    private static RuleHit ExplainLapsedApproval(Session session, int step)
+    {
+        var lapsed = session.Approvals.Last(a => a.State == ApprovalState.Approved && a.Request.StepNumbers.Contains(step));
+        return session.SpentApprovals.Contains(lapsed.Id) ? CommitsLostRule : WorkerChangedRule;
+    }
+
     private static bool WasStepEverApproved(Session session, int step) =>
         session.Approvals.Any(a => a.State == ApprovalState.Approved && a.Request.StepNumbers.Contains(step));
 
@@ -159,9 +168,9 @@ internal static class ApprovalGateEvaluator
         if (!gate.Automatic && steps.Length < gate.StepNumbers.Length && steps.All(n => session.Steps[n - 1].Attempt > 1))
             narrowed = CreateReapprovalGate(session, narrowed);
         var first = steps[0];
-        var workerChanged = session.Approvals.Any(a =>
+        var hasLapsed = session.Approvals.Any(a =>
             a.State == ApprovalState.Approved && a.Request.Gate == gateIndex && a.Request.CoversAttempt(first, session.Steps[first - 1].Attempt));
-        return workerChanged ? narrowed with { Rules = [WorkerChangedRule, .. narrowed.Rules] } : narrowed;
+        return hasLapsed ? narrowed with { Rules = [ExplainLapsedApproval(session, first), .. narrowed.Rules] } : narrowed;
     }
 
     /// <summary>

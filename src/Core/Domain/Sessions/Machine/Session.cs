@@ -149,6 +149,15 @@ internal sealed record Session
     /// <summary>Step executions that have no reported result and may still be running.</summary>
     public ImmutableArray<OrphanRun> Orphans { get; init; } = [];
 
+    /// <summary>The latest restore or failover that the session has taken into account.</summary>
+    public string? RestoreId { get; init; }
+
+    /// <summary>Whether the worker may be further along than the events say, because the database lost commits.</summary>
+    public bool IsReconciling { get; init; }
+
+    /// <summary>The approvals that lost commits may have used already.</summary>
+    public ImmutableArray<ApprovalId> SpentApprovals { get; init; } = [];
+
     /// <summary>Whether the session is in a terminal state and can no longer change (invariant I4).</summary>
     public bool Ended => State is SessionState.Completed or SessionState.Failed or SessionState.Cancelled;
 
@@ -176,6 +185,7 @@ internal sealed record Session
     /// </summary>
     public bool IsApprovalEffective(Approval approval) =>
         approval.State == ApprovalState.Approved
+            && !SpentApprovals.Contains(approval.Id)
             && (!Placement.HasWorker || Cursor > Steps.Length || approval.Request.IsValidForWorker(Placement.Worker));
 
     /// <summary>Returns a copy of the session with one step updated.</summary>

@@ -28,6 +28,7 @@ internal static partial class SessionFold
     private static Session ApplyAssigned(Session session, SessionAssigned e) => session with
     {
         Fence = e.Attempt,
+        IsReconciling = false,
         Placement = new()
         {
             Kind = PlacementKind.Offered,

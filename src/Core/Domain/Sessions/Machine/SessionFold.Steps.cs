@@ -18,6 +18,7 @@ internal static partial class SessionFold
             };
         if (e.AssignmentId is not { } assignment || e.ResultBy is not { } resultBy)
             return e.IsRollback ? session : session.WithStep(e.Step!.Value, s => s with { AwaitsOpinion = false });
+        if (session.IsReconciling) session = session with { IsReconciling = false };
         if (e.Targets is not null) session = LockTakeoverRules.ApplyReacquired(ClearTargetWait(session)) with { HoldsTargets = true };
         var number = e.Step!.Value;
         var execution = new Run { Key = new(assignment, number, e.Attempt, e.IsRollback), Since = e.OccurredAt, ResultBy = resultBy };

@@ -35,9 +35,15 @@ internal static partial class SessionMachine
         return turn.ToAcceptedDecision();
     }
 
-    private static SessionDecision HandleAssignmentAck(SessionTurn turn, AssignmentAckFrame ack) => ack.Accepted
-        ? turn.ToAcceptedDecision()
-        : FailAssignment(turn, AssignmentFailure.Refused, ack.Reason ?? "the worker declined the assignment", null);
+    private static SessionDecision HandleAssignmentAck(SessionTurn turn, AssignmentAckFrame ack)
+    {
+        if (ack.Accepted) return turn.ToAcceptedDecision();
+
+        // The worker's journal has a past that the database lacks, even if no server noticed the loss.
+        if (ack.Reason == ApiError.StaleAssignment && LostCommitRules.CanRepeatChange(turn))
+            return ReconcileLostCommits(turn.Session, restoreId: null, turn.DecisionContext);
+        return FailAssignment(turn, AssignmentFailure.Refused, ack.Reason ?? "the worker declined the assignment", null);
+    }
 
     private static SessionDecision HandlePreflightResult(SessionTurn turn, PreflightFrame preflight)
     {

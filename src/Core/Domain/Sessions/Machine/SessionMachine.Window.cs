@@ -96,12 +96,13 @@ internal static partial class SessionMachine
             { State: SessionState.Executing } => "its checks or approval finished too late",
             _ => "no server or worker was available",
         };
+        var effect = turn.Session.IsReconciling ? "The database lost commits, so it may have run all the same" : "Nothing was changed";
         VoidOpenApproval(turn);
         turn.EmitEvent(new SessionFailed
         {
             To = SessionState.Failed,
             Reason = SessionReason.WindowMissed,
-            Detail = $"the run did not start {turn.Session.Origin!.Window!.Describe()}, because {cause}. Nothing was changed",
+            Detail = $"the run did not start {turn.Session.Origin!.Window!.Describe()}, because {cause}. {effect}",
         });
         return turn.ToAcceptedDecision();
     }

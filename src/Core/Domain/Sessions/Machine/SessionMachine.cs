@@ -21,6 +21,8 @@ internal static partial class SessionMachine
     public static SessionDecision HandleInput(Session? session, SessionInput input, DecisionContext decisionContext)
     {
         var emergencyLogin = input is CommandReceived(var command) ? command.Actor.EmergencyLogin : null;
+        if (session is { IsReconciling: true, Ended: false })
+            return EmergencyLoginRules.MarkDirectives(RouteWhileReconciling(session, input, decisionContext), emergencyLogin);
         if (session is not null) return EmergencyLoginRules.MarkDirectives(RouteInput(new(session, decisionContext), session, input), emergencyLogin);
         return input is CommandReceived(CreateSession create)
             ? HandleCreateSession(create, decisionContext)
