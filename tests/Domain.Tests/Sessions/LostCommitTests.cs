@@ -74,6 +74,18 @@ public class LostCommitTests
     }
 
     [Fact]
+    public void IrreversibleStep_MayHaveRunUnrecorded_StopsALaterRollback()
+    {
+        var plan = Plan(Step(1, WithRollback), Step(2) with { Irreversible = true }, Step(3, WithRollback)).WithGatesAt(2);
+        var scenario = new SessionScenario(plan).AssignWorker().SucceedStep().LoseLaterCommits();
+        scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "step 2 has run") { Actor = Operator });
+
+        scenario.AssignWorker().FailStep().SucceedStep().State.ShouldBe(SessionState.Paused);
+
+        scenario.Current.Steps[0].State.ShouldBe(StepState.Succeeded);
+    }
+
+    [Fact]
     public void StepWhoseApprovalWasLost_IsStillRunning_FinishesAndIsRecorded()
     {
         var scenario = new SessionScenario(Steps(1).WithGatesAt(1)).AssignWorker().LoseLaterCommits();

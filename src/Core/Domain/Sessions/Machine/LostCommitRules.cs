@@ -39,6 +39,7 @@ internal static class LostCommitRules
     public static Session ApplyPaused(Session session, SessionPaused e) => session with
     {
         IsReconciling = true,
+        Steps = [.. session.Steps.Select(step => step.Number < session.Cursor ? step : step with { MayHaveRunUnrecorded = true })],
         SpentApprovals = [.. session.Approvals.Select(approval => approval.Id)],
         Reason = e.Reason,
         Detail = e.Detail,

@@ -89,6 +89,9 @@ internal sealed record StepProgress
     /// <summary>Whether an earlier attempt may have made changes that were not rolled back.</summary>
     public bool ActedBefore { get; init; }
 
+    /// <summary>Whether the step may have run in commits that the database lost.</summary>
+    public bool MayHaveRunUnrecorded { get; init; }
+
     /// <summary>Whether an earlier attempt ran on a host that could not save its files.</summary>
     public bool WasUnsavedBefore { get; init; }
 
