@@ -102,6 +102,33 @@ public sealed class FileEditScriptTests : IDisposable
         Directory.GetDirectories(_folder).ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("\"$1\" other", true)]
+    [InlineData("other \"$1\"", true)]
+    [InlineData("twin/* other", false)]
+    [InlineData(". twin", false)]
+    public async Task Edit_MountInAnotherNamespace_KeepsTheInodeOnlyOfAMountedFile(string mount, bool isInPlace)
+    {
+        Content = "a longer line\n";
+        var inode = await ShellAsync("mkdir twin; cp \"$1\" twin; touch other; stat -c %i \"$1\"");
+        string[] arguments = ["-rm", "sh", "-c", $"mount --bind {mount} && echo ready && read -r line", "sh", FilePath];
+        using var service = Process.Start(new ProcessStartInfo("unshare", arguments)
+        {
+            UseShellExecute = false,
+            WorkingDirectory = _folder,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+        await using var lifeline = service.StandardInput;
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        Assert.SkipUnless(await service.StandardOutput.ReadLineAsync(timeout.Token) == "ready", "needs user namespaces");
+
+        await RunAsync((await OpenAsync()).CreateEdit("short\n"));
+
+        Content.ShouldBe("short\n");
+        (await ShellAsync("stat -c %i \"$1\"") == inode).ShouldBe(isInPlace);
+    }
+
     [Fact]
     public async Task NewFile_IsCreatedOnce_AndRevertRemovesIt()
     {

@@ -44,6 +44,26 @@ public sealed class FileCopySystemTests : IClassFixture<NginxHostFixture>, IDisp
     }
 
     [Fact]
+    public async Task Upload_FilesThatServicesMountBeforeAndAfter_ReachesThemAndSoDoesItsUndo()
+    {
+        // The host is a chroot, in which only a mount of its own can be made private.
+        static string Mount(string name) => $"""
+            box=/run/box-{name}; mkdir $box; mount -t tmpfs box $box; mount --make-private $box; touch $box/file
+            unshare -m --propagation unchanged sh -ec 'mount --bind /srv/box/{name} $0/file; sleep 600 </dev/null >/dev/null 2>&1 & echo $! >$0/pid' $box
+            """;
+        const string Read = "for box in /run/box-*; do cat /proc/$(cat $box/pid)/root$box/file; done";
+        var inode = await _site.RunOnWebAsync($"mkdir -p /srv/box; cd /srv/box; echo older | tee early >late; {Mount("early")}; stat -c %i late");
+        await SetupProgramRunner.RunAsync(_cli.Folder, "sh", "-c", "echo new | tee early >late");
+
+        await _cli.CopyAsync("--become", "root", "early", "late", "signed:/srv/box");
+
+        (await _site.RunOnWebAsync("stat -c %i /srv/box/late")).ShouldNotBe(inode);
+        (await _site.RunOnWebAsync($"{Mount("late")}; {Read}")).ShouldBe("new\nnew");
+        await _site.ApproveAsync(await _site.UndoAsync(_cli.Run), "completed");
+        (await _site.RunOnWebAsync($"{Read}; kill $(cat /run/box-*/pid); umount /run/box-*")).ShouldBe("older\nolder");
+    }
+
+    [Fact]
     public async Task Download_PrivateFile_IsExact_AndOnlyItsHashIsRecorded()
     {
         await _site.RunOnWebAsync("printf 'password=hunter2hunter2\\r\\n\\0\\377' >/etc/private.conf; chmod 600 /etc/private.conf");

@@ -15,7 +15,7 @@ internal static class FileCopyScript
         var request = copy.Upload is { } file
             ? FormatUpload(file, shouldVerify: call.Host!.Certificate)
             : FormattableString.Invariant($"max_bytes={FileCopy.MaxBytes}\ndownload");
-        var script = $"{call.Scripts.Load("copy")}path={ShellQuoting.QuoteAlways(copy.Path)} {request}";
+        var script = $"{call.Scripts.Load("mounts", "copy")}path={ShellQuoting.QuoteAlways(copy.Path)} {request}";
         return call with { Command = new() { Argv = [script], Shell = true }, ReadsInput = copy.Upload is not null };
     }
 

@@ -29,7 +29,7 @@ public static class FileEditScript
     private static string BuildChange(FileEditCommand edit, HostScriptVersion version)
     {
         var script = new StringBuilder($"opened_version={edit.Version} opened_source={ShellQuoting.QuoteAlways(edit.Source ?? "")}\n");
-        script.Append(version.Load("files", "text", "edit"));
+        script.Append(version.Load("files", "text", "mounts", "edit"));
         var patch = FilePatch.Parse(edit.Patch)!;
         AppendFunction(script, "patch_lines", patch, edit.IsLatin1);
         if (edit.Action == FileEditAction.Revert)

@@ -33,7 +33,8 @@ public sealed record HostScriptVersion
         Save = Load("items", "save", "protection");
         Services = Load("units", "ssh-socket", "services");
         Restore = Load(
-            "trees", "conflicts", "superseded", "tree-conflicts", "keep", "paths", "directories", "permissions", "plan", "activate", "restore");
+            "trees", "conflicts", "superseded", "tree-conflicts", "keep", "mounts",
+            "paths", "directories", "permissions", "plan", "activate", "restore");
         Trees = Load("trees", "tree-items", "patterns") + $"max_items={HostPaths.MaxItems} max_entries={HostPaths.MaxTreeEntries}\n";
     }
 

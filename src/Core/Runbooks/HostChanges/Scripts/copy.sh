@@ -74,19 +74,42 @@ receive_content() {
   [ -z "$sha256" ] || [ "$(sha256sum <content)" = "$sha256  -" ] || fail 'the content is not the approved one'
 }
 
+# overwrite_with FILE SIZE: the file is never emptied, so its old content fits again if the disk is full.
+overwrite_with() {
+  dd if="$1" of="$path" bs=65536 conv=notrunc,fsync && dd if=/dev/null of="$path" bs=1 seek="$2"
+} 2>/dev/null
+
+# Until the write is complete, the stage has the new content and the bytes that it overwrites.
+overwrite_file() {
+  local old_size
+  old_size=$(stat -c %s -- "$path") && chmod u+r content && true >>"$path" || exit
+  if [ -r "$path" ]; then
+    require_space . $((size < old_size ? size : old_size))
+    head -c "$size" -- "$path" >overwritten && touch -r "$path" overwritten || exit
+  fi
+  require_space "$path" $((size - old_size))
+  sync content overwritten 2>/dev/null
+  if overwrite_with content "$size"; then return; fi
+  if overwrite_with overwritten "$old_size"; then
+    touch -r overwritten -- "$path" 2>/dev/null
+    fail "cannot write $path, so it keeps its old content. Check the free space"
+  fi
+  trap - EXIT
+  fail "$path is only partly written. Recover it from $stage"
+}
+
 upload() {
   in_place=''
   # A lost connection ends the input. It must not end the cleanup or the final write.
-  trap '' HUP PIPE TERM
+  trap '' HUP PIPE TERM XFSZ
   check_destination
   enter_stage
   require_space . "$size"
   prepare_file
   receive_content
   [ -z "$mode" ] || chmod "$mode" content || exit
-  # A file that is a mount point cannot be renamed over.
+  if [ -z "$in_place" ] && [ -e "$path" ] && is_mounted "$path"; then in_place=yes; fi
   if [ -z "$in_place" ] && mv -fT content "$path" 2>/dev/null; then return; fi
-  [ -f "$path" ] || fail "cannot create $path"
-  require_space "$path" $((size - $(stat -c %s -- "$path")))
-  cat content >"$path"
+  if [ ! -f "$path" ] || [ -L "$path" ]; then fail "cannot create $path"; fi
+  overwrite_file
 }

@@ -80,10 +80,11 @@ create_file() {
   if has restorecon; then restorecon -- "$path"; fi
 }
 
-# Fails if a new inode cannot stand in for the file, which has hard links, is a mount point, or has attributes that this user cannot set.
+# Fails if a new inode cannot stand in for the file, which has hard links, is mounted, or has attributes that this user cannot set.
 replace_file() {
   local status
   enter_stage && cp -P --attributes-only --preserve=all -- "../$name" . 2>/dev/null && [ ! -L "./$name" ] || return
+  if is_mounted "$path"; then return 1; fi
   status=$(stat -c '%a %u %g %h' -- "../$name")
   [ "$(stat -c '%a %u %g %h' -- "./$name")" = "$status" ] && chmod u+w -- "./$name" || return
   write_stage
@@ -95,9 +96,17 @@ overwrite_with() {
   printf %s "$1" 1<>/dev/fd/5 && dd if=/dev/null of=/dev/fd/5 bs=1 seek="${#1}"
 }
 
+# The copy outlasts a crash during the write. A full disk or a read-only directory must not prevent the edit, so it is optional.
+stage_old_content() {
+  [ "$PWD" = "$stage" ] && rm -f -- "./$name" && printf %s "$content" >"./$name" || return
+  old_copy=$stage/$name
+  sync -- "./$name" || true
+}
+
 # The file is never emptied, so its old content fits again if the disk is full.
 overwrite_file() {
-  local status=0 is_read_only=''
+  local status=0 is_read_only='' old_copy=''
+  stage_old_content 2>/dev/null || [ "$PWD" != "$stage" ] || rm -f -- "./$name"
   exec 5<"$path"
   [ "$(stat -L -c '%i %s %y' /dev/fd/5 | hash_version)" = "$version" ] || fail_as_changed opened
   [ -w /dev/fd/5 ] || { chmod u+w /dev/fd/5 && is_read_only=yes; } || fail "cannot write $path"
@@ -106,6 +115,11 @@ overwrite_file() {
     overwrite_with "$content" 2>/dev/null || status=1
   fi
   [ -z "$is_read_only" ] || chmod u-w /dev/fd/5
+  sync /dev/fd/5 2>/dev/null
+  if [ "$status" = 1 ] && [ -n "$old_copy" ]; then
+    trap - EXIT
+    fail "$path is only partly written. Its old content is in $old_copy" 1
+  fi
   [ "$status" = 0 ] || fail "cannot write $path. Check the free space" "$status"
 }
 

@@ -143,6 +143,16 @@ is_in_place() {
   [ "$inode" = "${saved_stamp%@*}" ] || { [ -e "$record.live" ] && [ "$holder" = "$path" ]; }
 }
 
+# Succeeds if the step's new file has been mounted since, and can take the old content.
+is_mounted_replacement() {
+  local open_files=''
+  [ "$kind $links $mode $uid:$gid" = "file 1 $old_mode $old_owner" ] && [ "$old_kind" = file ] || return 1
+  [ ! -e "$returning" ] && [ ! -e "$record.link" ] && [ ! -e "$record.live" ] && [ ! -e "$record.empty" ] || return 1
+  is_mounted "$path" && ! is_open_for_writing || return 1
+  # A running program cannot be written.
+  [ ! -x "$path" ] || true 2>/dev/null >>"$path"
+}
+
 put_file_back() {
   [ ! -e "$record.empty" ] || [ -e "$returning" ] || [ -e "$record.link" ] || fail "$path was not restored: the file is gone"
   [ "$kind" != directory ] || attempt "$path" rmdir -- "$path"
@@ -152,12 +162,18 @@ put_file_back() {
   [ "$kind" = directory ] || fail "$path was not restored: the directory ${path%/*} is missing"
   if [ -e "$returning" ]; then move_file "$returning" "$path"; else replace_file "$record"; fi
   describe "$path"
-  # An older step's permissions apply to the copy too.
+}
+
+# An older step's permissions apply to the copy too.
+note_copy() {
   case $saved_stamp in - | "$inode"@*) ;; *) say "${saved_stamp%@*}" "$inode" >>"${entry%/*}/copies" ;; esac
 }
 
 restore_file() {
-  is_in_place || put_file_back
+  if ! is_in_place; then
+    is_mounted_replacement || put_file_back
+    note_copy
+  fi
   if [ -e "$record.live" ]; then
     restore_live_path
   elif [ "$kind" = file ] && [ "$state$mtime" != "$saved_state${saved_stamp#*@}" ]; then
