@@ -60,10 +60,10 @@ public sealed partial class HostRollbackSystemTests
     [Fact]
     public async Task Matches_ListKeepsChanging_AsksThreeTimes()
     {
-        await _site.RunOnWebAsync("mkdir -p /srv/busy; touch /srv/busy/a /srv/busy.old");
+        await _site.RunOnWebAsync("mkdir -p /srv/busy; touch /srv/busy/a /srv/idle.old");
         using var http = _site.Installation.CreateClient();
         using var started = await http.PostAsJsonAsync("/api/v1/commands", JsonNode.Parse("""
-            {"command": "sudo rm /srv/busy.*; sudo chmod -R g+w /srv/busy/", "hosts": ["web-1"], "diff": true}
+            {"command": "sudo rm /srv/idle.*; sudo chmod -R g+w /srv/busy/*", "hosts": ["web-1"], "diff": true}
             """));
         var run = JsonNode.Parse(await started.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>();
 

@@ -22,6 +22,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
     private readonly string _workFolder = sandbox.CreateRequest("dev-flex", "true").WorkFolder;
     private readonly SshHost _host = hosts[hostName];
     private readonly Dictionary<string, string> _previewDigests = [];
+    private readonly Dictionary<int, int> _attempts = [];
     private readonly Dictionary<(int Step, long Position), byte[]> _chunks = [];
 
     internal string Folder { get; } = $"/srv/t{Interlocked.Increment(ref _runCount)}";
@@ -74,6 +75,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
             Policy = TeamPolicy,
             Hosts = new Dictionary<string, InventoryHost> { [hostName] = host },
         }).Plan!.Steps;
+        _attempts.Clear();
         RunKey = $"{Interlocked.Increment(ref _runCount)}-0";
         return Steps.FirstOrDefault(step => step.Decision.Verdict == Verdict.Deny)?.Decision.Reason;
     }
@@ -81,6 +83,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
     internal async Task<StepExecutionResult> RunAsync(int number, Func<StepExecution, StepExecution>? adjust = null)
     {
         var step = Steps[number - 1];
+        _attempts[number] = _attempts.GetValueOrDefault(number) + 1;
         if (step.Preview is { } preview)
             step = step with { Values = [new(preview.Found, _previewDigests[preview.PreviewStepId])] };
         var execution = CreateExecution(step, new(RunKey) { Steps = [.. Steps.Skip(number).Select(later => later.Number)] });
@@ -113,16 +116,21 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
             Planned = step,
             Command = step.Command,
             ChangeScope = scope,
-            CopyChunks = new((request, _) => Task.FromResult(AccessChunk(request)), new(1), step.Number, 1, TimeProvider.System),
+            CopyChunks = new(
+                (request, _) => Task.FromResult(AccessChunk(request)), new(1), step.Number, _attempts.GetValueOrDefault(step.Number, 1),
+                TimeProvider.System),
             EarlierSteps = Steps[..(step.Number - 1)],
             LaterSteps = Steps[step.Number..],
         };
 
     private SavedObject? AccessChunk(SavedObjectRequest request)
     {
+        // A later attempt's list replaces the earlier one, as on the server.
+        var offset = request.Position - SavedObject.GetPosition((int)SavedObject.GetAttempt(request.Position), 0);
+        var key = (request.StepNumber, SavedObject.GetPosition(1, (int)offset));
         if (request.Action == SavedObjectAction.LoadChunk)
-            return new(request.Position, _chunks[(request.StepNumber, request.Position)]);
-        _chunks[(request.StepNumber, request.Position)] = request.Content;
+            return new(request.Position, _chunks[key]);
+        _chunks[key] = request.Content;
         return null;
     }
 

@@ -12,7 +12,7 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     private const string ListFiles = "find . -mindepth 1 -printf '%P\\0' | LC_ALL=C sort -z | tr '\\0' ' ' | cat -v";
 
     private const string OddTree = """
-        mkdir -p d/sub/deep d/empty "d/it's a dir" other; echo 12345 > d/a.gz; touch d/b.log d/.hidden d/sub/deep/c.gz other/keep.gz
+        mkdir -p d/sub/deep d/empty/a/b "d/it's a dir" other; echo 12345 > d/a.gz; touch d/b.log d/.hidden d/sub/deep/c.gz other/keep.gz
         ln -s ../other d/link; ln -s gone d/dangling.gz; ln d/a.gz d/hard.gz; mkfifo d/pipe; cd "d/it's a dir"
         for name in 'x\ny' 'tab\there' '\377\033[2J' '$(touch ran)' "q'; touch ran; '" 'back\\n' '*' ' ' 'größe'; do touch "$(printf "$name").gz"; done
         touch ./-delete; cd ../..; touch -d 2020-01-01 d/a.gz d/b.log
@@ -28,11 +28,11 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     }
 
     [SshHostsTheory]
-    [InlineData("rm -rf @/d")]
+    [InlineData("rm -r @/d/*.gz @/d/sub @/d/link")]
     [InlineData("cd @/d && rm -r ./* 2>/dev/null; rm -f nothing*")]
     [InlineData("rm @/d/*")]
     [InlineData("rm @/d/[!b].* @/d/missing*")]
-    [InlineData("cd @/d/sub; rm -rf . .. deep/")]
+    [InlineData("cd @/d/sub; rm -rf . .. deep/ nothing*")]
     [InlineData("#!/bin/bash -e\ndir=@/d; sudo rm -f \"$dir\"/*/*.gz")]
     [InlineData("sudo sh -c 'cd @/d && rm -f *.gz'")]
     [InlineData("cd @/d; find . -delete")]
@@ -40,6 +40,10 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("find @/d -name sub -delete")]
     [InlineData("find @/d -type f -name '*.gz' -exec rm -f {} \\;")]
     [InlineData("find @/d -mindepth 1 -type d -exec rm -rf {} +")]
+    [InlineData("find @/d -name sub -exec rm -rf {} \\;")]
+    [InlineData("find @/d -exec rm {} +")]
+    [InlineData("find @/d -type d -empty -delete")]
+    [InlineData("find @/d -maxdepth 3 -empty ! -name b.log -delete")]
     public async Task Deletion_NothingChanges_HasTheEffectOfTheRealCommand(string command)
     {
         await using var plain = await StartAsync(OddTree, command, fields: "");
@@ -50,7 +54,7 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
         var result = await rig.RunAsync(2);
 
         (await rig.ShellAsync(ListFiles)).ShouldBe(await plain.ShellAsync(ListFiles), rig.Output);
-        result.Outcome.ShouldBe(expected.Outcome, rig.Output);
+        result.ExitCode.ShouldBe(expected.ExitCode, rig.Output);
     }
 
     [SshHostsTheory]
@@ -58,7 +62,11 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("touch -d 2020-01-01 a b", "find @ -mtime +7 -delete", "touch b; touch -d 2020-01-01 c", "b c", true)]
     [InlineData("mkdir d safe; touch d/a safe/a", "sudo rm -f @/d/*", "mv d e; ln -s safe d", "d e e/a safe safe/a", true)]
     [InlineData("touch a a.1 a.2 b", "rm @/a.* @/a @/b", "echo grown | tee -a a a.1 b", "a.1", true)]
-    [InlineData("mkdir d; touch d/a", "rm -rf @/d && touch @/next", "touch d/new", "d d/new", false)]
+    [InlineData("mkdir -p d/e; touch d/e/a", "rm -rf @/d/*", "touch d/e/new", "d d/e d/e/new", false)]
+    [InlineData("mkdir d; touch d/a a.1", "rm -r @/a.* @/d", "touch d/new a.2", "a.2", true)]
+    [InlineData("touch a.1 b.1", "rm @/a.* && rm @/b.* && df @", "touch a.2", "a.2", true)]
+    [InlineData("touch a", "find @ -type f -exec rm {} \\;", "touch b", "b", true)]
+    [InlineData("mkdir -p a/b/c d/e", "find @ -type d -empty -delete", "mkdir d/new", "d d/new", true)]
     public async Task Deletion_HostChanges_KeepsAndReportsTheRest(string setup, string command, string change, string left, bool succeeds)
     {
         await using var rig = await PreviewAsync(setup, command);
@@ -73,7 +81,14 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
 
     [SshHostsTheory]
     [InlineData("chmod -R go-r @/d", 3, "echo grown >>d/a", false)]
-    [InlineData("chmod -R go-r @/d", 3, "touch d/c", true)]
+    [InlineData("sudo chmod -R go-r @/d", 3, "touch d/c", false)]
+    [InlineData("sudo chown -R nobody @/d", 3, "mv d e; mkdir d", true)]
+    [InlineData("rm -rf @/d", 3, "rm -r d; mkdir d", true)]
+    [InlineData("rm -rf @/e", 0, "mv d e", true)]
+    [InlineData("mkfifo @/pipe; rm -rf @/d", 3, "mv d e; mv out d", true)]
+    [InlineData("rm @/d/* && touch @/next", 2, "rm d/a", false)]
+    [InlineData("cp -r @/d @/out", 3, "touch d/c", false)]
+    [InlineData("cp -r @/d/. @", 3, "touch d/a.tgz", true)]
     [InlineData("sudo truncate -s 0 @/d/*", 2, "ln -sf ../a.tgz d/a", true)]
     [InlineData("find @/d -type f -exec chmod 600 {} +", 2, "mv d/a d/a.1; touch d/a", true)]
     [InlineData("cd @; mv d/* out/", 2, "rmdir out; ln -s /tmp out", true)]
@@ -86,6 +101,21 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
         await rig.ShellAsync(change);
 
         (await rig.RunAsync(2)).Reason.ShouldBe(isRefused ? StepReason.DigestMismatch : null, rig.Output);
+    }
+
+    [SshHostsFact]
+    public async Task DeletionBeforeAnotherChange_LogKeepsGrowing_AsksOnceMore()
+    {
+        await using var rig = await PreviewAsync("mkdir d; touch d/a d/log", "rm @/d/* && rmdir @/d");
+        await rig.ShellAsync("echo 1 >>d/log");
+        (await rig.RunAsync(2)).Reason.ShouldBe(StepReason.DigestMismatch);
+        (await rig.ShellAsync(ListFiles)).Trim().ShouldBe("d d/a d/log");
+        await rig.RunAsync(1);
+        await rig.ShellAsync("echo 2 >>d/log");
+
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+
+        (await rig.ShellAsync(ListFiles)).ShouldBeEmpty();
     }
 
     [SshHostsFact]

@@ -43,7 +43,8 @@ public sealed partial class LiveHostDifferentialTests
         preview.Outcome.ShouldBe(StepOutcome.Succeeded, preview.Detail);
         await host.RunAsync(disturbance);
         var result = await rig.RunAsync(2);
-        if (result.Reason == StepReason.DigestMismatch)
+        var hasAskedAgain = result.Reason == StepReason.DigestMismatch;
+        if (hasAskedAgain)
         {
             (await host.RunAsync(ListTree)).ShouldBe(start);
             await rig.RunAsync(1);
@@ -53,7 +54,7 @@ public sealed partial class LiveHostDifferentialTests
         result.ExitCode.ShouldBe(exitCode, result.Detail);
         var changed = await host.RunAsync(ListTree);
         // Unlike ssh, a deletion spares the log that was in use when it was approved.
-        if (script.StartsWith("rm ", StringComparison.Ordinal))
+        if (script.StartsWith("rm ", StringComparison.Ordinal) && !hasAskedAgain)
             changed.ShouldContain(":old logs/web.log\n");
         else
             changed.ShouldBe(plain);

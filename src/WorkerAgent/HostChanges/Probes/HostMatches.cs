@@ -15,20 +15,24 @@ internal sealed record HostMatches(ImmutableArray<MatchList> Lists, ImmutableArr
 
     internal bool HasGap => !Warnings.IsEmpty || Lists.Any(list => list.Enforcement == MatchEnforcement.Estimate);
 
-    internal bool HasLimits => Lists.Any(list => list.Enforcement == MatchEnforcement.Limited);
+    /// <summary>The positions of the calls that have passed their check, and signal every match except the step's own shell.</summary>
+    internal ImmutableArray<int> CheckedSignals { get; init; } = [];
+
+    internal bool HasLimits => !CheckedSignals.IsEmpty || Lists.Any(list => list.Enforcement == MatchEnforcement.Limited);
 
     internal static bool IsCompared(MatchEnforcement enforcement, ProbeCall call) =>
         enforcement == MatchEnforcement.Compared || (enforcement == MatchEnforcement.Limited && call.IsAlsoCompared);
 
-    /// <summary>Returns whether every compared list is still the same.</summary>
-    internal bool IsUnchangedIn(HostMatches current) => Lists.Where(list => list.Fingerprint is not null)
-        .All(list => current.Lists.Any(other => other.Call == list.Call && other.Fingerprint == list.Fingerprint));
+    /// <summary>Returns whether the call runs as typed, provided that it matches nothing beyond the list.</summary>
+    internal static bool IsUpperBound(MatchList list) => list is { Enforcement: MatchEnforcement.Compared, Fingerprint: null };
 
     /// <summary>Formats the value of <see cref="ProbeScript.ApprovedVariable"/>.</summary>
     internal byte[] FormatApprovedKeys()
     {
         var limited = Lists.Where(list => list.Enforcement == MatchEnforcement.Limited).ToList();
-        var text = new StringBuilder().AppendJoin(' ', limited.Select(list => list.Call));
+        var text = new StringBuilder().AppendJoin(' ', limited.Select(list => list.Call).Concat(CheckedSignals));
+        foreach (var call in CheckedSignals)
+            text.Append('\n').Append(call).Append(" checked");
         foreach (var list in limited)
         {
             foreach (var entry in list.Entries)
@@ -39,8 +43,9 @@ internal sealed record HostMatches(ImmutableArray<MatchList> Lists, ImmutableArr
     }
 
     /// <summary>Returns the value that binds an approval to everything that is enforced.</summary>
-    internal string ComputeDigest() =>
-        Salt + Convert.ToHexStringLower(SHA256.HashData(FormatApprovedKeys())) + string.Concat(Lists.Select(list => list.Fingerprint));
+    internal string ComputeDigest() => Salt
+        + Convert.ToHexStringLower(SHA256.HashData(FormatApprovedKeys()))
+        + string.Concat(Lists.Select(list => list.Fingerprint ?? HashCheckedKeys(list)));
 
     internal string FormatSample()
     {
@@ -55,5 +60,15 @@ internal sealed record HostMatches(ImmutableArray<MatchList> Lists, ImmutableArr
         }
 
         return string.Join('\n', lines) + "\n";
+    }
+
+    /// <summary>A worker of release 1.0.0 would not check these keys. It gets another digest, and so asks again.</summary>
+    private static string HashCheckedKeys(MatchList list)
+    {
+        var keys = list.Entries.Where(entry => IsUpperBound(list) || MatchKeys.IsWhole(entry)).Select(entry => entry.Key).ToList();
+        if (keys.Count == 0 && !IsUpperBound(list))
+            return "";
+        var text = FormattableString.Invariant($"{list.Call} {list.Enforcement}\n{string.Join('\n', keys)}");
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 }

@@ -20,6 +20,7 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
     private static readonly StepExecutionResult Success = new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
     private readonly StepExecution _step = invocation.Step;
     private readonly PlannedProbe _probe = invocation.Step.Planned!.HostChange!.Probe!;
+    private readonly ProbedCommand _command = ProbeAnalyzer.Analyze(invocation.Step.Planned!.HostChange!.Probe!.Command);
     private readonly MatchListClient _store = new(invocation.Step, invocation.Host!.Name);
 
     internal async Task<StepExecutionResult> PreviewAsync(CancellationToken cancellationToken)
@@ -87,12 +88,15 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
             approved = Unstored;
         }
 
-        if (approved.Lists.All(list => list.Fingerprint is null))
+        var checker = new MatchChecker(_probe, _command, approved);
+        if (!checker.NeedsCurrentLists)
             return await CompleteAsync(Success, approved);
         var result = await ListAsync(cancellationToken);
         if (result.Preview is not HostMatches current)
             return result;
-        return await CompleteAsync(result, approved.IsUnchangedIn(current) ? approved : current);
+        if (!checker.Covers(current))
+            return await CompleteAsync(result, current with { Salt = ConnectorCallFactory.CreateNonce() });
+        return await CompleteAsync(result, approved) with { Preview = approved with { CheckedSignals = checker.ListCheckedSignals() } };
     }
 
     /// <summary>Returns a result whose preview is set if the probe ran.</summary>
@@ -105,7 +109,7 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
             Step = HostScriptClient.ReplaceStep(_step, ProbeScript.CreateListStep(_step.Planned!)) with
             {
                 Files = _step.Files,
-                SecretEnvironment = [new SecretVariable(ProbeScript.ApprovedVariable, "-"u8.ToArray())],
+                SecretEnvironment = [new SecretVariable(ProbeScript.ApprovedVariable, FormatListRequest())],
                 Timeout = _step.Timeout < ListTimeout ? _step.Timeout : ListTimeout,
             },
             CaptureOutput = source => source.CopyWithLimitAsync(output, MaxOutputBytes),
@@ -114,11 +118,30 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         var result = await commands.RunAsync(call, cancellationToken);
         if (result.Outcome != StepOutcome.Succeeded)
             return result;
-        var command = ProbeAnalyzer.Analyze(_probe.Command);
-        var outputs = ProbeOutputReader.Read(output.GetBuffer().AsSpan(0, (int)output.Length), command.Calls.Length);
+        var outputs = ProbeOutputReader.Read(output.GetBuffer().AsSpan(0, (int)output.Length), _command.Calls.Length);
         if (outputs.SelectMany(found => found.GetMessages("refuse")).FirstOrDefault() is { } refusal)
             throw new StepStartException(StepReason.ExpectationFailed, refusal);
-        return result with { Preview = new MatchListBuilder(_probe, command, _step.Redactor).Build(outputs) };
+        var builder = new MatchListBuilder(_probe, _command, _step.Redactor)
+        {
+            HasDependents = call => !_step.IsPreview && call.HasDependents(ListStepsAfterCommand(), invocation.Host!.Name),
+            IsAskingAgain = !_step.CopyChunks!.IsFirstAttempt,
+        };
+        return result with { Preview = builder.Build(outputs) };
+    }
+
+    /// <summary>The check before the step does not search the directories that are changed whole.</summary>
+    private byte[] FormatListRequest()
+    {
+        var checks = Enumerable.Range(0, _command.Calls.Length).Select(call => FormattableString.Invariant($"\n{call} check"));
+        return Encoding.UTF8.GetBytes(_step.IsPreview ? "-" + string.Concat(checks) : "-");
+    }
+
+    /// <summary>A rolling update has the command once for each wave.</summary>
+    private IEnumerable<PlannedStep> ListStepsAfterCommand()
+    {
+        return _step.LaterSteps.SkipWhile(IsOtherStep).Where(IsOtherStep);
+
+        bool IsOtherStep(PlannedStep step) => step.HostChange?.Probe?.PreviewStep != _probe.PreviewStep;
     }
 
     /// <summary>The digest omits the sample, which the step may mask differently than its preview, because it has more credentials.</summary>

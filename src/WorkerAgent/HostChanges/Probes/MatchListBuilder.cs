@@ -10,7 +10,15 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
 {
     private const int MaxNotes = 20;
     private const int MaskBatchSize = 500;
+    private const string WholeText = "estimate: each named directory with all that it contains by then";
+    private const string GrowthNote = "the listed files are deleted even if they are written to until then";
     private static readonly string[] SizeUnits = ["bytes", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+
+    /// <summary>Tells whether a call must not spare anything, so that it is checked first and then runs as typed.</summary>
+    internal required Func<ProbeCall, bool> HasDependents { get; init; }
+
+    /// <summary>Whether an earlier list was outdated. Files may then keep growing, or a checked deletion of a log could never start.</summary>
+    internal bool IsAskingAgain { get; init; }
 
     internal HostMatches Build(List<ProbeOutput> outputs)
     {
@@ -38,25 +46,51 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
 
     private MatchList BuildList(int index, ProbeCall call, ProbeOutput output)
     {
-        var doubts = output.GetMessages("estimate").ToList();
-        if (output.OmittedCount > 0)
-            doubts.Add(FormattableString.Invariant($"only the first {output.Entries.Count:N0} are listed"));
-        if (probe.EstimatedCalls.Contains(index))
-            doubts.Add("the run itself can change the list");
-        var enforcement = doubts.Count > 0 ? MatchEnforcement.Estimate : call.Enforcement;
+        var doubts = ListDoubts(index, output);
+        var planned = doubts.Count > 0 ? MatchEnforcement.Estimate : call.Enforcement;
+        var isCheckedFirst = planned == MatchEnforcement.Limited && (call.HasOnlyTrees || HasDependents(call));
+        var enforcement = isCheckedFirst ? MatchEnforcement.Compared : planned;
+        var description = Describe(enforcement);
+        if (planned != MatchEnforcement.Estimate && output.Entries.Exists(MatchKeys.IsWholeDirectory))
+        {
+            enforcement = call.HasOnlyTrees ? MatchEnforcement.Estimate : enforcement;
+            description = call.HasOnlyTrees ? WholeText : $"{WholeText}; for wildcards: {description}";
+        }
+
         var count = output.Entries.Count + output.OmittedCount;
         var bytes = long.CreateSaturating(output.Entries.Sum(entry => (double)entry.Bytes) + output.OmittedBytes);
-        var summary = $"{call.Action} {FormatCount(count, call.Unit)}{FormatSize(bytes)} ({Describe(enforcement)})";
+        var summary = $"{call.Action} {FormatCount(count, call.Unit)}{FormatSize(bytes)} ({description})";
         var notes = doubts.Concat(output.GetMessages("state")).Concat(output.GetMessages("note")).Take(MaxNotes).Select(redactor.MaskText);
+        if (output.OmittedCount > 0)
+            notes = notes.Prepend(DescribeOmission(output)).Distinct(StringComparer.Ordinal);
         if (enforcement == MatchEnforcement.Limited && call.LimitNote is { } limitNote)
             notes = notes.Append(limitNote);
         // The largest entries make the most useful sample.
         var entries = output.Entries.OrderByDescending(entry => entry.Bytes).Chunk(MaskBatchSize).SelectMany(MaskNames);
+        if (isCheckedFirst && IsAskingAgain && call is { IsSignal: false, HasOnlyTrees: false })
+        {
+            entries = entries.Select(entry => entry with { Key = MatchKeys.GetIdentity(entry) });
+            notes = notes.Append(GrowthNote);
+        }
+
         return new(index, summary, enforcement, count, bytes, [.. notes], [.. entries])
         {
-            Fingerprint = HostMatches.IsCompared(enforcement, call) ? ComputeFingerprint(output) : null,
+            Fingerprint = HostMatches.IsCompared(planned, call) ? ComputeFingerprint(output) : null,
         };
     }
+
+    /// <summary>Lists the reasons why a call cannot be held to its list.</summary>
+    private List<string> ListDoubts(int index, ProbeOutput output)
+    {
+        var doubts = output.GetMessages("estimate").ToList();
+        if (output.OmittedCount > 0 && !output.Entries.Exists(MatchKeys.IsInside))
+            doubts.Add(DescribeOmission(output));
+        if (probe.EstimatedCalls.Contains(index))
+            doubts.Add("the run itself can change the list");
+        return doubts;
+    }
+
+    private static string DescribeOmission(ProbeOutput output) => FormattableString.Invariant($"only the first {output.Entries.Count:N0} are listed");
 
     /// <summary>Masking each name on its own is slow, and a mask for a whole batch could swallow the following names.</summary>
     private IEnumerable<MatchEntry> MaskNames(MatchEntry[] batch)
@@ -68,7 +102,8 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
     private static string ComputeFingerprint(ProbeOutput output)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var lines = output.Entries.Select(entry => $"{entry.Key}\t{entry.Name}").Concat(output.GetMessages("state"));
+        var lines = output.Entries.Where(entry => !MatchKeys.IsInside(entry)).Select(entry => $"{entry.Key}\t{entry.Name}")
+            .Concat(output.GetMessages("state"));
         foreach (var line in lines.Order(StringComparer.Ordinal))
             hash.AppendData(Encoding.UTF8.GetBytes(line + "\n"));
         return Convert.ToHexStringLower(hash.GetHashAndReset());

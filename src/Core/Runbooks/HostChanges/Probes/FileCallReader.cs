@@ -6,6 +6,7 @@ namespace Cavra.Actors.Runbooks.HostChanges.Probes;
 internal static class FileCallReader
 {
     public const string RemoveOptions = "dfrRv --dir --force --recursive --verbose --preserve-root";
+    private const string WholeMode = "whole";
     private const string MetadataOptions = "cfhvR --changes --no-dereference --preserve-root --quiet --recursive --verbose";
 
     public static ProbeCall? Read(TypedCall call) => call.Program switch
@@ -54,8 +55,12 @@ internal static class FileCallReader
         }
 
         var flatScan = arguments.Has("d", "--dir") ? "entries" : "files";
-        return CreateCall("delete", IsRecursive(arguments) ? "trees" : flatScan, paths, HostImpacts.Deletion, flags) with
+        var call = CreateCall("delete", IsRecursive(arguments) ? "trees" : flatScan, paths, HostImpacts.Deletion, flags);
+        if (IsRecursive(arguments) && namedCount > 0)
+            call = call with { Mode = WholeMode, HasNamedTrees = true, HasOnlyTrees = !hasWildcard };
+        return call with
         {
+            Impacts = [.. call.Impacts.Select(impact => impact with { IsCleanup = namedCount == 0 })],
             Enforcement = MatchEnforcement.Limited,
             // A service writes its data while it stops. Keeping only those files would leave it with half of its state.
             DependsOn = HostImpacts.Content | (hasWildcard || IsRecursive(arguments) ? HostImpacts.Service | HostImpacts.Signal : HostImpacts.None),
@@ -74,7 +79,14 @@ internal static class FileCallReader
         if (arguments is not { Operands: [{ Literal: not null }, _, ..] operands })
             return null;
         var flatScan = arguments.Has("h", "--no-dereference") ? "entries" : "followed-entries";
-        return CreateCall(action, IsRecursive(arguments) ? recursiveScan : flatScan, operands[1..], HostImpacts.Metadata);
+        if (!IsRecursive(arguments))
+            return CreateCall(action, flatScan, operands[1..], HostImpacts.Metadata);
+        return CreateCall(action, recursiveScan, operands[1..], HostImpacts.Metadata) with
+        {
+            Mode = WholeMode,
+            HasNamedTrees = !operands.Any(path => path.HasWildcard),
+            HasOnlyTrees = true,
+        };
     }
 
     private static ProbeCall? ReadPlacement(TypedArguments? arguments, bool isMove)
@@ -84,6 +96,8 @@ internal static class FileCallReader
         var isRecursive = IsRecursive(arguments) || arguments.Has("a", "--archive");
         var scan = isMove || isRecursive ? "trees" : "followed-entries";
         var call = CreateCall(isMove ? "move" : "copy", scan, operands[..^1], HostImpacts.Content);
+        if ((isMove || isRecursive) && !operands.Any(path => path.HasWildcard))
+            call = call with { Mode = isMove ? WholeMode : "whole-if-new", HasNamedTrees = true, HasOnlyTrees = true };
         return call with
         {
             Function = "placed",

@@ -64,7 +64,7 @@ internal static class FindCallReader
             && !removal.Has("d", "--dir"))
         {
             var scan = FileCallReader.IsRecursive(removal) ? "found-trees" : "found-files";
-            return CreateDeletion(search, scan, removal.Has("v", "--verbose") ? "dv" : "d");
+            return CreateDeletion(search, scan, removal.Has("v", "--verbose") ? "dv" : "d") with { Mode = string.Join(' ', search.Action) };
         }
 
         if (inner is null || FileCallReader.Read(inner) is not { Enforcement: MatchEnforcement.Compared } known)
@@ -82,7 +82,12 @@ internal static class FindCallReader
         if (!search.Tests.Any(test => test is "-mtime" or "-mmin" or "-atime" or "-amin" or "-ctime" or "-cmin"))
             dependencies |= HostImpacts.Service | HostImpacts.Signal;
         var call = CreateCall(search, "delete", scan, HostImpacts.Deletion, flags);
-        return call with { Enforcement = MatchEnforcement.Limited, DependsOn = dependencies };
+        return call with
+        {
+            Enforcement = MatchEnforcement.Limited,
+            DependsOn = dependencies,
+            Impacts = [.. call.Impacts.Select(impact => impact with { IsCleanup = true })],
+        };
     }
 
     private static ProbeCall CreateEstimate(Search search, string action) =>

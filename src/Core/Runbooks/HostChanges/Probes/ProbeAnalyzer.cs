@@ -72,11 +72,17 @@ public sealed class ProbeAnalyzer
             .Any(name => name == "HOME" || !ReadOnlyVariableRules.IsIgnoredByShell(name, _expander.GetAssignedValues(name)));
         if (changesShell || _text.Length > MaxScriptLength)
             return Unknown;
+        var impactCounts = new List<int>();
         foreach (var statement in _script.Statements)
+        {
             ReadStatement(statement);
+            impactCounts.AddRange(Enumerable.Repeat(_impacts.Count, _calls.Count - impactCounts.Count));
+        }
+
         if (_calls.Count > MaxCalls || _calls.SelectMany(call => call.Arguments).Sum(word => word.Code.Length) > MaxScriptLength)
             return Unknown;
-        return new(_text, [.. _calls], _hasOtherChanges) { Impacts = [.. _impacts] };
+        var calls = _calls.Zip(impactCounts, (call, count) => call with { LaterImpacts = [.. _impacts.Skip(count)] });
+        return new(_text, [.. calls], _hasOtherChanges) { Impacts = [.. _impacts] };
     }
 
     private void ReadStatement(ShellStatement statement)

@@ -18,6 +18,9 @@ internal enum HostImpacts
 /// <param name="PathStart">The text with which every affected path starts.</param>
 internal sealed record HostImpact(HostImpacts Kind, string PathStart = "")
 {
+    /// <summary>Whether this deletes the matches of a wildcard or a search, which does not rely on an earlier deletion.</summary>
+    public bool IsCleanup { get; init; }
+
     public bool Overlaps(string start) =>
         start.StartsWith(PathStart, StringComparison.Ordinal) || PathStart.StartsWith(start, StringComparison.Ordinal);
 }
@@ -38,6 +41,20 @@ public sealed record ProbeCall(
     /// <summary>Tells approvers how the limited call differs from the typed one.</summary>
     public string? LimitNote { get; init; }
 
+    /// <summary>Whether the call changes paths without wildcards, together with everything in them.</summary>
+    public bool HasNamedTrees { get; init; }
+
+    /// <summary>Whether the call changes nothing but such trees.</summary>
+    public bool HasOnlyTrees { get; init; }
+
+    public bool IsSignal => Impacts is [{ Kind: HostImpacts.Signal }];
+
+    /// <summary>The value of <c>$mode</c> in the script. It is no argument, because those must stay as release 1.0.0 sends them.</summary>
+    internal string? Mode { get; init; }
+
+    /// <summary>What the rest of the command changes.</summary>
+    internal ImmutableArray<HostImpact> LaterImpacts { get; init; } = [];
+
     /// <summary>Whether the list is enforced whatever runs before the call.</summary>
     internal bool IsIndependent { get; init; }
 
@@ -56,6 +73,19 @@ public sealed record ProbeCall(
     internal ImmutableArray<string> PathStarts { get; init; } = [""];
 
     internal ProbeSite Site { get; init; } = new();
+
+    /// <summary>Returns whether the rest of the command or run may rely on this deletion or signal having reached every match.</summary>
+    public bool HasDependents(IEnumerable<PlannedStep> laterSteps, string host)
+    {
+        var changes = laterSteps.Where(step => step is { IsProvenReadOnly: false, IsDryRun: false });
+        if (IsSignal)
+            return !LaterImpacts.IsEmpty || changes.Any();
+        if (Impacts is not [{ Kind: HostImpacts.Deletion }, ..])
+            return false;
+        var stepImpacts = changes.Where(step => !step.Hosts.IsDefault && step.Hosts.Any(other => other.Name == host))
+            .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts);
+        return LaterImpacts.Concat(stepImpacts).Any(impact => !impact.IsCleanup);
+    }
 
     internal bool IsDisturbedBy(HostImpact impact) =>
         !IsIndependent && (DependsOn | HostImpacts.Unknown).HasFlag(impact.Kind) && PathStarts.Any(impact.Overlaps);

@@ -26,7 +26,7 @@ public static class ProbeScript
             // Asking first keeps a refused shell out of the host's security log.
             var check = call.Site.BecomeProgram == "sudo" ? $"sudo -n -l -u {call.Site.Account} /bin/sh >/dev/null && " : "";
             script.Append(CultureInfo.InvariantCulture, $"printf 'call\\t{index}\\n'\n");
-            script.Append(CultureInfo.InvariantCulture, $"({call.Site.EnterDirectory}{check}{FormatCall(index, call, "list")}) && echo listed\n");
+            script.Append(CultureInfo.InvariantCulture, $"({call.Site.EnterDirectory}{check}{FormatCall(index, call, "list", version)}) && echo listed\n");
         }
 
         var listing = step with { Become = probe.Become, Credentials = [], Outputs = default, Expect = new(0, null) };
@@ -44,7 +44,7 @@ public static class ProbeScript
         foreach (var (index, call) in limited.OrderByDescending(entry => entry.Item.Site.Start))
         {
             functions.Append(CultureInfo.InvariantCulture,
-                $"cavra_call_{index}() (set +x; if cavra_is_limited {index}; then {FormatCall(index, call, "limit")}; else \"$@\"; fi)\n");
+                $"cavra_call_{index}() (set +x; if cavra_is_limited {index}; then {FormatCall(index, call, "limit", version)}; else \"$@\"; fi)\n");
             text = text.Insert(call.Site.Start!.Value, FormattableString.Invariant($"cavra_call_{index} "));
         }
 
@@ -58,9 +58,11 @@ public static class ProbeScript
         return $"cavra_library={ShellQuoting.QuoteAlways(library)}\n{version.Load("probe-send")}";
     }
 
-    private static string FormatCall(int index, ProbeCall call, string verb)
+    private static string FormatCall(int index, ProbeCall call, string verb, HostScriptVersion version)
     {
         var line = string.Join(' ', call.Arguments.Select(word => word.Code).Prepend($"{verb}_{call.Function}"));
+        if (version.IsCurrent && call.Mode is { } mode)
+            line = $"with_mode {ShellQuoting.QuoteAlways(mode)} {line}";
         // Variables can make a program run other code, so they are passed on only after the approval.
         var options = call.Site.KeepsEnvironment && verb == "limit" ? "-n -E" : "-n";
         var shell = call.Site.BecomeProgram is { } program ? $"{program} {options} -u {call.Site.Account} /bin/sh -s" : "/bin/sh -s";

@@ -9,11 +9,21 @@
 #   f  A missing path is no failure.
 #   v  Print the paths.
 #   l  The command follows the links that are found.
+# $mode is empty, the action of a find that runs rm, or one of these:
+#   whole         The paths are approved by their identity, whatever is in them. The number in FLAGS limits this too.
+#   whole-if-new  The same, unless the destination has entries that could be overwritten.
 
 record='%y\t%D\t%i\t%s\t%T@\t%U\t%d\t%M %T+\t%p\0'
 
 read_record='
+  $1 == "visited" {
+    if (is_removed) removed[$2] = 1; else remaining[$2] = 1
+    is_removed = removed[$2 + 1] = remaining[$2 + 1] = 0
+    next
+  }
+  sub(/^if-emptied\t/, "") && (is_removed || !removed[$7 + 1] || remaining[$7 + 1]) { next }
   {
+    is_removed = 1
     path = $9
     is_named = flags ~ /n/ && $7 == 0
     is_exact = flags ~ /d/ && $1 != "d" && !is_named
@@ -77,14 +87,66 @@ print_paths() {
   done
 }
 
-scan_paths() {
+# search_paths TESTS: reads the output of print_paths.
+search_paths() {
   case $scan in followed-*) follow=-H ;; *) follow=-P ;; esac
-  case $scan in *trees) tests=-depth ;; files) tests='-maxdepth 0 ! -type d' ;; *) tests='-maxdepth 0' ;; esac
   # find fails in a working directory that its user cannot enter.
-  print_paths "$@" | (cd / && xargs -0r /bin/sh -c "exec find $follow \"\$@\" -ignore_readdir_race $tests -printf \"\$0\"" "$record")
+  (cd / && xargs -0r /bin/sh -c "exec find $follow \"\$@\" -ignore_readdir_race $1 -printf \"\$0\"" "$record")
+}
+
+scan_paths() {
+  case $scan in *trees) tests=-depth ;; files) tests='-maxdepth 0 ! -type d' ;; *) tests='-maxdepth 0' ;; esac
+  print_paths "$@" | search_paths "$tests"
+}
+
+count_whole_paths() {
+  whole_count=${flags##*[!0-9]}
+  whole_count=${whole_count:-$#}
+}
+
+print_whole_paths() {
+  position=0
+  for operand; do
+    [ $((position += 1)) -le "$whole_count" ] || break
+    print_paths "$operand"
+  done
+}
+
+# The birth time tells a directory from a new one with the same inode number.
+scan_whole_paths() {
+  count_whole_paths "$@"
+  case $scan in followed-*) dereference=-L ;; *) dereference='' ;; esac
+  print_whole_paths "$@" | xargs -0r stat ${dereference:+"$dereference"} --printf 'born\t%d:%i\t%.9W\0'
+  printf 'part\twhole\0'
+  print_whole_paths "$@" | search_paths '-maxdepth 0' || printf 'failed\0'
+  printf 'part\tmatches\0wildcards\0'
+  (shift "$whole_count" && scan_paths "$@") || printf 'failed\0'
+  [ "$approved" != check ] || return 0
+  printf 'part\tinside\0'
+  print_whole_paths "$@" | search_paths '-mindepth 1' || printf 'incomplete\0'
+}
+
+# -delete empties directories before -empty tests them. So find also reports each directory that would match then, and each entry that it visits.
+scan_emptied() {
+  has_tests=''
+  for word; do
+    if [ -z "$has_tests" ]; then
+      [ "$word" = -depth ] || continue
+      has_tests=yes
+      set -- "$@" -printf "$record" ,
+    fi
+    [ "$word" != -empty ] || word=-true
+    set -- "$@" "$word"
+  done
+  find "$@" -printf "if-emptied\\t$record" , -printf 'visited\t%d\0'
+}
+
+scan_found() {
+  case "$flags: $* " in d*' -empty '*) scan_emptied "$@" ;; *) find "$@" -printf "$record" ;; esac
 }
 
 scan_operands() {
+  if [ "$mode" = whole ]; then scan_whole_paths "$@"; return; fi
   named=${flags##*[!0-9]}
   while [ "${named:-0}" -gt 0 ]; do
     scan_paths "$1" || printf 'failed\0'
@@ -98,7 +160,7 @@ scan_operands() {
 # Prints a record for each match, and the record "failed" if some could be missing.
 scan_records() {
   case $scan in
-    found) find "$@" -printf "$record" ;;
+    found) scan_found "$@" ;;
     found-files) find "$@" ! -type d -printf "$record" ;;
     found-trees) find "$@" -exec /bin/sh -c "$is_undeletable$scan_found_trees" "$record" {} + ;;
     *) scan_operands "$@" ;;
@@ -114,7 +176,13 @@ list_files() {
     found*) say_path state 'relative to' . ;;
     *) check_operands "$@" ;;
   esac
-  scan_records "$@" | escape_records | LC_ALL=C awk -F '\t' -v flags="$flags" -v max="$max_entries" "$add_entry$read_record"'
+  scan_records "$@" | escape_records | LC_ALL=C awk -F '\t' -v flags="$flags" -v max="$max_entries" "$add_entry"'
+    $1 == "born" { born[$2] = $3; next }
+    $1 == "part" { part = $2; next }
+    $0 == "incomplete" { print "note\tsome paths are missing or unreadable"; next }
+    '"$read_record"'
+    part == "whole" { key = "whole-" key "@" born[$2 ":" $3] }
+    part == "inside" { key = part }
     !($6 in users) { command = "id -nu " $6; if ((command | getline user) <= 0) user = $6; users[$6] = user; close(command) }
     $1 == "l" && flags ~ /l/ { has_link = 1 }
     { add_entry(key, $1 == "f" ? $4 : 0, substr($8, 1, 11) users[$6] substr($8, 11, 11) " " substr($8, 23, 5), path) }
@@ -136,6 +204,8 @@ describe_destination() {
   say_path state 'destination:' "$1"
   if [ -n "$(find "$(realpath -m -- "$1")" -maxdepth 0 ! -empty -printf x)" ]; then
     say note 'the destination is not empty, and entries with the same names may be replaced'
+  elif [ "$mode" = whole-if-new ]; then
+    mode=whole
   fi
 }
 
@@ -202,11 +272,12 @@ plan_deletion() {
       if (batch) plan[++lines] = "remove " q directory q names " -maxdepth 0 \\( -false" checks " \\)"
       batch = 0; names = checks = ""
     }
-    !has_keys { if ($0 == "records") has_keys = 1; else if ($0 != "") approved[$0]; next }
+    !has_keys { if ($0 == "records") has_keys = 1; else if ($0 !~ /^(inside$|whole-|$)/) approved[$0]; next }
     '"$read_record"'
     !(key in approved) {
       gsub(/[[:cntrl:]]/, "?", path)
       print "keep " q path q " " ($1 == "f" ? $4 : 0)
+      is_removed = 0
       if (is_named) has_failed = 1
       next
     }
@@ -241,18 +312,49 @@ run_deletion='
   }
 '
 
+print_deletion() {
+  {
+    printf '%s\nrecords\n' "$approved"
+    scan_records "$@" | LC_ALL=C sed -z "s/'/'\\\\''/g; s/\\n/'\"\$newline\"'/g" | tr '\0' '\n'
+  } | plan_deletion
+}
+
+# The worker has just checked the identity of these paths.
+remove_whole_paths() {
+  options=-r
+  if has_flag f; then options=${options}f; fi
+  if has_flag v; then options=${options}v; fi
+  print_whole_paths "$@" | xargs -0r rm "$options" --
+}
+
+has_nothing_to_keep() {
+  print_deletion "$@" | LC_ALL=C awk '$1 == "keep" { has_kept = 1 } END { exit has_kept || !NR }'
+} 2>/dev/null
+
+# Only find knows how its rm affects the search and the exit code. It passes over the files that are written after the check has started.
+run_find() {
+  # shellcheck disable=SC2086
+  find "$@" \( -type d -o ! -newermt "@$checked_at" -o ! -newerct "@$checked_at" \) $mode
+}
+
 limit_files() {
   scan=$1 flags=$2 status=0
   shift 2
   case $scan in found*) ;; *) check_removal "$@" || status=1 ;; esac
+  case $mode in
+    -exec*)
+      checked_at=$(date +%s.%N)
+      if has_nothing_to_keep "$@"; then run_find "$@"; return; fi
+      ;;
+    whole)
+      count_whole_paths "$@"
+      remove_whole_paths "$@" || status=1
+      shift "$whole_count"
+      mode='' flags=$(printf %s "$flags" | tr -d n0-9)
+      ;;
+  esac
   exec 3>&1
-  {
-    printf '%s\n' "$run_deletion"
-    {
-      printf '%s\nrecords\n' "$approved"
-      scan_records "$@" | LC_ALL=C sed -z "s/'/'\\\\''/g; s/\\n/'\"\$newline\"'/g" | tr '\0' '\n'
-    } | plan_deletion
-  } | /bin/sh | awk '
+  { printf '%s\n' "$run_deletion"; print_deletion "$@"; } | /bin/sh | awk -v mode="$mode" '
     { count[$1]++; kept_bytes += $2 }
     END {
       printf "deleted: %d", count["deleted"]
@@ -261,7 +363,7 @@ limit_files() {
       if (count["gone"]) printf ", approved but gone, changed or no longer matching: %d", count["gone"]
       print ""
       if (kept_bytes) print "to free the space of a file that keeps growing, empty it with truncate -s 0, or name it in rm without wildcards"
-      exit count["failed"] || !count["complete"]
+      exit (count["failed"] && mode !~ /;$/) || !count["complete"]
     }' >&2 || status=1
   return $status
 }

@@ -41,6 +41,7 @@ list_processes() {
   done
 }
 
+# The key "checked" stands for all matches. Unlike the typed command, this never signals the step's own shell.
 limit_processes() {
   if ! select_processes "$@"; then
     echo 'no signal was sent, because the processes cannot be identified' >&2
@@ -54,7 +55,7 @@ limit_processes() {
       [ "$selection" = search ] || echo "kill: ($id) - No such process" >&2
     elif [ "$session" != "$own_session" ]; then
       case $keys in
-        *" $key "*) if kill "-$1" "$id"; then has_sent=yes; else has_failed=yes; fi ;;
+        *" $key "* | ' checked ') if kill "-$1" "$id"; then has_sent=yes; else has_failed=yes; fi ;;
         *) echo "no signal was sent to $id, because it is not one of the approved processes" >&2 ;;
       esac
     fi
