@@ -152,7 +152,8 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
             return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         // A step is sent to a worker only after policy checks and approvals, so the current attempt has passed both.
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
-        if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } attempt || attempt.Key != key)
+        if (!session.IsCurrentAssignment(worker, run.AssignmentId)
+            || session.Run is not { Started: false, Stop: null, MustNotStart: false } attempt || attempt.Key != key)
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not waiting to start on this worker") };
         if (await _stored.RefuseIfGrantEndedAsync() is { } ended) return new() { Refusal = ended };
         var step = session.Plan.Steps[run.StepNumber - 1];

@@ -49,6 +49,17 @@ public class LostCommitTests
         scenario.CastVote(approved: true).SucceedStep().State.ShouldBe(SessionState.Completed);
     }
 
+    [Fact]
+    public void I10_DispatchedStep_NeverReachedItsWorker_IsHeldAndPauses()
+    {
+        var scenario = new SessionScenario(Steps(1).InEnvironment(TargetEnvironment.Dev)).AssignWorker().LoseLaterCommits();
+
+        SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hold.ShouldBeTrue();
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.NotRun, null, StepReason.Cancelled));
+
+        scenario.GetLastEvent<SessionPaused>().MayHaveContinued.ShouldBeTrue();
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

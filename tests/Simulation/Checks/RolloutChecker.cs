@@ -10,12 +10,13 @@ namespace Cavra.Actors.Simulation;
 /// </summary>
 internal sealed class RolloutChecker(SimulationContext run, SimulatedStore store)
 {
-    private readonly Dictionary<RunKey, ObservedRollout> _runs = [];
+    // After lost commits, two executions can have the same key.
+    private readonly Dictionary<CommandFrame, ObservedRollout> _runs = new(ReferenceEqualityComparer.Instance);
 
     public void OnHostStarted(CommandFrame command, string host)
     {
         var (key, progress) = GetOrAddProgress(command);
-        var session = store.FindSession(command.SessionId)!;
+        if (store.FindSession(command.SessionId) is not { } session) return;
         var rollout = session.Plan.Steps[command.StepNumber - 1].Rollout!;
         var hostState = session.State!.Steps[command.StepNumber - 1].Hosts.GetValueOrDefault(host)?.State;
         if (!progress.Started.Add(host))
@@ -45,7 +46,7 @@ internal sealed class RolloutChecker(SimulationContext run, SimulatedStore store
     private (RunKey Key, ObservedRollout Seen) GetOrAddProgress(CommandFrame command)
     {
         var key = new RunKey(command.AssignmentId, command.StepNumber, command.Attempt, command.IsRollback);
-        if (!_runs.TryGetValue(key, out var progress)) _runs[key] = progress = new();
+        if (!_runs.TryGetValue(command, out var progress)) _runs[command] = progress = new();
         return (key, progress);
     }
 

@@ -33,6 +33,7 @@ internal static class LostCommitRules
         RestoreId = e.RestoreId ?? session.RestoreId,
         Fence = session.Fence + SkippedFences,
         IsReconciling = session.Run is not null,
+        Run = session.Run is { } run ? run with { MustNotStart = e.AfterStep } : null,
     };
 
     /// <summary>Also sets the reason and detail, because the run may have been paused already.</summary>

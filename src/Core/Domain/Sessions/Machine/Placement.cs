@@ -84,6 +84,9 @@ internal sealed record Run
     public required DateTimeOffset ResultBy { get; init; }
     public bool Started { get; init; }
 
+    /// <summary>Whether the command may finish, but must not start anywhere, because a retry that the database lost may have run it.</summary>
+    public bool MustNotStart { get; init; }
+
     /// <summary>The time allowed for the result: the step's timeout plus a margin.</summary>
     public TimeSpan ResultTimeout => ResultBy - Since;
 

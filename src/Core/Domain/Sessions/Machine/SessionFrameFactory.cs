@@ -95,9 +95,12 @@ internal static class SessionFrameFactory
     /// Returns whether the worker must not start the command on more hosts because a pause is pending. In a rolling update, a pause after
     /// the current hosts lets their steps finish.
     /// </summary>
-    public static bool ShouldHoldCommand(Session session, Run execution) =>
-        session is { PauseRequested: not null, Placement.StopsBetweenHosts: true } && !execution.Key.IsRollback
-        && !(session.PausesAfterHost && session.Plan.FindRoundForStep(execution.Key.Step) is not null);
+    public static bool ShouldHoldCommand(Session session, Run execution)
+    {
+        if (execution.MustNotStart) return true;
+        return session is { PauseRequested: not null, Placement.StopsBetweenHosts: true } && !execution.Key.IsRollback
+            && !(session.PausesAfterHost && session.Plan.FindRoundForStep(execution.Key.Step) is not null);
+    }
 
     /// <summary>
     /// Creates a frame that stops <paramref name="step"/>. If no step is given, the frame ends the assignment and the worker discards its

@@ -9,16 +9,18 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>
-    /// Pauses a run that could repeat a change. A dispatched command is awaited first: its worker never runs it twice, and answers from its
-    /// journal.
+    /// Pauses a run that could repeat a change. A dispatched command is awaited first: it is sent again on hold, so its worker answers
+    /// from its journal and starts nothing.
     /// </summary>
     /// <param name="restoreId">Null if only a worker's journal shows the loss.</param>
     public static SessionDecision ReconcileLostCommits(Session session, string? restoreId, DecisionContext context)
     {
         var turn = new SessionTurn(session, context);
         var reason = restoreId is null ? "the worker has already finished this assignment" : "the database went back to an earlier state";
-        turn.EmitEvent(new SessionDirective { Directive = SessionDirective.Reconcile, Reason = reason, RestoreId = restoreId });
-        if (session.Run is not null || !LostCommitRules.CanRepeatChange(turn)) return turn.ToAcceptedDecision();
+        var mustPause = LostCommitRules.CanRepeatChange(turn);
+        turn.EmitEvent(
+            new SessionDirective { Directive = SessionDirective.Reconcile, Reason = reason, RestoreId = restoreId, AfterStep = mustPause });
+        if (session.Run is not null || !mustPause) return turn.ToAcceptedDecision();
 
         VoidOpenApproval(turn);
         var next = GetNextStepNumber(session);
@@ -44,14 +46,16 @@ internal static partial class SessionMachine
         }
 
         var decision = RouteInput(turn, turn.Session, input);
-        if (session.Run is null || decision is not SessionDecision.Accepted { Session.Ended: false } accepted) return decision;
+        if (session.Run is not { MustNotStart: true } || decision is not SessionDecision.Accepted accepted) return decision;
         return PauseAfterAwaitedCommand(new(session, context), accepted);
     }
 
     /// <summary>Keeps a decision up to the command's outcome, and pauses instead of the next step, retry or rollback.</summary>
     private static SessionDecision PauseAfterAwaitedCommand(SessionTurn turn, SessionDecision.Accepted decision)
     {
-        if (!decision.Events.Any(e => e is RunEnded) || !LostCommitRules.CanRepeatChange(turn)) return decision;
+        if (decision.Events.OfType<RunEnded>().FirstOrDefault() is not { } ended) return decision;
+        var hasFinished = decision.Session.Ended && ended.Outcome == StepOutcome.Succeeded;
+        if (hasFinished || decision.Session.State == SessionState.Cancelled) return decision;
         foreach (var sessionEvent in decision.Events)
         {
             turn.EmitEvent(sessionEvent, sessionEvent.CausedBy);
