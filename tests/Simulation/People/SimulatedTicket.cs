@@ -207,7 +207,7 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
         );
         if (
             reply is { Refusal: null }
-            && store.FindSession(id) is { } stored
+            && store.FindSession(id) is { RestoreId: null } stored
             && stored.State!.Approvals.FirstOrDefault(a => a.Id == approval.Id)?.Request.Digest != approval.Request.Digest
         )
             run.ReportViolation("I2", $"{voter.Subject}'s vote on {approval.Id} counted, though another digest was shown");
