@@ -37,7 +37,7 @@ public sealed partial class HostRollbackSystemTests
     {
         var start = await _gate.PrepareAsync(_site);
 
-        await ChangeAsync("gate", [AllowOnlyRobin, "truncate -s 0 /tmp/lasting", "sudo touch /etc/held && false", AllowDeploy], state: "failed");
+        await ChangeAsync("gate", [AllowOnlyRobin, "truncate -s 0 /tmp/lasting", "test -e /run/missing", AllowDeploy], state: "failed");
 
         (await _gate.LogInAsync(), await _gate.ReadStateAsync()).ShouldBe(("root", start));
     }

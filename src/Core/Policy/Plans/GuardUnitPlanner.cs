@@ -20,9 +20,18 @@ internal static class GuardUnitPlanner
         if (request is not { HasTenthFormat: true, ApproveOnce: true, Runbook.RunbookId: AdHocCommand.RunbookId })
             return;
         var plan = steps.ConvertAll(entry => entry.Planned);
-        foreach (var member in FindUnits(plan).Where(unit => unit.Count > 1).SelectMany(unit => Join(unit, plan)))
-            steps[member.Number - 1] = (member, steps[member.Number - 1].Step);
+        foreach (var unit in FindUnits(plan).Where(unit => unit.Count > 1))
+        {
+            foreach (var member in Join(unit, plan))
+                steps[member.Number - 1] = (member, steps[member.Number - 1].Step);
+            for (var index = unit[0].Number - 1; index < unit[^1].Number; index++)
+                steps[index] = (RollBackOnFailure(steps[index].Planned), steps[index].Step);
+        }
     }
+
+    /// <summary>Hosts revert an unfinished unit anyway, so the run must not end as if its steps stayed.</summary>
+    private static PlannedStep RollBackOnFailure(PlannedStep step) =>
+        step with { OnFailure = OnFailure.Rollback, RequiresRollback = step.Rollback is not null };
 
     /// <summary>A host has one guard at a time, so any other guarded step on it ends a unit.</summary>
     private static List<List<PlannedStep>> FindUnits(List<PlannedStep> plan)
