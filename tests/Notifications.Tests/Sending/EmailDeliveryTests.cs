@@ -10,21 +10,22 @@ namespace Cavra.Actors.Notifications.Tests.Sending;
 public sealed class EmailDeliveryTests
 {
     private const string SmtpServerScript = """
-        import warnings; warnings.simplefilter('ignore')
-        import asyncore, smtpd, sys
-        class Strict(smtpd.SMTPChannel):
-            def smtp_EHLO(self, name):
-                self.push('504 a fully-qualified host name is needed') if '.' not in name else super().smtp_EHLO(name)
-            def smtp_RCPT(self, arg):
-                self.push('550 no such user') if 'gone@' in arg else super().smtp_RCPT(arg)
-        class Printing(smtpd.SMTPServer):
-            channel_class = Strict
-            def process_message(self, peer, sender, recipients, data, **more):
-                print(sender, *recipients, flush=True); print(data, flush=True); print('END', flush=True)
-                return '451 later' if 'busy@ops.example' in recipients else None
-        server = Printing(('127.0.0.1', 0), None, decode_data=True)
-        print(server.socket.getsockname()[1], flush=True)
-        asyncore.loop()
+        import asyncio
+        from aiosmtpd.smtp import SMTP
+        class Strict(SMTP):
+            async def smtp_EHLO(self, name):
+                await (self.push('504 a fully-qualified host name is needed') if '.' not in name else super().smtp_EHLO(name))
+            async def smtp_RCPT(self, arg):
+                await (self.push('550 no such user') if 'gone@' in arg else super().smtp_RCPT(arg))
+        class Printing:
+            async def handle_DATA(self, server, session, mail):
+                print(mail.mail_from, *mail.rcpt_tos)
+                print(*mail.content.splitlines(), 'END', sep='\n', flush=True)
+                return '451 later' if 'busy@ops.example' in mail.rcpt_tos else '250 OK'
+        loop = asyncio.new_event_loop()
+        server = loop.run_until_complete(loop.create_server(lambda: Strict(Printing(), hostname='mail.example', decode_data=True), '127.0.0.1', 0))
+        print(server.sockets[0].getsockname()[1], flush=True)
+        loop.run_forever()
         """;
 
     [Fact]
@@ -145,7 +146,7 @@ public sealed class EmailDeliveryTests
         public static async Task<SmtpServerProcess> StartAsync()
         {
             var process = Process.Start(
-                new ProcessStartInfo("python3", ["-c", SmtpServerScript])
+                new ProcessStartInfo("/usr/bin/python3", ["-c", SmtpServerScript])
                 {
                     RedirectStandardOutput = true,
                     UseShellExecute = false,
@@ -155,7 +156,7 @@ public sealed class EmailDeliveryTests
             var port = await process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(60));
             return new(
                 process,
-                int.Parse(port ?? throw new InvalidOperationException("python3 (3.11 or older, for its smtpd) did not start a mail server"))
+                int.Parse(port ?? throw new InvalidOperationException("the mail server did not start; it needs python3-aiosmtpd"))
             );
         }
 
