@@ -43,6 +43,7 @@ public sealed class JobUndoSelector(
             return UndoSelection.RefuseAsBusy(active);
 
         var permissions = await access.LoadAsync(actor.Tenant, runs.Select(run => run.Id), cancellationToken);
+        var revivals = await history.CreateRevivalFinderAsync(runs, cancellationToken);
         var changes = new List<RunChange>();
         var remaining = runs.Where(run => !run.Ended).Select(DescribeWaitingRun).ToList();
         // Approvals can come in any order, so the IDs do not tell which run acted first.
@@ -51,6 +52,7 @@ public sealed class JobUndoSelector(
         {
             var denial = permissions.CheckControl(actor, change.Run.Id) ?? accounts.CheckScope(actor, change.Run.Plan.RunbookId, null);
             var problem = denial is null ? UndoableChangeFinder.FindProblem(change, time.GetUtcNow()) : "you are not allowed to control its run";
+            problem ??= revivals.FindProblem(change);
             if (problem is null)
                 changes.Add(change);
             else
@@ -67,7 +69,7 @@ public sealed class JobUndoSelector(
             return RefuseAsEmpty(remaining);
         if (FindWidthProblem(changes) is { } tooWide)
             return RefuseAsTooWide(tooWide);
-        var selection = await requests.BuildAsync(actor, changes, loaded, remaining, cancellationToken);
+        var selection = await requests.BuildAsync(actor, changes, loaded, remaining, revivals, cancellationToken);
         var undo = selection.Request!.Undo! with
         {
             RemainingRuns = [.. selection.Remaining.Select(change => change.SessionId).Distinct()],

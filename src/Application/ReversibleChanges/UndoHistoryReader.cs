@@ -13,6 +13,7 @@ namespace Cavra.Actors.Application.ReversibleChanges;
 public sealed class UndoHistoryReader(ISessionReader reader, RunAuthorizer access, ServiceAccountAuthorizer accounts)
 {
     public const int MaxRuns = 1000;
+    private const int MaxOtherUndos = 200;
 
     /// <summary>An undo is created a moment after its deadline was checked, possibly by a server with another clock.</summary>
     private static readonly TimeSpan ClockMargin = TimeSpan.FromHours(1);
@@ -35,6 +36,22 @@ public sealed class UndoHistoryReader(ISessionReader reader, RunAuthorizer acces
         var since = runs.Min(run => run.CreatedAt);
         var until = runs.Max(UndoableChangeFinder.GetDeadline);
         return new(await LoadUndosAsync(runs[0].Tenant, [.. runs.Select(run => run.Id)], since, until, cancellationToken));
+    }
+
+    /// <summary>Loads the undos that can have reversed a change older than one of the runs.</summary>
+    internal async Task<RevivedChangeFinder> CreateRevivalFinderAsync(List<Session> runs, CancellationToken cancellationToken)
+    {
+        if (runs.Count == 0)
+            return new([], []);
+        var tenant = runs[0].Tenant;
+        var since = runs.Min(run => run.CreatedAt) - ClockMargin;
+        var page = await reader.ListSessionsAsync(
+            tenant, new() { RunbookId = PlannedUndo.RunbookId, Since = since, Limit = MaxOtherUndos, IncludeSteps = false }, cancellationToken);
+        var undos = await LoadAsync(tenant, page.Items.Select(view => view.SessionId), cancellationToken);
+        var places = runs.SelectMany(run => run.Plan.Steps).SelectMany(ActivationRules.ListPlaces).ToHashSet(StringComparer.Ordinal);
+        var sources = undos.SelectMany(undo => undo.Plan.Steps).Where(step => places.Overlaps(ActivationRules.ListPlaces(step)))
+            .SelectMany(step => UndoneSteps.ListForStep(step)).Select(undone => undone.Run).Distinct().Take(MaxRuns);
+        return new(undos, await LoadAsync(tenant, sources, cancellationToken));
     }
 
     /// <summary>Lists the ticket's newest runs that the actor can see, and one more than <see cref="MaxRuns"/> if there are too many.</summary>

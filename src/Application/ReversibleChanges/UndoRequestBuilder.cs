@@ -23,7 +23,10 @@ public sealed class UndoRequestBuilder(
         if (await history.LoadAsync(actor.Tenant, [id], cancellationToken) is not [var run])
             return null;
         var finder = await history.CreateFinderAsync([run], cancellationToken);
-        var changes = finder.ListChanges(run).ToLookup(IsUndoneWithRun);
+        var revivals = await history.CreateRevivalFinderAsync([run], cancellationToken);
+        var changes = finder.ListChanges(run).ToLookup(change => IsUndoneWithRun(change) && revivals.FindProblem(change) is null);
+        if (!changes[true].Any() && changes[false].Select(revivals.FindProblem).OfType<string>().FirstOrDefault() is { } revival)
+            return UndoSelection.Refuse(ApiError.NothingToUndo, $"Run {run.Id} stays, because {revival}.");
         if (FindProblem(run, finder, changes[true].Any()) is { } problem)
             return UndoSelection.Refuse(ApiError.NothingToUndo, problem);
         if (finder.ActiveUndo is { } active)
@@ -35,8 +38,8 @@ public sealed class UndoRequestBuilder(
         if (undone.Count == 0)
             return UndoSelection.Refuse(ApiError.NothingToUndo, $"Run {run.Id} needs no undo: {NeedlessRestartRules.Reason}.");
 
-        var staying = changes[false].Select(change => change.ToRemaining(ExplainRemaining(change)));
-        var selection = await BuildAsync(actor, undone, [run], staying, cancellationToken);
+        var staying = changes[false].Select(change => change.ToRemaining(revivals.FindProblem(change) ?? ExplainRemaining(change)));
+        var selection = await BuildAsync(actor, undone, [run], staying, revivals, cancellationToken);
         var steps = selection.Remaining.Where(change => change.SessionId == id).Select(change => change.StepNumber);
         var request = selection.Request! with { Undo = selection.Request.Undo! with { RemainingSteps = [.. steps] } };
         return selection with { Request = ticket is null ? request : request with { TicketId = ticket, IsTicketGenerated = false } };
@@ -46,7 +49,8 @@ public sealed class UndoRequestBuilder(
     /// <param name="loaded">Runs that need not be loaded again, including those of the changes.</param>
     /// <param name="staying">The other changes of the selected runs.</param>
     internal async Task<UndoSelection> BuildAsync(
-        Actor actor, List<RunChange> changes, List<Session> loaded, IEnumerable<RemainingChange> staying, CancellationToken cancellationToken)
+        Actor actor, List<RunChange> changes, List<Session> loaded, IEnumerable<RemainingChange> staying, RevivedChangeFinder revivals,
+        CancellationToken cancellationToken)
     {
         var runs = await AddLaterRunsAsync(actor, changes, loaded, cancellationToken);
         var permissions = await access.LoadAsync(actor.Tenant, runs.Select(run => run.Id), cancellationToken);
@@ -57,7 +61,10 @@ public sealed class UndoRequestBuilder(
         var later = outline.SelectLaterChanges(runs.Where(run => run.Plan.RunbookId != PlannedUndo.RunbookId).SelectMany(finder.ListChanges));
         var newest = changes[0].Run;
         var titles = changes.DistinctBy(change => change.Run.Id).Select(change => change.Run.Plan.Title).Reverse();
-        var undo = new UndoableChanges(string.Join('\n', titles), outline.BuildParts(finder.HasUnappliedRestore(changes)), [])
+        var parts = outline.BuildParts(finder.HasUnappliedRestore(changes));
+        if (format.Level >= FormatLevel.Tenth)
+            parts = [.. parts.Select(part => revivals.AddEarlierUndo(part, changes))];
+        var undo = new UndoableChanges(string.Join('\n', titles), parts, [])
         {
             Runbook = new(newest.Plan.RunbookId, newest.Plan.RunbookVersion, Owner: null),
             Warnings = [.. new UndoWarningFormatter(changes).ListWarnings(later)],

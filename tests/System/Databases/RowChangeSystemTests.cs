@@ -183,6 +183,27 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
     }
 
     [Fact]
+    public async Task OlderChangeUndone_UndoOfTheNewer_DoesNotBringItBack()
+    {
+        var older = await FinishAsync(await StartAsync(Upgrade));
+        var newer = await FinishAsync(await StartAsync("UPDATE accounts SET plan = 'max' WHERE id = 1"));
+        await FinishAsync(await PostAsync($"/api/v1/executions/{older}/undo", []));
+
+        var undo = await PostAsync($"/api/v1/executions/{newer}/undo", []);
+
+        var events = await Client.ReadEventsUntilAsync(undo, e => $"{e["event"]}" is "execution.step.failed" or "execution.step.completed");
+        $"{events[^1]["payload"]!["detail"]}".ShouldMention("bring back");
+        (await ReadAsync()).ShouldBe(Original);
+
+        async Task<long> FinishAsync(long run)
+        {
+            await WaitForApprovalAsync(run);
+            await ApproveAsync(run);
+            return run;
+        }
+    }
+
+    [Fact]
     public async Task DatabaseAddressChanged_Undo_IsRefused()
     {
         var run = await StartAsync(Upgrade);

@@ -3,7 +3,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Hosts;
 
-/// <summary>Tests that a failed job keeps what it would over <c>ssh</c>. <c>CAVRA_LIVE_DIFFERENTIAL=COUNT:SEED</c> selects the generated jobs.</summary>
+/// <summary>Tests that a failed job keeps what it would over <c>ssh</c>. <c>CAVRA_LIVE_DIFFERENTIAL=COUNT:SEED</c> selects the jobs.</summary>
 public sealed partial class HostRollbackSystemTests
 {
     private const int MaxVotes = 12;
@@ -73,6 +73,19 @@ public sealed partial class HostRollbackSystemTests
         await ChangeAsync("gate", [$"sed -i d {Keys} && grep -c ssh {Keys}"], state: "failed");
 
         (await _gate.LogInAsync(), await _gate.ReadStateAsync()).ShouldBe(("root", start));
+    }
+
+    [Fact]
+    public async Task Undo_StartAfterAStopThatWasUndone_DoesNotStopTheService()
+    {
+        await _site.RunOnWebAsync("systemctl reset-failed");
+        var stop = await ChangeAsync("web-1", ["sudo systemctl stop consumer"]);
+        var start = await ChangeAsync("web-1", ["sudo systemctl start consumer"]);
+        await _site.ApproveAsync(await _site.UndoAsync(stop), "completed");
+
+        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{start}/undo", []);
+
+        (await response.Content.ReadAsStringAsync()).ShouldMention($"bring back ... run {stop}");
     }
 
     private async Task<string> CompareJobAsync(HostJob job, string folder)

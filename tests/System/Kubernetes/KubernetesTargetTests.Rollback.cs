@@ -80,6 +80,31 @@ public sealed partial class KubernetesTargetTests
     }
 
     [RealKubernetesFact]
+    public async Task OlderChangeUndone_UndoOfTheNewer_DoesNotBringItBack()
+    {
+        var name = await fixture.CreateDeploymentAsync();
+        var older = await ScaleAsync(3);
+        var newer = await ScaleAsync(4);
+        await ApproveUntilCompletedAsync(await UndoAsync(older));
+
+        var events = await fixture.Client.ReadEventsUntilAsync(
+            await UndoAsync(newer), e => $"{e["event"]}" is "execution.step.failed" or "execution.step.completed");
+
+        $"{events[^1]["payload"]!["detail"]}".ShouldMention("web ... bring back");
+
+        async Task<long> UndoAsync(long run) => (long)JsonNode.Parse(await fixture.RunSuccessfulCliAsync("run", "undo", $"{run}", "-o", "json"))!["session_id"]!;
+
+        async Task<long> ScaleAsync(int replicas)
+        {
+            var step = $"command: kubectl scale deployment web --replicas={replicas}, rollback: auto, critical: true";
+            await fixture.Client.PutRunbookAsync($"rb-{name}", $"cluster: dev-eu\nnamespace: {name}\nsteps: [{{{step}}}]");
+            var run = await fixture.Client.StartSessionAsync($"KUBE-{replicas}-{name}", $"rb-{name}", "dev-flex");
+            await ApproveUntilCompletedAsync(run);
+            return run;
+        }
+    }
+
+    [RealKubernetesFact]
     public async Task UndoAll_ObjectChangedByTwoRunsAndWrittenRollback_RestoresTheFirstState()
     {
         var name = await fixture.CreateDeploymentAsync();

@@ -35,6 +35,12 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     /// </summary>
     [Id(520), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsSelfContained { get; init; }
 
+    /// <summary>
+    /// A run that has since undone an older change in the same database or cluster. The step then overwrites no conflict, because that could
+    /// bring the change back. This only removes an action, so it is not part of the step's digest.
+    /// </summary>
+    [Id(521), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionId? EarlierUndo { get; init; }
+
     /// <summary>Whether the step needs <see cref="JobCapability"/>.</summary>
     [JsonIgnore] public bool IsExtended => !Older.IsDefaultOrEmpty || !Assumed.IsDefaultOrEmpty || !Restarts.IsDefaultOrEmpty;
 

@@ -18,22 +18,23 @@ public static class HostChangeScript
 
     /// <summary>Creates the SSH step that runs the script. If the step <see cref="SavesNothing"/>, the script only observes.</summary>
     /// <param name="runKey">See <see cref="HostChangeScope.RunKey"/>.</param>
-    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion? version = null) => new()
-    {
-        Number = step.Number,
-        Name = step.Name,
-        Phase = step.Phase,
-        Command = CreateCommand(step, runKey, host, isRollback, version ?? HostScriptVersion.Current),
-        Connector = StepConnectorRegistry.DefaultWithHosts,
-        Hosts = [host],
-        Become = SelectAccount(step),
-        // The script of an undo is its command.
-        Guard = step.Undo is null ? null : step.Guard,
-        Credentials = [new CredentialUse("", RequestVariable, 0)],
-        SandboxProfile = step.SandboxProfile,
-        Decision = step.Decision,
-        Digest = step.Digest,
-    };
+    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion? version = null) =>
+        new()
+        {
+            Number = step.Number,
+            Name = step.Name,
+            Phase = step.Phase,
+            Command = CreateCommand(step, runKey, host, isRollback, version ?? HostScriptVersion.Current),
+            Connector = StepConnectorRegistry.DefaultWithHosts,
+            Hosts = [host],
+            Become = SelectAccount(step),
+            // The script of an undo is its command.
+            Guard = step.Undo is null ? null : step.Guard,
+            Credentials = [new CredentialUse("", RequestVariable, 0)],
+            SandboxProfile = step.SandboxProfile,
+            Decision = step.Decision,
+            Digest = step.Digest,
+        };
 
     /// <summary>Creates the SSH step that reports when the files that a step installs last changed.</summary>
     public static PlannedStep CreateSourceCheckStep(PlannedStep step, PlannedHost host, HostScriptVersion? version = null)

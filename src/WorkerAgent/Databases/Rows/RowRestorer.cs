@@ -43,6 +43,8 @@ internal sealed class RowRestorer(DatabaseStepContext context, RowChangeSession 
 
         var (undos, _) = await session.UndoAsync(records.Select(record => Deserialize(record.Content)), _ => false);
         var conflicts = ListConflicts(undos);
+        if (conflicts.Count > 0 && _step.Planned.Undo!.EarlierUndo is { } earlier)
+            throw new RowChangeException($"{RowChangeReporter.FormatConflicts(conflicts)}. Restoring them could bring back what run {earlier} has undone");
         var warnings = undos.SelectMany(undo => undo.Exemptions.FormatWarnings()).Distinct().ToList();
         if (conflicts.Count > 0)
             warnings.Insert(0, $"Warning: {RowChangeReporter.FormatConflicts(conflicts)}. Approving restores anyway.");

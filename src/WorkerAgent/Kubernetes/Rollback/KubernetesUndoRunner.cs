@@ -52,6 +52,8 @@ internal sealed class KubernetesUndoRunner(CommandInvocation invocation, Kuberne
             var current = read.IsSuccess && changes[0].Name.Length > 0 ? read.ParseObject() : null;
             var original = UndoPlanner.UndoAll(changes, current, overwritesConflicts: true);
             var hasConflict = !ObjectComparer.AreIdentical(UndoPlanner.UndoAll(changes, current, overwritesConflicts: false), original);
+            if (hasConflict && _step.Planned!.Undo!.EarlierUndo is { } earlier)
+                return Fail(StepReason.ExpectationFailed, $"{changes[0]} has changed since. Restoring it could bring back what run {earlier} has undone");
             var isUnchanged = ObjectComparer.AreIdentical(current, original);
             var action = isUnchanged ? "unchanged" : current is null ? "create" : original is null ? "delete" : "update";
             var details = (hasConflict ? "Warning: another user or process changed it after the step. Approving restores it anyway.\n" : "")

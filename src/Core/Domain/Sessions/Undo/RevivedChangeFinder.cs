@@ -1,0 +1,82 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Undo;
+
+/// <summary>
+/// Keeps an undo from bringing back an older change that has been undone since. The state before the newer change still includes it. For files,
+/// the host decides this from its saved copies.
+/// </summary>
+/// <param name="undos">The undo runs of any ticket.</param>
+/// <param name="sources">The runs that they reverse.</param>
+internal sealed class RevivedChangeFinder(IReadOnlyList<Session> undos, IReadOnlyList<Session> sources)
+{
+    private readonly List<(SessionId Undo, DateTimeOffset? Time, RunChange Change)> _undone =
+    [
+        .. from undo in undos
+           from step in undo.Plan.Steps
+           where undo.Steps[step.Number - 1].State == StepState.Succeeded
+           from undone in UndoneSteps.ListForStep(step)
+           join run in sources on undone.Run equals run.Id
+           from number in undone.Steps
+           select (undo.Id, undo.Steps[step.Number - 1].CompletedAt, new RunChange(run, run.Plan.Steps[number - 1], ListHosts(step))),
+    ];
+
+    /// <summary>Returns why the change must stay, or null.</summary>
+    public string? FindProblem(RunChange change) => ListOlderChanges(change)
+        .Where(older => RepeatsCommand(change.Step, older.Change.Step) || RestoresServiceState(change.Step, older.Change.Step))
+        .Select(older => $"its undo would bring back {older.Change.Label}, which run {older.Undo} has undone")
+        .FirstOrDefault();
+
+    /// <summary>Only the worker can tell whether both changes concern the same rows or objects.</summary>
+    public UndoPart AddEarlierUndo(UndoPart part, IEnumerable<RunChange> changes)
+    {
+        if (part.IsWritten)
+            return part;
+        var saved = part.Undo.ListSavedSteps().Select(step => (step.Run, step.Step)).ToHashSet();
+        var older = changes.Where(change => change.Hosts is [null] && saved.Contains((change.Run.Id, change.Step.Number)))
+            .SelectMany(ListOlderChanges).ToList();
+        return older.Count == 0 ? part : part with { Undo = part.Undo with { EarlierUndo = older[0].Undo } };
+    }
+
+    private IEnumerable<(SessionId Undo, RunChange Change)> ListOlderChanges(RunChange change) =>
+        from older in _undone
+        where older.Time > change.StartedAt && older.Change.Run.Id != change.Run.Id && change.Follows(older.Change)
+        where change.Places.Intersect(older.Change.Places, StringComparer.Ordinal).Any()
+        select (older.Undo, older.Change);
+
+    private static ImmutableArray<string?> ListHosts(PlannedStep step) =>
+        step.Hosts.IsDefaultOrEmpty ? [null] : [.. step.Hosts.Select(host => host.Name)];
+
+    private static bool RepeatsCommand(PlannedStep step, PlannedStep older) =>
+        step.Rollback is { Automatic: false } rollback && rollback.Command.Argv.SequenceEqual(older.Command.Argv, StringComparer.Ordinal)
+        && !rollback.Command.Argv.SequenceEqual(step.Command.Argv, StringComparer.Ordinal);
+
+    /// <summary>Returns whether the step only reverses what the older one did to services.</summary>
+    private static bool RestoresServiceState(PlannedStep step, PlannedStep older)
+    {
+        if (!HostChangeRules.IsRestoredOnHosts(step) || step.HostChange!.Items.Any(item => item.IsChangedPath))
+            return false;
+        var earlier = ListServiceActions(older);
+        return ListServiceActions(step) is [_, ..] actions
+            && actions.TrueForAll(action => earlier.Contains((action.Service, GetOpposite(action.Verb))) && !earlier.Contains(action));
+    }
+
+    private static List<(string Service, string Verb)> ListServiceActions(PlannedStep step) =>
+    [
+        .. from item in step.HostChange?.Items ?? []
+           where item.Action == HostChangeItem.Service
+           select (ServiceIntent.RemoveSuffix(item.Target), item.Name),
+    ];
+
+    private static string GetOpposite(string verb) => verb switch
+    {
+        "start" or "restart" => "stop",
+        "stop" => "start",
+        "enable" => "disable",
+        "disable" => "enable",
+        _ => "",
+    };
+}
