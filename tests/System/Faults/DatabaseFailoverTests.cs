@@ -1,4 +1,3 @@
-using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 

@@ -89,7 +89,8 @@ public sealed class TrailingReadTests
             folder=$(mktemp -d) && cd "$folder" || exit
             echo key >a; "$0" -c "$1" 2>/dev/null </dev/null; echo "exit $?"; ls; grep -r . . | sed s/cavra/mark/g | sort; rm -r "$folder"
             """;
-        using var process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", Harness, shell, command.Argv[0]]) { RedirectStandardOutput = true })!;
+        using var process = Process.Start(
+            new ProcessStartInfo("/bin/sh", ["-c", Harness, shell, command.Argv[0]]) { RedirectStandardOutput = true, UseShellExecute = false })!;
         await using var output = new ProgressMarkStream(process.StandardOutput.BaseStream, Nonce);
         using var reader = new StreamReader(output);
         return (await reader.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(1)), output.Marks!);

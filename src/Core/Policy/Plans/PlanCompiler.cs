@@ -43,9 +43,6 @@ public static class PlanCompiler
             request = request with { Runbook = new PreviewHoister(inputs.Values).HoistPreviews(request.Runbook) };
         var interner = new PlanInterner();
         var (planner, steps) = PlanSteps(request, inputs, profile, interner);
-        UnchangedRunRule.Apply(request, steps);
-        TrailingReadRule.Apply(request, steps);
-        AttendedTimeoutRule.Apply(steps);
         foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. steps.Select(s => s.Planned)]))
             planner.HostProblems.TryAdd(number, problem);
         foreach (var (key, problem) in wavePlanner.Problems)
@@ -92,6 +89,9 @@ public static class PlanCompiler
             steps.Select(s => (interner.InternStep(planner.ApplyPolicyDecision(s.Planned, s.Step)), s.Step)))];
         if (IrreversibleCommandRule.MarkSteps(request, steps, profile) is { } marked)
             return PlanSteps(request with { Runbook = marked }, inputs, profile, interner);
+        UnchangedRunRule.Apply(request, steps);
+        TrailingReadRule.Apply(request, steps);
+        AttendedTimeoutRule.Apply(steps);
         return (planner, steps);
     }
 

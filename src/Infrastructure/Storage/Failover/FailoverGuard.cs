@@ -1,5 +1,4 @@
 using System.Data;
-using System.Globalization;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Schema;
 using Microsoft.Extensions.Logging;
