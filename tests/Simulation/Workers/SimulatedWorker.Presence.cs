@@ -30,8 +30,9 @@ internal sealed partial class SimulatedWorker
     /// <summary>The number of steps that are running or about to run, excluding rollbacks.</summary>
     public int RunningStepCount => _held.Values.Count(h => h is { Running.IsRollback: false, QueueNumber: null });
 
-    /// <summary>Returns whether the assignment's command is queued for a free slot.</summary>
-    public bool IsCommandQueued(RunKey key) => _held.GetValueOrDefault(key.Assignment) is { QueueNumber: not null };
+    /// <summary>Returns whether this command is queued for a free slot. After lost commits, the worker can hold a later one.</summary>
+    public bool IsCommandQueued(RunKey key) => _held.GetValueOrDefault(key.Assignment) is { QueueNumber: not null } held
+        && held.Running?.StepNumber == key.Step && held.Running.Attempt == key.Attempt;
 
     /// <summary>
     /// Returns whether the worker never received the command although it was reachable long enough for any command to arrive.
