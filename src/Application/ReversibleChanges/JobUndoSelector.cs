@@ -121,6 +121,6 @@ public sealed class JobUndoSelector(
     {
         var reasons = remaining.Take(MaxChangesInRefusal).Select(change => $" Run {change.SessionId} ({change.Name}): {change.Detail}.");
         var rest = remaining.Count > MaxChangesInRefusal ? $" {remaining.Count - MaxChangesInRefusal} more changes stay." : "";
-        return UndoSelection.Refuse(ApiError.NothingToUndo, $"No changes are left that can be undone.{string.Concat(reasons)}{rest}");
+        return UndoSelection.Refuse(ApiError.NothingToUndo, $"No changes are left for this undo.{string.Concat(reasons)}{rest}");
     }
 }

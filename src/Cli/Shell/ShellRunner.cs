@@ -85,6 +85,8 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
 
         if (run.State is "paused" or "failed" && !IsSql(run))
             new WatchedSession(run, run.LastEventSeq).PrintSummary(call.Printer.PrintStatus);
+        if (run.State == "paused")
+            call.Printer.PrintStatus($"decide in another terminal or in the console. Until then, further changes wait for run {id}");
         return run;
     });
 

@@ -17,6 +17,9 @@ internal static class UnappliedChangeFinder
         // The server joins some SQL statements into one step.
         if (steps.Count != changes.Count)
             return steps.TrueForAll(HasNoEffect) ? changes : [];
+        // Once every change has run, a read that failed after them has given its answer.
+        if (steps.Where(HasNoEffect).All(step => step.Effect.Action == "read"))
+            return [];
         return [.. changes.Where((_, index) => HasNoEffect(steps[index]))];
     }
 

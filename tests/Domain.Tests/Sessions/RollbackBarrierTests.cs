@@ -85,7 +85,7 @@ public class RollbackBarrierTests
     [Theory]
     [InlineData("edit check", "A failure rolls back")]
     [InlineData("careful", "A failure pauses")]
-    [InlineData("copy migrate", "rolls back ... pauses at step 2")]
+    [InlineData("copy migrate", "step 1 rolls back the changes ... step 2 ... irreversible change, and pauses")]
     [InlineData("edit read", "step 1 rolls back ... step 2 pauses")]
     public void Approval_Requested_SaysWhatAFailureDoes(string steps, string expected)
     {

@@ -34,7 +34,7 @@ public static class UndoRunbookBuilder
 
     private static string? DescribeOmissions(UndoPart part, UndoableChanges changes)
     {
-        var sentences = new List<string>();
+        List<string> sentences = [.. changes.Warnings.IsDefault ? [] : changes.Warnings];
         if (!part.SkippedPreparations.IsDefaultOrEmpty)
         {
             var skipped = string.Join(", ", part.SkippedPreparations.Select(AdHocRunbookBuilder.FormatStepName));
@@ -46,7 +46,6 @@ public static class UndoRunbookBuilder
             sentences.Add($"This undo repeats the ticket's later {restart.Name} of {restart.Target}.");
         if (part is { IsWritten: true, Undo.Steps.IsEmpty: true })
             return $"This undo repeats a command of run {part.Undo.Run} to apply what it restores: {AdHocRunbookBuilder.FormatStepName(part.Steps[0].Name)}";
-        sentences.AddRange(changes.Warnings.IsDefault ? [] : changes.Warnings);
         // The approvers of the undo may have no access to these runs, so their commands are not named.
         if (!changes.RemainingRuns.IsDefaultOrEmpty)
             sentences.Add($"Some changes are not undone: see {FormatNumbers("run", changes.RemainingRuns.Select(run => run.Value))}.");

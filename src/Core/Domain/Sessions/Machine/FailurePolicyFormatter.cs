@@ -18,13 +18,10 @@ internal static class FailurePolicyFormatter
             .TakeWhile(step => step.Number <= last || IsRead(step) || step.Phase == StepPhase.Postcheck)
             .Where(step => step is { Omitted: null, IsDryRun: false }).ToList();
         var reversible = session.Plan.Steps.Take(last).FirstOrDefault(step => CanBeRolledBack(session, step))?.Number ?? int.MaxValue;
-        var groups = steps.GroupBy(step => DescribeAction(session, step, step.Number >= reversible), StringComparer.Ordinal).ToList();
+        var barrier = session.Plan.Steps.Take(last).Skip(reversible)
+            .FirstOrDefault(step => IrreversibleChangeRules.WouldBeIrreversible(session, step))?.Number ?? int.MaxValue;
+        var groups = steps.GroupBy(step => DescribeAction(session, step, reversible, barrier), StringComparer.Ordinal).ToList();
         var sentences = groups.ConvertAll(group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(group)} {group.Key}.");
-        var lastTrigger = steps.FindLast(step => step.OnFailure == OnFailure.Rollback)?.Number ?? 0;
-        var barriers = session.Plan.Steps.Take(lastTrigger).Skip(reversible)
-            .Where(step => IrreversibleChangeRules.WouldBeIrreversible(session, step)).Take(MaxListedSteps + 1).ToList();
-        if (barriers.Count > 0)
-            sentences.Add($"A rollback pauses at {FormatSteps(barriers)}, which cannot be undone.");
         if (reversible <= last && steps.Exists(step => step.HostChange is { IsKeptAfterFailedRead: true }))
             sentences.Add("If only the final read fails, the changes stay.");
         return string.Join(' ', sentences);
@@ -35,10 +32,11 @@ internal static class FailurePolicyFormatter
     private static bool CanBeRolledBack(Session session, PlannedStep step) =>
         step is { Rollback: not null, Omitted: null } && !RefusedUndoRules.IsUnsaved(session, step);
 
-    private static string DescribeAction(Session session, PlannedStep step, bool hasRollback) => step.OnFailure switch
+    private static string DescribeAction(Session session, PlannedStep step, int firstReversible, int firstBarrier) => step.OnFailure switch
     {
         OnFailure.Continue => "lets the run continue",
-        OnFailure.Rollback when hasRollback => "rolls back the changes",
+        OnFailure.Rollback when step.Number >= firstBarrier => "rolls back only to the last irreversible change, and pauses there",
+        OnFailure.Rollback when step.Number >= firstReversible => "rolls back the changes",
         OnFailure.Fail => "ends the run and keeps the changes",
         OnFailure.Rollback when session.Plan.Environment == TargetEnvironment.Dev => "ends the run and keeps the changes",
         _ when session.Plan.RunbookId == PlannedUndo.RunbookId => "pauses the undo",

@@ -14,13 +14,15 @@ internal sealed class UndoWarningFormatter(List<RunChange> undone)
 
     public IEnumerable<string> ListWarnings(List<RunChange> later)
     {
+        if (later.Where(change => change.IsIrreversible).MaxBy(change => change.Position) is { } irreversible)
+        {
+            var removed = undone.FindAll(change => irreversible.Follows(change) && !ReloadDetector.IsRestartOrReload(change.Step));
+            if (removed.Count > 0)
+                yield return $"This undo may remove the only copy of data. It reverses {FormatChanges(removed)}, although {FormatChange(irreversible)} cannot be undone and may depend on it.";
+        }
+
         if (later.Count > 0)
             yield return $"These later commands are not reversed, so their effects stay live: {FormatChanges(later)}.";
-        if (later.Where(change => change.IsIrreversible).MaxBy(change => change.Position) is not { } irreversible)
-            yield break;
-        var removed = undone.FindAll(change => irreversible.Follows(change) && !ReloadDetector.IsRestartOrReload(change.Step));
-        if (removed.Count > 0)
-            yield return $"This undo reverses {FormatChanges(removed)}, although {FormatChange(irreversible)} cannot be undone and may depend on it. A copy made there may be the only one.";
     }
 
     private string FormatChanges(List<RunChange> changes)
