@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -153,7 +154,7 @@ public sealed class UpgradeCheckCommandTests
         var step = Playbook.Replace("[site.yml]", "[site.yml, -e, 'drain={{inputs.drain}}']", StringComparison.Ordinal);
         var inputs = $"inputs: [{{name: drain, type: {type}, default: {(type == "string" ? "all" : "true")}}}]";
         var stored = Store(step, inputs, new("play", 1, new string('a', 64)));
-        await using var api = await StartAsync(stored, FormatPreview(null, "hosts_invalid"), format: 9);
+        await using var api = await StartAsync(stored, FormatPreview(null, "hosts_invalid"), format: FormatLevel.Newest);
         var run = FormatRun("""
             {"step_number":1,"name":"Work","approval_policy":"2 of approver","command":["ansible-playbook","site.yml","-e","drain=true"]}
             """);
@@ -166,7 +167,7 @@ public sealed class UpgradeCheckCommandTests
     [Fact]
     public async Task Check_AfterUpgrade_ComparesWithLastCompletedRun()
     {
-        await using var api = await StartAsync(Store(HiddenDelete), FormatPreview(null, "policy_denied"), format: 9);
+        await using var api = await StartAsync(Store(HiddenDelete), FormatPreview(null, "policy_denied"), format: FormatLevel.Newest);
         api.AddResponse("GET /api/v1/executions?limit=1&state=completed&runbook_id=rb-a",
             $$"""{"items":[{{FormatRun(FormatStep(1, "Work", "succeeded", "2 of approver"))}}]}""");
         using var cli = new CliTestHarness(api);

@@ -120,13 +120,13 @@ public class SessionLifecycleSpecTests
             worker.StepExecutions.Where(r => r.IsRollback).Select(r => r.Step).ShouldBe([2, 1]);
             worker.StepExecutions.Single(r => r is { Step: 2, IsRollback: false }).To.ShouldNotBeNull();
         },
-        ["2.2.7 a step without rollback (irreversible) is passed over"] = async c =>
+        ["2.2.7 a step without rollback (irreversible) pauses the rollback"] = async c =>
         {
             var worker = await c.ConnectWorkerAsync();
             worker.Script = f => f is { StepNumber: 3, IsRollback: false } ? ScriptedStep.CreateFailure() : new();
             await c.StartSessionAsync(Plan(Step(1, WithRollback), Step(2, s => s with { Irreversible = true }), Step(3, WithRollback)));
-            await c.WaitForStateAsync(SessionState.Failed);
-            worker.StepExecutions.Where(r => r.IsRollback).Select(r => r.Step).ShouldBe([3, 1]);
+            await c.WaitForStateAsync(SessionState.Paused);
+            worker.StepExecutions.Where(r => r.IsRollback).Select(r => r.Step).ShouldBe([3]);
             (await c.GetViewAsync()).Steps[1].State.ShouldBe(StepState.Succeeded);
         },
         ["2.2.7 a rollback that policy denies does not run and pauses"] = async c =>

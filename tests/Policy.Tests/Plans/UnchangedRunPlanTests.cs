@@ -56,8 +56,8 @@ public sealed class UnchangedRunPlanTests
     [InlineData(FailingRead + Change, EnvironmentProfile.ProdStandard, null)]
     [InlineData(Change + FailingRead, EnvironmentProfile.StagingStandard, null)]
     [InlineData(Change + FailingRead, EnvironmentProfile.ProdStandard, @"fail does not apply to step 2 \(Read\) in prod.*uses on_failure: pause")]
-    [InlineData("  - {name: Mark, command: [touch, x], rollback: {command: [rm, x]}, on_failure: pause}", EnvironmentProfile.ProdStandard,
-        "pause does not apply to step 1.*uses on_failure: rollback")]
+    [InlineData("  - {name: Mark, command: [touch, x], rollback: {command: [rm, x]}, on_failure: fail}", EnvironmentProfile.ProdStandard,
+        "fail does not apply to step 1.*uses on_failure: rollback")]
     public void Compile_OnFailureIsReplaced_Warns(string steps, EnvironmentProfile profile, string? expected)
     {
         var request = PlanFixture.CreateRequest(profile) with { Runbook = RunbookSamples.LoadValid(CreateYaml(steps)) };

@@ -67,6 +67,8 @@ internal static class OutOfScopeRedactor
         ExpiresAt = approval.ExpiresAt,
         EscalatedFrom = approval.EscalatedFrom,
         Successor = approval.Successor,
+        FailureEffect = approval.FailureEffect,
+        TimeLimit = approval.TimeLimit,
         Origin = RedactOrigin(approval.Origin),
     };
 
