@@ -10,7 +10,7 @@ export function CancelButton({ run }: { run: Session }) {
   const cancel = () =>
     confirm({
       title: `Cancel run ${id}?`,
-      effect: 'The command is cancelled. If it has already started and has a rollback, Cavra runs the rollback.',
+      effect: 'The command is stopped. What it has already changed stays in place.',
       verb: 'Cancel run',
       run: (reason) => post('/api/v1/executions/{id}/cancel', { params: { path: { id } }, body: { reason } }),
     })
