@@ -300,7 +300,9 @@ internal static partial class SessionReferenceModel
 
     private static ModelSession ApplyApprovalExpired(ModelSession session, ModelEvent e)
     {
-        RequireFollowUp(session, e, "nothing", "take_back");
+        // A requested rollback pauses at once if the last step is irreversible.
+        var isForRollback = session.FollowUp is { Kind: "take_back" } or { Kind: "pause", Reason: "rolled_back" };
+        if (!isForRollback) RequireFollowUp(session, e, "nothing");
         var open = RequireOpenGate(session, e);
         var reason = e.GetString("reason");
         Require(reason is "sla" or "voided", $"an approval does not expire as {reason}");
@@ -315,6 +317,6 @@ internal static partial class SessionReferenceModel
         }
 
         foreach (var number in open.Steps.Where(n => expired.GetStep(n).IsUpcoming)) expired = expired.WithStep(number, t => t with { State = "pending" });
-        return session.FollowUp.Kind == "take_back" ? expired : expired with { FollowUp = new("leave") };
+        return isForRollback ? expired : expired with { FollowUp = new("leave") };
     }
 }
