@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Keeps the reads after an ad hoc run's last change from starting a rollback that nobody asked for.</summary>
+/// <summary>Keeps the reads after an ad hoc run's last change from starting an unrequested rollback.</summary>
 internal static class TrailingReadRule
 {
     public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)

@@ -47,7 +47,7 @@ internal sealed record RollbackBarrier(ImmutableArray<int> Irreversible, Immutab
         session.Steps[step.Number - 1].State == StepState.Succeeded
         && HostChangeRules.FindStepsOnSameHosts(step, earlier).Any(other => ServiceStopFinder.IsStoppedBy(step, other));
 
-    /// <summary>Such a restart achieves nothing now, and is needed if a person goes on to restore the files.</summary>
+    /// <summary>Such a restart achieves nothing now, and is needed if an operator later restores the files.</summary>
     private static bool AppliesOnlyWithheldFiles(PlannedStep step, List<PlannedStep> earlier, List<PlannedStep> later) =>
         AppliesFiles(step)
         && HostChangeRules.FindStepsOnSameHosts(step, earlier).Any()

@@ -96,7 +96,7 @@ internal static partial class SessionMachine
             { State: SessionState.Executing } => "its checks or approval finished too late",
             _ => "no server or worker was available",
         };
-        var effect = turn.Session.IsReconciling ? "The database lost commits, so it may have run all the same" : "Nothing was changed";
+        var effect = turn.Session.IsReconciling ? "The database lost commits, so it may still have run" : "Nothing was changed";
         VoidOpenApproval(turn);
         turn.EmitEvent(new SessionFailed
         {
