@@ -31,7 +31,7 @@ internal static class MachineChecker
         ImmutableArray<string> argv;
         try
         {
-            argv = DotnetRuntimeLocator.BuildLaunchCommand(ServerAssemblyPaths.LocateAssemblies().WorkerAgent);
+            argv = DelegatedScope.WrapCommand(DotnetRuntimeLocator.BuildLaunchCommand(ServerAssemblyPaths.LocateAssemblies().WorkerAgent));
         }
         catch (CliFailureException)
         {

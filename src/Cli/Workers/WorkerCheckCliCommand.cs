@@ -33,7 +33,7 @@ internal static class WorkerCheckCliCommand
                 if (!parsed.GetValue(check))
                     throw new CliFailureException($"specify a subcommand or --check; see {CliExecutable.Name} worker --help.", ExitCodes.Usage);
                 string[] accessArgs = parsed.GetValue(access) is { } accessLevel ? ["--host-access", accessLevel] : [];
-                var argv = DotnetRuntimeLocator.BuildLaunchCommand(ServerAssemblyPaths.LocateAssemblies().WorkerAgent);
+                var argv = DelegatedScope.WrapCommand(DotnetRuntimeLocator.BuildLaunchCommand(ServerAssemblyPaths.LocateAssemblies().WorkerAgent));
                 var startInfo = new ProcessStartInfo(argv[0], [.. argv[1..], "--check", .. accessArgs])
                 {
                     RedirectStandardOutput = true,

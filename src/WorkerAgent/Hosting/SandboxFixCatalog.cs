@@ -63,6 +63,8 @@ internal static class SandboxFixCatalog
         WorkerSupervisor.Pod => FormatSetting(runner, "CAVRA_WORKER__ENVIRONMENTS=dev,staging", "pods have no writable control group"),
         WorkerSupervisor.Container => FormatDockerRun("--privileged --cgroupns=private"),
         WorkerSupervisor.Systemd => FormatDropIn("cgroups", "Delegate=yes ProtectControlGroups=no"),
+        _ when Environment.IsPrivilegedProcess && File.Exists("/sys/fs/cgroup/cgroup.controllers") =>
+            $"systemd-run --scope --property=Delegate=yes {WorkerExecutable.ShellCommand} --check  # start the worker in the same way",
         _ => $"sudo CAVRA_DATA={DataDirectory.SuggestedPathForRoot} {CliCommand} up  # a separate instance; stop this one first",
     };
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
@@ -26,7 +25,7 @@ internal static class AppArmorProfileManager
     /// <summary>The command with which an ordinary user loads the profiles, now and at every boot.</summary>
     internal static string LoadCommand =>
         (ParserPath is null ? "sudo apt-get install apparmor && " : "")
-        + string.Join(' ', WorkerExecutable.BuildArgv(WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder).Select(ShellQuoting.Quote))
+        + WorkerExecutable.ShellCommand
         + $" --apparmor-profile | sudo tee {ProfilePath} >/dev/null && sudo apparmor_parser -r {ProfilePath}";
 
     /// <summary>Whether the kernel supports AppArmor and has it enabled.</summary>
@@ -62,41 +61,12 @@ internal static class AppArmorProfileManager
     /// Whether to include the <c>userns</c> rule. Parsers before version 4 reject it, and kernels of that age do not mediate user
     /// namespaces.
     /// </param>
-    private static string FormatProfiles(bool withNamespaces) => $$"""
-        profile {{SandboxProfileName}} flags=(attach_disconnected,mediate_deleted) {
-          capability,
-          network,
-          unix,
-          signal,
-          ptrace,
-          mount,
-          remount,
-          umount,
-          pivot_root,
-        {{(withNamespaces ? "  userns,\n" : "")}}  file rwlkm /{**,},
-          cix /** -> &{{StepProfileName}},
-        }
-
-        profile {{StepProfileName}} flags=(attach_disconnected,mediate_deleted) {
-          network inet stream,
-          network inet6 stream,
-          network inet dgram,
-          network inet6 dgram,
-          network netlink raw,
-          unix,
-          signal,
-          ptrace peer={{SandboxProfileName}}//&{{StepProfileName}},
-          deny ptrace peer={{SandboxProfileName}},
-          file rwlkm /{**,},
-          ix /**,
-          deny /proc/sys/** w,
-          deny /proc/sysrq-trigger rw,
-          deny /proc/kcore rw,
-          deny /proc/*/mem w,
-          deny /sys/** w,
-        }
-
-        """;
+    private static string FormatProfiles(bool withNamespaces)
+    {
+        using var reader = new StreamReader(typeof(AppArmorProfileManager).Assembly.GetManifestResourceStream("cavra.apparmor")!);
+        var text = reader.ReadToEnd();
+        return withNamespaces ? text : text.Replace("  userns,\n", "", StringComparison.Ordinal);
+    }
 
     /// <summary>Loads the profiles if the kernel has AppArmor, or checks whether an administrator has loaded them.</summary>
     /// <returns>Whether steps can be confined, with an explanation.</returns>

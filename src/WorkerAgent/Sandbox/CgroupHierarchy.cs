@@ -8,6 +8,7 @@ internal sealed class CgroupHierarchy
 {
     private const string MountRoot = "/sys/fs/cgroup";
     private const string FolderPrefix = "cavra-";
+    private const string LeafSuffix = "-worker";
     private readonly Dictionary<string, string> _folders;
 
     private CgroupHierarchy(Dictionary<string, string> folders, bool isUnified) => (_folders, IsUnified) = (folders, isUnified);
@@ -102,8 +103,10 @@ internal sealed class CgroupHierarchy
 
     private static string CreateUnifiedWorkerCgroup(string ownPath, string label)
     {
-        // An earlier attempt may have moved this process into the child cgroup below.
-        var folder = CreateWorkerCgroup(MountRoot, ownPath.Replace($"/{label}-worker", "", StringComparison.Ordinal), label);
+        // An earlier attempt may have moved this process, or the one that started it, into the child cgroup below.
+        var name = Path.GetFileName(ownPath);
+        var isInLeaf = name.StartsWith(FolderPrefix, StringComparison.Ordinal) && name.EndsWith(LeafSuffix, StringComparison.Ordinal);
+        var folder = CreateWorkerCgroup(MountRoot, isInLeaf ? Path.GetDirectoryName(ownPath)! : ownPath, label);
         var parent = Path.GetDirectoryName(folder)!;
         try
         {
@@ -112,7 +115,7 @@ internal sealed class CgroupHierarchy
         catch (IOException)
         {
             // On cgroup v2, a cgroup that contains processes cannot delegate controllers. Move this process into a child cgroup and retry.
-            var leafFolder = $"{parent}/{label}-worker";
+            var leafFolder = $"{parent}/{label}{LeafSuffix}";
             Directory.CreateDirectory(leafFolder);
             File.WriteAllText($"{leafFolder}/cgroup.procs", Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
             EnableSubtreeControllers(parent);

@@ -1,4 +1,5 @@
 using Cavra.Actors.Installation.Runtime;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Hosting;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
@@ -11,6 +12,9 @@ internal static class WorkerExecutable
 
     /// <summary>The folder that contains the worker's executable.</summary>
     internal static string ProgramFolder { get; } = Path.GetDirectoryName(typeof(WorkerAgentOptions).Assembly.Location)!;
+
+    /// <summary>The command that a person types to start this executable.</summary>
+    internal static string ShellCommand => string.Join(' ', BuildArgv(RuntimeFolder, ProgramFolder).Select(ShellQuoting.Quote));
 
     /// <summary>
     /// Environment variables that make a short-lived process start quickly and leave no files. Tiered compilation is disabled because the

@@ -10,8 +10,6 @@ namespace Cavra.Actors.Cli.Dev.Cluster;
 internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster, int silos, int apis, int engines)
     : ProcessSupervisor(context, cluster.Installation)
 {
-    private static readonly TimeSpan ServerStartTimeout = TimeSpan.FromSeconds(180);
-    private static readonly TimeSpan WorkerJoinTimeout = TimeSpan.FromSeconds(30);
     private readonly CliContext _context = context;
 
     private DataDirectory Data => cluster.Data;
@@ -19,6 +17,7 @@ internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster
     /// <inheritdoc/>
     protected override async Task StartAsync(CancellationToken cancellationToken)
     {
+        var startedAt = _context.Time.GetTimestamp();
         PrivateFile.CreateFolder(Data.LogsDirectory);
         PrintStatus(cluster.UsesRedis ? "starting PostgreSQL and Redis" : "starting PostgreSQL");
         cluster.ClearPreviousMembership();
@@ -40,14 +39,15 @@ internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster
                 ProgramRole.Api, () => cluster.CreateApiServerProgram(apiNumber), LocalCluster.GetApiServerName(apiNumber), cancellationToken));
             cluster.RecordPorts(LocalCluster.GetApiServerName(apiNumber), apiServers[^1]);
         }
+        var workerTimeout = InstanceReadinessWaiter.GetWorkerTimeout(_context.Time.GetElapsedTime(startedAt));
         if (StartWorkers(apiServers, cancellationToken) is { } firstWorker)
-            (await LocalSandboxChecker.CheckAsync(_context, Data, firstWorker, WorkerJoinTimeout, cancellationToken)).ForEach(PrintStatus);
+            (await LocalSandboxChecker.CheckAsync(_context, Data, firstWorker, workerTimeout, cancellationToken)).ForEach(PrintStatus);
         var started = Enumerable.Range(1, engines)
             .Select(number => (Number: number, Watch: StartProcess(ProgramRole.Engine, () => cluster.CreateEngineProgram(number))));
         foreach (var (number, engine) in started.ToList())
             await WaitForReadyAndSuperviseAsync(engine, LocalCluster.GetEngineName(number), cancellationToken);
         if (!await InstanceReadinessWaiter.WaitForWorkersAsync(
-            _context, apiServers[0], cluster.Installation.Settings.WorkerCount, WorkerJoinTimeout, cancellationToken))
+            _context, apiServers[0], cluster.Installation.Settings.WorkerCount, workerTimeout, cancellationToken))
             PrintStatus($"not all workers have joined yet; see {Data.LogsDirectory}");
         await StartupBannerPrinter.PrintAsync(_context, cluster.Installation, apiServers[0], cancellationToken);
         foreach (var server in apiServers.Skip(1)) PrintStatus($"additional API host: CAVRA_API={server.Api}");
@@ -74,8 +74,7 @@ internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster
 
     private async Task<DevFile> WaitForReadyAndSuperviseAsync(SupervisedProcess process, string serverName, CancellationToken cancellationToken)
     {
-        var devFile = await InstanceReadinessWaiter.WaitForServerAsync(
-            _context, Data, serverName, process.Current, ServerStartTimeout, cancellationToken);
+        var devFile = await InstanceReadinessWaiter.WaitForServerAsync(_context, Data, serverName, process.Current, cancellationToken);
         process.StartSupervising(cancellationToken);
         return devFile;
     }

@@ -9,16 +9,14 @@ internal static class InstanceReadinessWaiter
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SlowStartDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>Waits until the API server has written <c>dev.json</c> and <c>/readyz</c> succeeds.</summary>
-    /// <exception cref="CliFailureException">The server exited or did not become ready in time.</exception>
-    internal static Task<DevFile> WaitForApiAsync(
-        CliContext context,
-        LocalInstallation installation,
-        LocalChildProcess api,
-        TimeSpan timeout,
-        CancellationToken cancellationToken
-    ) => WaitForServerAsync(context, installation.Data, DataDirectory.DefaultServerName, api, timeout, cancellationToken);
+    // A server exits if it cannot start, so this limit only ends the wait for one that hangs.
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinWorkerTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns how long to wait for the workers. They are slow wherever the servers were.</summary>
+    internal static TimeSpan GetWorkerTimeout(TimeSpan serverStartTime) => serverStartTime > MinWorkerTimeout ? serverStartTime : MinWorkerTimeout;
 
     /// <summary>Waits until the named server has written its connection file and, if it has an API address, <c>/readyz</c> succeeds.</summary>
     /// <exception cref="CliFailureException">The server exited or did not become ready in time.</exception>
@@ -27,7 +25,6 @@ internal static class InstanceReadinessWaiter
         DataDirectory data,
         string serverName,
         LocalChildProcess process,
-        TimeSpan timeout,
         CancellationToken cancellationToken
     )
     {
@@ -42,12 +39,14 @@ internal static class InstanceReadinessWaiter
                 && (devFile.Api.Length == 0 || await IsReadyAsync(http, devFile, cancellationToken)))
                 return devFile;
             var waited = context.Time.GetElapsedTime(started);
-            if (waited > timeout)
-                throw CreateStartupException(data, serverName, $"{process.Program.Name} is not ready after {timeout.TotalSeconds:0} s", process);
-            if (waited - lastProgress >= ProgressInterval)
+            if (waited > StartTimeout)
+                throw CreateStartupException(data, serverName, $"{process.Program.Name} is not ready after {waited.TotalMinutes:0} minutes", process);
+            var isSlow = waited >= SlowStartDelay;
+            if (waited - lastProgress >= (isSlow ? SlowStartDelay : ProgressInterval))
             {
                 lastProgress = waited;
-                await context.Out.WriteLineAsync($"cavra: still starting ({waited.TotalSeconds:0} s)");
+                var hint = isSlow ? $"; the logs are in {data.LogsDirectory}" : "";
+                await context.Out.WriteLineAsync($"cavra: still starting ({waited.TotalSeconds:0} s){hint}");
             }
             await context.Delay(PollInterval, cancellationToken);
         }

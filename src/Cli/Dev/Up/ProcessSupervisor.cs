@@ -74,7 +74,8 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
     /// <summary>Starts a process. It is not restarted automatically until the caller starts supervising the returned object.</summary>
     protected SupervisedProcess StartProcess(ProgramRole role, Func<ChildProgramStartInfo> program)
     {
-        var process = new SupervisedProcess(context, program, WritePidFile);
+        var runsSteps = role is ProgramRole.Worker or ProgramRole.Engine;
+        var process = new SupervisedProcess(context, runsSteps ? () => AddScope(program()) : program, WritePidFile);
         lock (_lock) _programs.Add((role, process));
         process.Start();
         return process;
@@ -112,6 +113,8 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
     }
 
     protected void PrintStatus(string text) => context.Out.WriteLine("cavra: " + TerminalTextEscaper.EscapeLine(text));
+
+    private static ChildProgramStartInfo AddScope(ChildProgramStartInfo program) => program with { Argv = DelegatedScope.WrapCommand(program.Argv) };
 
     // Skips programs that are still starting and have no process yet.
     private int[] GetProcessIds(ProgramRole role) =>

@@ -56,7 +56,7 @@ internal static class StartupBannerPrinter
             using var response = await http.GetAsync(new Uri(devFile.Console), cancellationToken);
             return response.IsSuccessStatusCode ? devFile.Console : "not built: install Node.js 20.19 or newer, then restart";
         }
-        catch (HttpRequestException)
+        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             return devFile.Console;
         }

@@ -15,7 +15,7 @@ public sealed record PrivatePostgresOptions
     public string? BinaryDirectory { get; init; }
 
     /// <summary>The maximum time to wait for the server to accept connections, including crash recovery.</summary>
-    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(120);
+    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The maximum time to wait for a fast shutdown before forcing an immediate one.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
