@@ -55,17 +55,34 @@ public sealed class LauncherRebuildTests : IDisposable
 
         var builds = await File.ReadAllLinesAsync(Path.Combine(_folder, "builds"));
         builds.Select(arguments => arguments.Contains("RunAnalyzers=false", StringComparison.Ordinal)).ShouldBe([true, false]);
+        builds.Select(arguments => arguments.Contains("NuGetAudit=true", StringComparison.Ordinal)).ShouldBe([false, true]);
     }
 
     [Fact]
     public async Task Command_WhileUpBuilds_SaysThatCavraIsStartingAndBuildsNothing()
     {
         await CreateCheckoutAsync("starting");
-        await RunCommandAsync("echo 'rm ../during-build; ./cavra run list' >during-build; ln -s /bin/echo starting/deploy/packages/version");
+        await RunCommandAsync("echo 'rm ../during-build; ./cavra run list' >during-build");
 
-        await RunCommandAsync("./starting/cavra up && ./starting/cavra run list");
+        await RunCommandAsync("CAVRA_API_PORT=0 CAVRA_AGENT_PORT=0 ./starting/cavra up && ./starting/cavra run list");
 
         (await File.ReadAllTextAsync(Path.Combine(_folder, "during-build.out"))).ShouldContain("Cavra is starting");
+        (await File.ReadAllLinesAsync(Path.Combine(_folder, "builds"))).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task SecondLauncher_DuringABuild_WaitsAndReusesIt()
+    {
+        await CreateCheckoutAsync("shared");
+        await File.WriteAllTextAsync(Path.Combine(_folder, "during-build"), "rm ../during-build; echo >../building; head -n 1 ../messages");
+
+        await RunCommandAsync("""
+            mkfifo building messages
+            ./shared/cavra simulate & read -r <building
+            ./shared/cavra simulate 2<>messages && wait $!
+            """);
+
+        (await File.ReadAllTextAsync(Path.Combine(_folder, "during-build.out"))).ShouldContain("waiting for another");
         (await File.ReadAllLinesAsync(Path.Combine(_folder, "builds"))).ShouldHaveSingleItem();
     }
 
@@ -82,7 +99,9 @@ public sealed class LauncherRebuildTests : IDisposable
             mkdir -p {name}/src {name}/policies {name}/tests {name}/bench {name}/deploy/packages
             cp '{DeployFiles.RepositoryRoot}/cavra' {name}/
             cp '{DeployFiles.GetPath("packages/requirements")}' {name}/deploy/packages/
-            echo 'ensure_packages() (:)' >>{name}/deploy/packages/requirements
+            cp '{DeployFiles.GetPath("packages/preflight")}' {name}/deploy/packages/
+            printf '%s\n' 'ensure_packages() (:)' 'missing_packages() (:)' 'try_sandbox() (:)' >>{name}/deploy/packages/preflight
+            ln -s /bin/echo {name}/deploy/packages/version
             echo first >{name}/src/Program.cs
             echo first >{name}/src/Other.cs
             """

@@ -37,11 +37,11 @@ public sealed class RequirementsScriptTests : IDisposable
     [InlineData("bwrap() { echo bubblewrap 0.6.1; }; has_bubblewrap", 1)]
     [InlineData("bwrap() { echo bubblewrap 0.11.0; }; has_bubblewrap", 0)]
     [InlineData("has_postgresql() { false; }; verb=up; missing_packages | grep -qx postgresql", 0)]
-    [InlineData("refuse_old_distribution <(echo ID=ubuntu VERSION_ID=22.04) postgresql", 1)]
-    [InlineData("refuse_old_distribution <(echo ID=ubuntu VERSION_ID=22.04) openssl", 0)]
-    [InlineData("refuse_old_distribution <(echo ID=ubuntu VERSION_ID=24.04) postgresql", 0)]
-    [InlineData("refuse_old_distribution <(echo ID=debian VERSION_ID=11) bubblewrap", 1)]
-    [InlineData("refuse_old_distribution <(echo ID=debian VERSION_ID=13) bubblewrap", 0)]
+    [InlineData("! describe_old_distribution <(echo ID=ubuntu VERSION_ID=22.04) postgresql | grep -q supported", 1)]
+    [InlineData("! describe_old_distribution <(echo ID=ubuntu VERSION_ID=22.04) openssl | grep -q supported", 0)]
+    [InlineData("! describe_old_distribution <(echo ID=ubuntu VERSION_ID=24.04) postgresql | grep -q supported", 0)]
+    [InlineData("! describe_old_distribution <(echo ID=debian VERSION_ID=11) bubblewrap | grep -q supported", 1)]
+    [InlineData("! describe_old_distribution <(echo ID=debian VERSION_ID=13) bubblewrap | grep -q supported", 0)]
     public async Task Check_OnOtherDistribution_AcceptsOnlySupportedVersions(string check, int exitCode)
     {
         var script = Path.Combine(FindRepositoryRoot(), "deploy", "packages", "requirements");
