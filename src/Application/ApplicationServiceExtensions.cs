@@ -24,6 +24,7 @@ public static class ApplicationServiceExtensions
         .AddSingleton<CredentialEditor>()
         .AddSingleton<EvidenceExporter>()
         .AddSingleton<EvidenceReportBuilder>()
+        .AddSingleton<CommandTargetLocator>()
         .AddSingleton<InvestigationService>()
         .AddSingleton<NotebookHistoryReader>()
         .AddSingleton<NotebookService>()

@@ -26,11 +26,23 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
     /// <summary>Plans the request in the investigation that <see cref="StartAsync"/> would use.</summary>
     internal async Task<PreviewSheet> PreviewAsync(ApiCommandContext call, CommandOfHandRequest request)
     {
-        var joined = ticket is null ? await InvestigationResolver.ListJoinedAsync(call, environment) : [];
-        var preview = new CommandPreview { TicketId = joined is [var only] ? only.TicketId : ticket, Environment = environment };
+        var preview = new CommandPreview { TicketId = ticket, Environment = environment, UseJoined = ticket is null ? true : null };
         request.CopyTo(preview);
-        return await call.Client.Commands.Preview.PostAsync(preview, call.CancellationToken);
+        try
+        {
+            return await call.Client.Commands.Preview.PostAsync(preview, call.CancellationToken);
+        }
+        catch (CliFailureException error) when (ticket is null && IsSelectionRejected(error))
+        {
+            preview.UseJoined = null;
+            preview.TicketId = await InvestigationResolver.ListJoinedAsync(call, environment) is [var only] ? only.TicketId : null;
+            return await call.Client.Commands.Preview.PostAsync(preview, call.CancellationToken);
+        }
     }
+
+    /// <summary>Returns whether the server is of an earlier release, or cannot tell which investigation is meant.</summary>
+    private static bool IsSelectionRejected(CliFailureException error) =>
+        error.Code == ApiError.ValidationFailed && SelectionFields.Any(error.Details.Errors.ContainsKey);
 
     private async Task<SessionView> SubmitAsync(ApiCommandContext call, CommandOfHandRequest request)
     {
@@ -45,7 +57,7 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
         {
             throw new CliFailureException(error.Message, ExitCodes.Usage) { Code = error.Code };
         }
-        catch (CliFailureException error) when (PausedRunId is null
+        catch (CliFailureException error) when (PausedRunId is null && request.RunbookId is not null
             && (ticket ?? environment) is null && error.Details.ReadCause().Kind == CauseKinds.WrongEnvironment)
         {
             if (await InvestigationResolver.ListJoinedAsync(call, null) is not [_]) throw;
@@ -112,8 +124,7 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
                 InvestigationResolver.ReportNoTicket(call, tickets.Split(',').Select(Uri.UnescapeDataString));
             return session;
         }
-        catch (CliFailureException error) when (error.Code == ApiError.NotFound
-            || (error.Code == ApiError.ValidationFailed && SelectionFields.Any(error.Details.Errors.ContainsKey)))
+        catch (CliFailureException error) when (error.Code == ApiError.NotFound || IsSelectionRejected(error))
         {
             return null;
         }

@@ -246,6 +246,28 @@ public sealed class ImplicitInvestigationTests(ApiFixture fixture)
         (cause.GetProperty("kind").GetString(), cause.GetProperty("names")[0].GetString()).ShouldBe(("freeze", "winter"));
     }
 
+    [Theory]
+    [InlineData("dev-flex", "web-1", "prod", "auto:")]
+    [InlineData("dev-flex dev-flex", "role=db", "prod", "auto:")]
+    [InlineData("prod-standard prod-standard", "role=db", "prod", "auto:")]
+    [InlineData("dev-flex prod-standard", "role=db", "prod", "INC-1")]
+    [InlineData("staging-standard", "all", "staging", "INC-0")]
+    public async Task Read_WithLeftoverTickets_UsesOnlyOneOfItsTargetsEnvironment(string profiles, string hosts, string environment, string ticket)
+    {
+        var tenant = await CreateTenantAsync();
+        foreach (var (number, profile) in profiles.Split(' ').Index())
+            (await tenant.Operator.PostAsync(Investigations, new { ticket_id = $"INC-{number}", environment_profile = profile })).Status.ShouldBe(201);
+        var request = new { command = "uptime", hosts = new[] { hosts }, use_joined = true };
+
+        var preview = await tenant.Operator.PostAsync($"{Commands}/preview", request);
+        var run = await tenant.Operator.PostAsync(Commands, request);
+
+        run.Status.ShouldBe(201, run.Text);
+        run["ticket_id"].GetString().ShouldStartWith(ticket);
+        run["environment_profile"].GetString().ShouldStartWith(environment);
+        preview["environment"].GetString().ShouldBe(environment);
+    }
+
     private static object CreateRestart(string? ticket, string host = "web-1") =>
         new { ticket_id = ticket, command = "systemctl restart nginx", hosts = new[] { host }, become = "root", no_rollback = "restart" };
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks;
@@ -18,14 +19,11 @@ internal sealed partial class AdHocCommandEndpoints
             """{"type":"string"}"""),
     ];
 
-    private static (StandaloneRequest Request, bool UsesJoined) ReadStartRequest(JsonBody body) => (
+    private static (StandaloneRequest Request, bool UsesJoined) ReadRequestAndSelection(JsonBody body) => (
         ReadStandaloneRequest(body),
-        body.Flag(CommandStreamNames.UseJoinedField, "Without 'ticket_id', use the only open investigation that you have joined") == true);
+        body.Flag(CommandStreamNames.UseJoinedField, "Without 'ticket_id', use the only open investigation that you have joined in the targets' environment") == true);
 
-    // A selector can match other hosts in each investigation's environment, but a name cannot.
-    private static bool HasNamedTarget(AdHocCommand command) => command.Hosts.IsEmpty
-        ? (command.Cluster ?? command.Database) is not null
-        : !command.Hosts.Any(host => host.AsSpan().ContainsAny('=', '*'));
+    private static bool HasTarget(AdHocCommand command) => command is not { Hosts.IsEmpty: true, Cluster: null, Database: null };
 
     private static string FormatTickets(List<Investigation> joined)
     {
@@ -37,8 +35,16 @@ internal sealed partial class AdHocCommandEndpoints
     private async Task<StandaloneRequest?> SelectJoinedOrWriteProblemAsync(HttpContext context, Actor actor, StandaloneRequest request)
     {
         var joined = await service.ListJoinedAsync(actor, request.Environment, context.RequestAborted);
+        var hasClearEnvironment = false;
+        if (joined.Count > 0 && request.Body.Command is { } command && command.GetAllCommands().Any(HasTarget))
+        {
+            var environments = await targets.FindEnvironmentsAsync(actor.Tenant, command, context.RequestAborted);
+            joined.RemoveAll(investigation => !environments.Contains(InvestigationService.GetEnvironment(investigation)));
+            hasClearEnvironment = environments.Length == 1 || request.Environment is not null;
+        }
+
         if (joined.Count <= 1) return request with { Ticket = joined.FirstOrDefault()?.TicketId };
-        if (request.Body.Command is { } command && command.GetAllCommands().All(HasNamedTarget))
+        if (hasClearEnvironment)
         {
             context.Response.Headers[CommandStreamNames.JoinedTicketsHeader] = FormatTickets(joined);
             return request;

@@ -26,7 +26,7 @@ internal sealed partial class AdHocCommandEndpoints
         {
             Status = 201,
             ResponseType = typeof(SessionView),
-            Body = new("CommandRequest", static body => ReadStartRequest(body)),
+            Body = new("CommandRequest", static body => ReadRequestAndSelection(body)),
             ResponseHeaders = InvestigationHeaders,
             BodyExample = ExampleBody,
             ErrorCodes = [.. StartErrorCodes, ApiError.EnvironmentProfileNotDerivable],
@@ -34,7 +34,7 @@ internal sealed partial class AdHocCommandEndpoints
         }).RequireAuthorization(AccessPolicies.Operator);
         routes.MapTypedPost("/api/v1/commands/preview", PreviewStandaloneAsync, new RouteDoc("Preview a command without opening an investigation")
         {
-            Body = new("CommandPreview", static body => ReadStandaloneRequest(body)),
+            Body = new("CommandPreview", static body => ReadRequestAndSelection(body)),
             BodyExample = ExampleBody,
             ErrorCodes =
             [
@@ -59,7 +59,7 @@ internal sealed partial class AdHocCommandEndpoints
         var author = NamedResourceHelper.GetAuthor(context);
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
-        var (request, usesJoined) = ReadStartRequest(body);
+        var (request, usesJoined) = ReadRequestAndSelection(body);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, request.Body.IdempotencyKeyValue);
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body)) return;
         if (usesJoined && request.Ticket is null) request = await SelectJoinedOrWriteProblemAsync(context, author.Actor, request);
@@ -83,9 +83,11 @@ internal sealed partial class AdHocCommandEndpoints
         var actor = NamedResourceHelper.GetAuthor(context).Actor;
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return ApiResult<PreviewSheet>.ProblemWritten;
-        var request = ReadStandaloneRequest(body);
+        var (request, usesJoined) = ReadRequestAndSelection(body);
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body, isPreview: true))
             return ApiResult<PreviewSheet>.ProblemWritten;
+        if (usesJoined && request.Ticket is null) request = await SelectJoinedOrWriteProblemAsync(context, actor, request);
+        if (request is null) return ApiResult<PreviewSheet>.ProblemWritten;
         var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(actor.Tenant, request.Ticket, context.RequestAborted);
         var planRequest = open is null
             ? CreateStandalonePlanRequest(context, actor, request)
@@ -98,8 +100,7 @@ internal sealed partial class AdHocCommandEndpoints
     {
         var command = request.Body.Command;
         // Like a run, a command without targets defaults to dev. That guess must not fix the environment of a ticket's investigation.
-        var defaultsToDev = request.Ticket is null
-            && command?.GetAllCommands().All(c => c is { Hosts.IsEmpty: true, Cluster: null, Database: null }) == true;
+        var defaultsToDev = request.Ticket is null && command?.GetAllCommands().Any(HasTarget) == false;
         return new()
         {
             Actor = actor,

@@ -28,7 +28,7 @@ internal sealed partial class AdHocCommandEndpoints(
     CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
     RequestSessionResolver sessions, NewSessionStreamer streamer,
     InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction,
-    IClusterFormat format, FileCopyService copies)
+    IClusterFormat format, FileCopyService copies, CommandTargetLocator targets)
 {
     private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
