@@ -41,7 +41,6 @@ internal sealed class RunbookUpgradeChecker(
         [
             .. await new InheritedRequirementFinder(client, planner.Policy).FindAsync(runbook, (int)stored.Version, cancellationToken),
             .. found.GroupBy(f => f.Finding, f => f.Profile).Select(g => g.Key with { Detail = $"[{string.Join(", ", g)}] {g.Key.Detail}" }),
-            .. schedules[id].SelectMany(schedule => CheckScheduleTicket(runbook, schedule)),
             .. isUpgraded ? CompareWithLastRun(runbook, stored, lastRun) : schedules[id].SelectMany(schedule => CheckSchedule(runbook, schedule)),
         ];
     }
@@ -100,14 +99,5 @@ internal sealed class RunbookUpgradeChecker(
             .Where(s => s.First is { OnFailure: OnFailure.Pause, Omitted: null } && s.Second.OnFailure == OnFailure.Fail)
             .Take(1).Select(s => new UpgradeFinding("scheduled_failure", $"{PlanComparer.FormatStep(s.First)} will end a run of the schedule "
                 + $"{schedule.Name} if it fails, instead of pausing it. To keep pausing, set 'on_failure: pause' on the checks."));
-    }
-
-    private IEnumerable<UpgradeFinding> CheckScheduleTicket(Runbook runbook, Schedule schedule)
-    {
-        if (GeneratedTicket.FindScheduleName(schedule.TicketId, SessionSource.Schedule) is null) return [];
-        var request = planner.CreateRequest(runbook, schedule.EnvironmentProfile, PlannerInputConverter.ReadInputs(schedule.Inputs));
-        var plan = PlanCompiler.Compile(request with { IsReadOnly = schedule.OnlyReads }).Plan;
-        return MissingTicketRule.Apply(new() { Plan = plan }, planner.Policy, schedule.Name).Problems
-            .Select(problem => new UpgradeFinding("schedule_ticket", problem.Detail));
     }
 }

@@ -92,6 +92,8 @@ internal sealed record UpgradePlanner
         {
             Version = Math.Max(1, (int)preview.RunbookVersion),
             RunbookDigest = preview.RunbookDigest,
+            // The API does not tell, but only a runbook of that age can have an unsafe rollback that the server accepts.
+            PredatesV1 = !preview.Problems.Any(problem => problem.Code == Wire.ApiError.PolicyDenied),
             Origin = ToOrigin(preview.RunbookOrigin),
             FileSizes = ToFileSizes(preview.Steps.SelectMany(step => step.Files)),
         };
@@ -108,6 +110,7 @@ internal sealed record UpgradePlanner
         {
             Version = Math.Max(1, (int)run.RunbookVersion),
             RunbookDigest = run.RunbookDigest,
+            PredatesV1 = true,
             Origin = ToOrigin(run.RunbookOrigin),
             FileSizes = ToFileSizes(run.Steps.SelectMany(step => step.Files)),
         };

@@ -171,7 +171,7 @@ internal sealed class SessionPlanner(
         if (!request.DerivesProfile && profile != request.EnvironmentProfile && reply.Plan is not null)
             reply = reply with { Warnings = reply.Warnings.Add("The run uses prod-critical, because the runbook or the policy names that profile.") };
         var schedule = GeneratedTicket.FindScheduleName(request.TicketId, request.Actor.Source);
-        if (!request.IsTicketGenerated && schedule is null)
+        if (!request.IsTicketGenerated && (schedule is null || request.IsTicketAccepted))
             return reply;
         return await threads.RunAsync(tenant, () => MissingTicketRule.Apply(reply, policyData, schedule));
     }
@@ -303,6 +303,7 @@ internal sealed class SessionPlanner(
         {
             Runbook = request.Shadow ? ShadowRunbookBuilder.CreateNoOpCopy(entry.Runbook) : entry.Runbook,
             Version = entry.Document.Version,
+            PredatesV1 = entry.Document.PredatesV1,
             Origin = GetPlanOrigin(entry.Document),
             RunbookDigest = entry.Document.Digest,
             Profile = request.EnvironmentProfile,

@@ -56,6 +56,7 @@ internal sealed partial class ScheduleGrain(
             Owner = actor.Person,
             Paused = before?.Schedule.Paused,
             LastRun = before?.Schedule.LastRun,
+            IsTicketAccepted = before?.Schedule.IsTicketAccepted == true,
         };
         var decided = before is not null && ScheduleRules.HaveSameTiming(before.Schedule, saved) ? before.ProcessedThrough : now;
         var next = new StoredSchedule(
@@ -157,7 +158,8 @@ internal sealed partial class ScheduleGrain(
     /// </summary>
     private async Task<ScheduleReply?> SaveUserChangeAsync(StoredSchedule next, AuditEntry audit, params IReadOnlyList<OutboxRow> outbox)
     {
-        if (!await TrySetReminderAsync(RetryInterval)) return CreateSaveFailedReply();
+        // After a database restart, the first attempt can get a dead connection from the pool.
+        if (!await TrySetReminderAsync(RetryInterval) && !await TrySetReminderAsync(RetryInterval)) return CreateSaveFailedReply();
         if (!await TrySaveStateAsync(next, [audit], outbox)) return CreateSaveFailedReply();
         await UpdateReminderAsync();
         return null;

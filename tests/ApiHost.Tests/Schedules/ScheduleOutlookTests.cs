@@ -31,6 +31,27 @@ public sealed class ScheduleOutlookTests(ApiFixture fixture)
         }
     }
 
+    [Fact]
+    public async Task ScheduledChange_StoredBeforeVersion1_StartsWithItsDefaultTicketEvenAfterAnEdit()
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.IntroduceApproversAsync();
+        await tenant.SaveRunbookAsync("rb-mark", "  - {name: Mark, command: [touch, /work/a], rollback: {command: [rm, /work/a]}}\n");
+        var schedule = new { runbook_id = "rb-mark", environment_profile = "prod-standard", cron = "0 3 1 1 *" };
+        await tenant.Operator.PutAsync("/api/v1/schedules/after-v1", schedule);
+        await tenant.Host.ExecuteSqlAsync("""
+            INSERT INTO schedules (tenant_id, name, version, schedule, decided_at, runs, is_ticket_accepted)
+            SELECT tenant_id, 'early', version, replace(schedule::text, 'after-v1', 'early')::json, decided_at, runs, true
+            FROM schedules WHERE name = 'after-v1'
+            """);
+
+        var edited = await tenant.Operator.PutAsync("/api/v1/schedules/early", schedule with { cron = "0 4 1 1 *" });
+
+        edited.Text.ShouldNotContain("needs a ticket");
+        (await tenant.Operator.PostAsync("/api/v1/schedules/early/run", new { })).Status.ShouldBe(201);
+        (await tenant.Operator.PostAsync("/api/v1/schedules/after-v1/run", new { })).ShouldBeProblem(422, "ticket_required");
+    }
+
     [Theory]
     [InlineData("settings: {missing_ticket: refuse}", "ticket_required")]
     [InlineData("""requirements: [{id: real, when: "ticket.startsWith('auto:')", deny: Use a ticket}]""", "policy_denied")]

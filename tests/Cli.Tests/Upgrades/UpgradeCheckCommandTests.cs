@@ -35,18 +35,6 @@ public sealed class UpgradeCheckCommandTests
     }
 
     [Theory]
-    [InlineData("SCHEDULE-nightly", "schedule_ticket")]
-    [InlineData("CHG-7", "")]
-    public async Task Check_ScheduledChange_IsListedWithoutRealTicket(string ticket, string expected)
-    {
-        var schedules = $$"""{"items":[{"name":"nightly","runbook_id":"rb-a","environment_profile":"prod-standard","ticket_id":"{{ticket}}"}]}""";
-        await using var api = await StartAsync(Store(Restart), FormatPreview("1 of approver"), schedules: schedules);
-        using var cli = new CliTestHarness(api);
-
-        (await CheckAsync(cli)).ShouldBe(expected);
-    }
-
-    [Theory]
     [InlineData("[curl, 'http://app/health']", null, "", "")]
     [InlineData("[curl, 'http://app/cache/flush']", null, "approval_changed", "(flush)")]
     [InlineData("[nginx, -t, -c, /etc/nginx/new.conf]", null, "approval_changed", "nginx")]

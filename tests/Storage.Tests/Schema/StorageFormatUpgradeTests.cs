@@ -47,6 +47,27 @@ public sealed class StorageFormatUpgradeTests
         (await storage.Credentials.ListForAllTenantsAsync(default)).ShouldNotBeEmpty();
     }
 
+    /// <summary>The schedule was last updated after the upgrade to 1.0.0, so its age must come from the audit log.</summary>
+    [Theory]
+    [InlineData("2100-01-01", true)]
+    [InlineData("2000-01-01", false)]
+    public async Task Open_DefinitionsOfVersion1_AreMarkedOnlyIfStoredBeforeIt(string upgradedAt, bool isEarly)
+    {
+        await using var database = await RestoreDatabaseAsync("9");
+        await database.ExecuteAsync($$"""
+            UPDATE schema_migrations SET applied_at = '{{upgradedAt}}' WHERE version = 200;
+            UPDATE schedules SET schedule = (schedule::jsonb || '{"updated_at":"2200-01-01T00:00:00.000Z"}')::json;
+            """);
+        var tenant = new TenantId("demo");
+
+        await using var storage = await OpenStorageAsync(database);
+
+        (await storage.Runbooks.ListLatestVersionsAsync(tenant)).ShouldAllBe(runbook => runbook.PredatesV1 == isEarly);
+        (await storage.Schedules.LoadScheduleAsync(tenant, "routine"))!.Schedule.IsTicketAccepted.ShouldBe(isEarly);
+        var audited = await database.ReadFirstColumnAsync("SELECT object FROM audit_log WHERE action = 'schedule.ticket'");
+        string.Concat(audited).ShouldBe(isEarly ? "schedule:routine" : "");
+    }
+
     [Theory]
     [MemberData(nameof(Formats))]
     public async Task PolicyTrial_EarlierReleaseSessions_UnknownOnlyIfFactsMissing(string format)

@@ -73,6 +73,9 @@ public sealed record PlanRequest
     /// <summary>The changes of a finished run to undo instead of running a runbook.</summary>
     [Id(35)] public UndoableChanges? Undo { get; init; }
 
+    /// <summary>See <see cref="Schedules.Schedule.IsTicketAccepted"/>.</summary>
+    [Id(530)] public bool IsTicketAccepted { get; init; }
+
     /// <summary>Returns the request with the ticket that it has in the selected environment.</summary>
     public PlanRequest WithTicketFor(TargetEnvironment environment) =>
         UsesImplicitInvestigation ? this with { TicketId = GeneratedTicket.ForInvestigation(Actor.Subject, environment) } : this;

@@ -54,6 +54,9 @@ public sealed record RunbookDocument(
     /// </summary>
     [Id(30), JsonIgnore] public bool AllowsStandardProfile { get; init; }
 
+    /// <summary>Whether this version was stored before release 1.0.0.</summary>
+    [Id(530), JsonIgnore] public bool PredatesV1 { get; init; }
+
     /// <summary>The uploaded file whose name is the runbook's ID; null if the ID has another source.</summary>
     [Id(9)] public string? NamingFile { get; init; }
 }

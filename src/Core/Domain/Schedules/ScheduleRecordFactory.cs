@@ -30,6 +30,7 @@ public static class ScheduleRecordFactory
     {
         Actor = actor,
         TicketId = schedule.TicketId,
+        IsTicketAccepted = schedule.IsTicketAccepted,
         RunbookId = schedule.RunbookId,
         EnvironmentProfile = schedule.EnvironmentProfile ?? default,
         DerivesProfile = schedule.EnvironmentProfile is null,

@@ -33,6 +33,12 @@ public sealed record CompileRequest
     /// <summary>The repository that the runbook was synced from, or null if a user saved it directly.</summary>
     public RunbookOrigin? Origin { get; init; }
 
+    /// <summary>Whether the runbook version was stored before release 1.0.0. See <see cref="UnsafeRollbackRule"/>.</summary>
+    public bool PredatesV1 { get; init; }
+
+    /// <summary>Why <see cref="UnsafeRollbackRule"/> has removed a step's rollback, by step number.</summary>
+    internal ImmutableDictionary<int, RuleHit> RemovedRollbacks { get; init; } = [];
+
     public required EnvironmentProfile Profile { get; init; }
 
     /// <summary>The requested approval mode, or null for the default.</summary>
@@ -133,7 +139,7 @@ public sealed record CompileRequest
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
         digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews).WriteBoolean(CanProbeHosts);
-        digest.WriteBoolean(AllowsTreeUndo);
+        digest.WriteBoolean(AllowsTreeUndo).WriteBoolean(HasTenthFormat).WriteBoolean(PredatesV1);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard);
         return digest.WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();

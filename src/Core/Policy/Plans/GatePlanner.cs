@@ -154,7 +154,8 @@ internal sealed partial class GatePlanner(
         if (covered.Count > 10 || covered is [{ Step.Wave: not null }, _, ..])
             blockingRules = [.. blockingRules.DistinctBy(o => o.Id)];
         // Approvers must see these first, even if another rule decided.
-        var warnings = covered.SelectMany(s => s.Planned.Decision.Rules).Where(DecisionStrictnessComparer.IsUnknownOrSensitive);
+        var warnings = covered.SelectMany(s => s.Planned.Decision.Rules)
+            .Where(rule => DecisionStrictnessComparer.IsUnknownOrSensitive(rule) || rule.Id == UnsafeRollbackRule.RuleId);
         if (blockingRules.Count > 0)
             blockingRules = [.. warnings.Distinct().Take(MaxWarnings).Union(blockingRules)];
         var isAutoApproved = blockingRules.Count == 0 && !forceManual;

@@ -35,6 +35,16 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         return effects.Problem ?? FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]);
     }
 
+    /// <summary>Returns the reason if only a stop in the middle of the command prevents an automatic rollback, or else null.</summary>
+    public static string? FindOnlyLateStop(PlannedStep planned, RunbookStep step, CompileRequest request)
+    {
+        var effects = Analyze(planned, request.Policy);
+        var items = planned.HostChange?.Items ?? [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)];
+        if ((effects.Problem is not null && step.Files.IsEmpty) || items.Any(HostPaths.IsProtected))
+            return null;
+        return FindRestoreProblem(planned, effects, items, allowsLateStop: true) is null ? FindLateStop(effects) : null;
+    }
+
     /// <summary>
     /// Gives each preview step the files of its own step. A preview that runs ahead of other changes to its hosts gets their files too, so
     /// that the worker can calculate the state that they leave.
@@ -132,9 +142,10 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
 
     private bool UsesSudoForRoot(PlannedStep step) => PolicyQuestion.ForStep(step, request.Profile).FindSudoAccounts().Contains("root");
 
-    private static RuleHit? FindDenial(PlannedStep step, HostCommandEffects effects, PlannedHostChange change, bool hasList)
+    private RuleHit? FindDenial(PlannedStep step, HostCommandEffects effects, PlannedHostChange change, bool hasList)
     {
-        var restoreProblem = FindRestoreProblem(step, effects, change.Items);
+        var allowsLateStop = request.PredatesV1 && step.Rollback is not { Automatic: true };
+        var restoreProblem = FindRestoreProblem(step, effects, change.Items, allowsLateStop);
         if (step.Rollback is { Automatic: true } && (restoreProblem ?? (hasList ? null : effects.Problem)) is { } problem)
         {
             var advice = restoreProblem is null ? "List the files that it changes under 'files', write" : "Write";
@@ -148,7 +159,8 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             : null;
     }
 
-    private static string? FindRestoreProblem(PlannedStep step, HostCommandEffects effects, ImmutableArray<HostChangeItem> items)
+    private static string? FindRestoreProblem(
+        PlannedStep step, HostCommandEffects effects, ImmutableArray<HostChangeItem> items, bool allowsLateStop = false)
     {
         if (items.Count(item => item.IsChangedPath || item.Action == HostChangeItem.Service) > HostPaths.MaxItems
             || items.Length > HostPaths.MaxItems * 3)
@@ -160,7 +172,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         var used = items.Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service).Select(HostChangeScript.FormatItem).ToList();
         if (step.Template?.Needs.FirstOrDefault(name => used.Exists(text => text.Contains(name, StringComparison.Ordinal))) is { } output)
             return $"a path or service depends on {output}, which is known only at run time";
-        if (FindLateStop(effects) is { } lateStop)
+        if (!allowsLateStop && FindLateStop(effects) is { } lateStop)
             return lateStop;
         var accounts = ListAccounts(effects).ToList();
         if (!accounts.Contains("root"))

@@ -68,6 +68,7 @@ public static class PlanCompiler
             [
                 .. StepFailureRules.DescribeReplacedActions(steps, profile),
                 .. HostRollbackAdvisor.ListWarnings(plan, request),
+                .. UnsafeRollbackRule.ListNotices(plan),
                 .. MissingSudoAdvisor.ListWarnings(plan),
             ],
         };
@@ -79,6 +80,8 @@ public static class PlanCompiler
         var planner = new StepPlanner(request, inputs);
         var steps = request.Runbook.EnumerateAllSteps()
             .Select((s, i) => (Planned: interner.InternStep(planner.PlanStep(i + 1, s.Phase, s.Step)), s.Step)).ToList();
+        if (UnsafeRollbackRule.MarkSteps(request, steps, profile) is { } withoutUnsafeRollbacks)
+            return PlanSteps(withoutUnsafeRollbacks, inputs, profile, interner);
         if (AutomaticRollbackInferrer.AddRollbacks(request, steps, profile) is { } completed)
             return PlanSteps(request with { Runbook = completed, InfersRollbacks = false }, inputs, profile, interner);
         if (ReloadRollbackInferrer.AddRollbacks(request.Runbook, steps) is { } withReloads)

@@ -314,6 +314,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         if (rollbackDecision is not null && approveRollback && decision.Verdict != Verdict.Deny)
             decision = MergeRollbackDecision(decision, rollbackDecision);
         decision = LockoutGuardPlanner.ApplyToDecision(decision, planned, request);
+        decision = UnsafeRollbackRule.ApplyToDecision(decision, planned.Number, request);
         var quorum = CombineQuorums(planned.Number, step);
         return planned with
         {

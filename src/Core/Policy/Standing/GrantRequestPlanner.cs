@@ -25,6 +25,8 @@ public sealed class GrantRequestPlanner(IReadOnlyList<(GivenInputs Inputs, PlanR
     {
         if (_plans.TrueForAll(plan => plan.Gates.All(gate => gate.Automatic)))
             return Refusal.Create(ApiError.GrantNotOffered, "These runs need no approval.");
+        if (_plans.SelectMany(UnsafeRollbackRule.ListNotices).FirstOrDefault() is { } notice)
+            return Refusal.Create(ApiError.GrantNotOffered, $"{notice} Correct the runbook before you request a standing approval.");
         return FindUnboundedPart() is { } problem ? Refusal.Create(ApiError.GrantUnbounded, problem) : null;
     }
 

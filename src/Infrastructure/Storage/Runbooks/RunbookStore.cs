@@ -17,7 +17,7 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 {
     private const string SelectVersionsSql = """
         SELECT v.runbook_id, v.version, v.digest, v.source, v.content_type, v.canonical, v.created_at, v.created_by, v.origin::text,
-            v.allows_standard_profile, v.naming_file
+            v.allows_standard_profile, v.naming_file, v.predates_v1
         FROM runbook_versions v
         """;
 
@@ -204,5 +204,6 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
         Origin = row.GetStringOrNull(8) is { } origin ? JsonSerializer.Deserialize<RunbookOrigin>(origin, WireJson.Options) : null,
         AllowsStandardProfile = row.GetBoolean(9),
         NamingFile = row.GetStringOrNull(10),
+        PredatesV1 = row.GetBoolean(11),
     };
 }

@@ -16,7 +16,7 @@ namespace Cavra.Actors.Storage.Schedules;
 public sealed class ScheduleStore : IScheduleStore, IScheduleReader
 {
     private const string SelectByNameSql = """
-        SELECT schedule, decided_at, starting_for, runs, version, either_day_of FROM schedules WHERE tenant_id = $1 AND name = $2
+        SELECT schedule, decided_at, starting_for, runs, version, either_day_of, is_ticket_accepted FROM schedules WHERE tenant_id = $1 AND name = $2
         """;
 
     private const string InsertSql = """
@@ -34,7 +34,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
 
     // Joins the sessions table for the run's state, because a schedule is not notified when its run finishes.
     private const string SelectSchedulesSql = """
-        SELECT s.schedule, e.state, s.either_day_of FROM schedules s
+        SELECT s.schedule, e.state, s.either_day_of, s.is_ticket_accepted FROM schedules s
         LEFT JOIN execution_sessions e ON e.tenant_id = s.tenant_id AND e.session_id = (s.schedule -> 'last_run' ->> 'session_id')::bigint
         WHERE s.tenant_id = $1 AND ($2::text IS NULL OR s.name = $2) ORDER BY s.name
         """;
@@ -149,7 +149,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
     // that column.
     private static Schedule ReadSchedule(NpgsqlDataReader rows, int eitherDayColumn)
     {
-        var schedule = FromJson<Schedule>(rows.GetString(0));
+        var schedule = FromJson<Schedule>(rows.GetString(0)) with { IsTicketAccepted = rows.GetBoolean(eitherDayColumn + 1) };
         if (schedule.Cron is { } cron && rows.GetStringOrNull(eitherDayColumn) == cron) schedule = schedule with { CronDays = CronDays.Either };
         return ScheduleRules.ApplyCronDaysDefault(schedule, schedule);
     }
