@@ -32,8 +32,9 @@ public sealed class FormDefaultTests(ConsoleFixture fixture)
         (await page.Locator(".overview-step strong").AllInnerTextsAsync()).ShouldBe(["Update the setting", "Check the setting"]);
 
         await page.GotoAsync("/schedules");
-        await ClickAsync(page, "Add schedule");
-        await page.Locator("dialog").GetByText("Change a setting").ClickAsync();
+        var preview = await page.RunAndWaitForResponseAsync(() => ClickAsync(page, "Add schedule"), "**/schedules/preview");
+        preview.Status.ShouldBe(200, await preview.TextAsync());
+        await page.RunAndWaitForResponseAsync(() => page.Locator("dialog").GetByText("Change a setting").ClickAsync(), "**/schedules/preview");
         await WaitForProdAsync(page);
 
         await page.GotoAsync("/investigations");

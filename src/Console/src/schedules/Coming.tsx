@@ -9,7 +9,7 @@ const dateFields = ['name', 'cron', 'cron_days', 'every', 'time_zone', 'quiet', 
 /** The next dates of a schedule that is being typed, and why a start would be refused now. Asked for once the typing pauses. */
 export function Coming({ name, body, isReady, onProblem }: { name: string; isReady: boolean; body: BodyOf<'post', '/api/v1/schedules/preview'>; onProblem: (problem: Problem | undefined) => void }) {
   const [preview, setPreview] = useState<SchedulePreview>()
-  const text = JSON.stringify({ ...body, name: name || undefined })
+  const text = JSON.stringify({ ...body, name: name || undefined, runbook_id: body.runbook_id || undefined })
   useEffect(() => {
     if (!isReady) return
     const over = new AbortController()
