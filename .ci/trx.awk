@@ -1,4 +1,4 @@
-# Reads one TRX file (VSTest's XML) and prints a line `counts PASSED FAILED SKIPPED`, then one line per test that
+# Reads one TRX file (VSTest's XML) and prints a line `counts PASSED FAILED SKIPPED SKIPPED_BY_FIXTURES`, then one line per test that
 # failed or was skipped: `failed NAME | MESSAGE`, `skipped NAME | REASON`. One record is what stands between two `<`.
 BEGIN { RS = "<" }
 
@@ -18,6 +18,9 @@ function attribute(record, key) {
 }
 
 function report() {
+  # TestPrerequisites has skipped the test or its fixture. ./cavra has already said why.
+  if (lacks_prerequisite && outcome != "") { skipped++; excused += outcome == "Failed"; outcome = "" }
+  lacks_prerequisite = 0
   if (outcome == "Failed") { failed++; lines = lines "failed " name " | " message "\n" }
   if (outcome == "NotExecuted") { skipped++; lines = lines "skipped " name " | " message "\n" }
   if (outcome == "Passed") passed++
@@ -25,8 +28,9 @@ function report() {
 }
 
 /^UnitTestResult / { report(); name = attribute($0, "testName"); outcome = attribute($0, "outcome") }
+/^(Message|StdOut)>.*missing prerequisite: / && outcome != "" && outcome != "Passed" && ENVIRON["CAVRA_TEST_MISSING"] != "" { lacks_prerequisite = 1 }
 /^Message>/ && outcome != "" && message == "" { message = $0; sub(/^Message>/, "", message); message = substr(text(message), 1, 600) }
 /^StdOut>/ && outcome == "NotExecuted" && message == "" { message = substr(text(substr($0, 8)), 1, 600) }
 /^\/Results>/ { report() }
 
-END { report(); printf "counts %d %d %d\n%s", passed, failed, skipped, lines }
+END { report(); printf "counts %d %d %d %d\n%s", passed, failed, skipped, excused, lines }

@@ -19,6 +19,17 @@ concurrency:
 
 jobs:
   test:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      # Together, these jobs do what .ci/run does without an argument.
+      matrix:
+        include:
+          - {name: lint and fast tier, part: fast}
+          - {name: slow tier 1, part: 1/4}
+          - {name: slow tier 2, part: 2/4}
+          - {name: slow tier 3, part: 3/4}
+          - {name: slow tier 4, part: 4/4}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 360 || 90 }}
     env:
@@ -39,9 +50,9 @@ jobs:
       - name: Build, test and lint
         run: |
           sudo chown -R root: .
-          sudo env "PATH=$PATH" "CAVRA_NIGHTLY=$CAVRA_NIGHTLY" .ci/run
+          sudo env "PATH=$PATH" "CAVRA_NIGHTLY=$CAVRA_NIGHTLY" .ci/run ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
-          name: test-results
+          name: test-results-${{ strategy.job-index }}
           path: artifacts/test-results

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Deploy;
 public sealed class TestScriptTests : IDisposable
 {
     /// <summary>
-    /// A script prefix that logs each call and defines <c>report OUTCOME [ERRORS]</c>, which writes one test result in the real runner's
+    /// A script prefix that logs each call and defines <c>report OUTCOME [ERRORS [MESSAGE]]</c>, which writes one test result in the real runner's
     /// format.
     /// </summary>
     private const string StandInPrelude = """
@@ -16,7 +16,7 @@ public sealed class TestScriptTests : IDisposable
         while [ "$1" != -result-trx ]; do shift; done
         trx=$2
         report() {
-          echo "<Results><UnitTestResult testName=\"Some.Test\" outcome=\"$1\"><Message>why</Message></UnitTestResult></Results>" >"$trx"
+          echo "<Results><UnitTestResult testName=\"Some.Test\" outcome=\"$1\"><Message>${3:-why}</Message></UnitTestResult></Results>" >"$trx"
           echo "Total: 1, Errors: ${2:-0}, Failed: 0"
           [ "$1" = Passed ]
         }
@@ -55,6 +55,21 @@ public sealed class TestScriptTests : IDisposable
         code.ShouldBe(1, output);
         output.ShouldEndWith("0 passed, 1 failed, 0 skipped\n");
         Calls.Length.ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData("NotExecuted", "node", "0 failed, 1 skipped", 0)]
+    [InlineData("Failed", "node", "0 failed, 1 skipped", 0)]
+    [InlineData("Failed", "", "1 failed, 0 skipped", 1)]
+    public async Task MissingPrerequisite_FoundByTheLauncher_SkipsWithoutListingEachTest(string outcome, string missing, string counts, int exitCode)
+    {
+        var runner = $"report {outcome} 0 'missing prerequisite: node' || [ {outcome} != Failed ]";
+
+        var (code, output) = await RunTestScriptAsync("", runner, $"CAVRA_TEST_MISSING={missing}");
+
+        code.ShouldBe(exitCode, output);
+        output.ShouldEndWith(counts + "\n");
+        output.ShouldNotContain("skipped Some.Test");
     }
 
     [Fact]
@@ -119,6 +134,23 @@ public sealed class TestScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task SlowTier_AllShards_RunEachProjectOnce()
+    {
+        foreach (var name in new[] { "System", "Console.Tests", "Other.Tests" })
+        {
+            Directory.CreateDirectory(Path.Combine(_home, name, "release"));
+            var folder = Directory.CreateDirectory(Path.Combine(_home, "tests", name)).FullName;
+            await File.WriteAllTextAsync(Path.Combine(folder, name + ".csproj"), "<Project />");
+        }
+
+        for (var shard = 1; shard <= 3; shard++)
+            (await RunTestScriptAsync("--slow", "report Passed", $"CAVRA_TEST_SHARD={shard}/3")).Code.ShouldBe(0);
+
+        Calls.Length.ShouldBe(4);
+        Calls.ShouldBeUnique();
+    }
+
+    [Fact]
     public async Task TestScript_UnknownOption_ExitsWithUsageError()
     {
         var (code, output) = await RunTestScriptAsync("--slwo", "report Passed");
@@ -127,17 +159,17 @@ public sealed class TestScriptTests : IDisposable
         output.ShouldContain("unexpected argument '--slwo'");
     }
 
-    private async Task<(int Code, string Output)> RunTestScriptAsync(string arguments, string runner)
+    private async Task<(int Code, string Output)> RunTestScriptAsync(string arguments, string runner, string variables = "")
     {
         var project = Directory.CreateDirectory(Path.Combine(_home, "tests", "Some.Tests")).FullName;
         await File.WriteAllTextAsync(Path.Combine(project, "Some.Tests.csproj"), "<Project />");
         Directory.CreateDirectory(Path.Combine(_home, "Some.Tests", "release"));
         var scripts = Directory.CreateDirectory(Path.Combine(_home, ".ci")).FullName;
-        File.Copy(Path.Combine(DeployFiles.RepositoryRoot, ".ci/trx.awk"), Path.Combine(scripts, "trx.awk"));
+        File.Copy(Path.Combine(DeployFiles.RepositoryRoot, ".ci/trx.awk"), Path.Combine(scripts, "trx.awk"), overwrite: true);
         var dotnet = Path.Combine(_home, "dotnet");
         await File.WriteAllTextAsync(dotnet, StandInPrelude + runner);
         File.SetUnixFileMode(dotnet, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var shell = new IsolatedShell(_home) { Variables = { ["CAVRA_HOME"] = _home, ["CAVRA_BIN"] = _home, ["CAVRA_DOTNET"] = dotnet } };
-        return await shell.RunCommandAsync($"'{Path.Combine(DeployFiles.RepositoryRoot, ".ci/test")}' {arguments}");
+        return await shell.RunCommandAsync($"{variables} '{Path.Combine(DeployFiles.RepositoryRoot, ".ci/test")}' {arguments}");
     }
 }

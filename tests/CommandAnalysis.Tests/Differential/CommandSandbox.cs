@@ -33,7 +33,8 @@ internal static class CommandSandbox
 
     private static readonly TimeSpan BatchTimeout = TimeSpan.FromMinutes(5);
 
-    public static bool IsAvailable { get; } = Array.TrueForAll(["bwrap", "strace", "bash", "dash", "git", "tar"], IsInstalled);
+    public static bool IsAvailable { get; } = Array.TrueForAll(["bwrap", "strace", "bash", "dash", "git", "tar"], IsInstalled)
+        && Environment.GetEnvironmentVariable("CAVRA_TEST_MISSING")?.Contains("sandbox", StringComparison.Ordinal) != true;
 
     public static bool IsInstalled(string program) => File.Exists("/usr/bin/" + program) || File.Exists("/usr/sbin/" + program);
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Testing.Facts;
 using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Browser;
@@ -12,13 +13,15 @@ public sealed class ChromiumFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        TestPrerequisites.RequireNode();
         _playwright = await Playwright.CreateAsync();
         _browser = await _playwright.Chromium.LaunchAsync(new()
         {
             ExecutablePath = FindExecutable(),
             // Chromium's sandbox is unavailable when running as root. It is safe to disable because the tests load only our own pages.
             ChromiumSandbox = !Environment.IsPrivilegedProcess,
-            Args = ["--disable-dev-shm-usage", "--font-render-hinting=none"],
+            // Emulating a GPU and optimizing scripts cost more CPU time than they save in short tests.
+            Args = ["--disable-dev-shm-usage", "--font-render-hinting=none", "--disable-gpu", "--disable-software-rasterizer", "--js-flags=--max-opt=1"],
         });
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Receivers;
 using Cavra.Actors.Testing.Ssh;
 using Microsoft.Playwright;
@@ -31,6 +32,8 @@ public sealed class ConsoleFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        TestPrerequisites.RequireNode();
+        TestPrerequisites.RequireSandbox();
         if (SshHostsFactAttribute.SkipReason.Value is null) Hosts = await SshHostFixture.StartAsync(3);
         var browserStartup = _browser.InitializeAsync();
         Receiver = await NotificationProviderStandIn.StartAsync();

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.ConsoleTests.Source;
 
@@ -10,6 +11,7 @@ internal static class ConsoleToolRunner
 
     public static async Task RunAsync(string program, params string[] arguments)
     {
+        TestPrerequisites.RequireNode();
         var startInfo = new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = ConsoleDirectory,

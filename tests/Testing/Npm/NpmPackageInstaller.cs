@@ -1,3 +1,4 @@
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Postgres;
 
 namespace Cavra.Actors.Testing.Npm;
@@ -13,6 +14,7 @@ public static class NpmPackageInstaller
     /// <returns>The path of the target folder.</returns>
     public static async Task<string> InstallAsync(string source, string name)
     {
+        TestPrerequisites.RequireNode();
         var targetFolder = Path.Combine(WorkingCopy.Root, "artifacts", name);
         Directory.CreateDirectory(targetFolder);
         using var fileLock = await FileLock.AcquireAsync(Path.Combine(targetFolder, ".lock"));

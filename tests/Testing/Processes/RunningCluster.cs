@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Testing;
 
@@ -90,6 +91,7 @@ public sealed class RunningCluster : IAsyncDisposable
         params string[] arguments
     )
     {
+        TestPrerequisites.RequireSandbox();
         var cluster = new RunningCluster(environment ?? new Dictionary<string, string>(), binariesRoot, arguments);
         try
         {

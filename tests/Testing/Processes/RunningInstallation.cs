@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Testing;
 
@@ -19,7 +20,7 @@ public sealed class RunningInstallation : IAsyncDisposable
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(180);
     private readonly Dictionary<string, string> _environment;
-    private readonly string _binariesRoot;
+    private string _binariesRoot;
     private int _apiPort;
     private int _workerPort;
 
@@ -98,6 +99,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         params string[] workerArguments
     )
     {
+        if (workerCount > 0) TestPrerequisites.RequireSandbox();
         var data = new DataDirectory(folder);
         File.SetUnixFileMode(data.Root, File.GetUnixFileMode(data.Root) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         var variables = new Dictionary<string, string>(environment ?? ImmutableDictionary<string, string>.Empty)
@@ -136,6 +138,20 @@ public sealed class RunningInstallation : IAsyncDisposable
             (_apiPort, _workerPort) = (new Uri(devFile.Api).Port, new Uri(devFile.Agent).Port);
             return true;
         }, "the API host to be ready");
+    }
+
+    /// <summary>Stops the workers and the server, and starts them again from the current build, with the same data.</summary>
+    public async Task UpgradeAsync()
+    {
+        foreach (var process in WorkerProcesses.Values.Append(ApiProcess))
+        {
+            SendSignal(process, "TERM");
+            await process.WaitForExitAsync().WaitAsync(StartTimeout);
+        }
+
+        _binariesRoot = RunningCluster.BinariesRoot;
+        await StartApiAsync();
+        foreach (var id in WorkerProcesses.Keys.ToList()) StartWorker(id);
     }
 
     /// <summary>Starts or restarts a worker.</summary>

@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Hosting;
@@ -53,6 +54,7 @@ public abstract class WorkerTestBase : IAsyncLifetime
 
     internal async Task StartWorkerAsync(IOrchestratorClient server, Func<WorkerAgentOptions, WorkerAgentOptions>? configure = null)
     {
+        TestPrerequisites.RequireSandbox();
         Worker = await WorkerRuntime.StartAsync(
             configure is null ? Options : configure(Options),
             server,

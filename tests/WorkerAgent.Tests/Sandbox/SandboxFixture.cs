@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.HostChanges;
 using Cavra.Actors.WorkerAgent.Kubernetes;
@@ -29,6 +30,7 @@ public sealed class SandboxFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        TestPrerequisites.RequireSandbox();
         (_cgroups, var detail) = CgroupHierarchy.CreateIfSupported(CgroupHierarchy.GetFolderName(Environment.ProcessId) + "-" + Guid.NewGuid().ToString("N")[..8]);
         var bubblewrap = MachineSandboxSupport.FindProgram("bwrap", Environment.GetEnvironmentVariable("PATH"));
         bubblewrap.ShouldNotBeNull("these tests need bubblewrap: apt-get install bubblewrap");
