@@ -24,7 +24,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly string[] SlowestCollections =
     [
         ClusterCollection.Name, DefaultInstallationCollection.Name, nameof(RoutineRunbookTests), FaultCollection.Name,
-        nameof(ClusterServerLossTests), DatabaseInstallationFixture.Name, nameof(HostRollbackSystemTests), nameof(GettingStartedTests),
+        nameof(ClusterServerLossTests), DatabaseInstallationFixture.Name, nameof(HostRollbackSystemTests), nameof(TutorialTests),
         nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
     ];
 

@@ -1,20 +1,71 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Dev.Demo.Database;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
+using Cavra.Actors.Testing.Receivers;
+using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Guides;
 
-/// <summary>Runs the commands of the README and the tutorial unchanged, in bash and through the <c>./cavra</c> script.</summary>
-[Trait("Tier", "Slow")]
-public sealed partial class GettingStartedTests(TutorialInstallationFixture fixture) : IClassFixture<TutorialInstallationFixture>, IAsyncDisposable
+/// <summary>
+/// Follows the README and both parts of the tutorial on one instance, in bash and through <c>./cavra</c>. A refused command fails the test.
+/// </summary>
+public sealed partial class TutorialTests : IAsyncDisposable
 {
+    private static readonly Poller RunPoller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200));
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-tutorial-").FullName;
-    private readonly RunningInstallation _installation = fixture.Installation;
-    private readonly RetryingSessionClient _client = new(fixture.Installation);
+    private Process? _up;
+    private RetryingSessionClient _client = null!;
 
-    [Fact]
-    public async Task Tutorial_CommandsInOrder_RestoreEveryChangeAndVerifyEvidence()
+    private DataDirectory Data => new(Path.Combine(_folder, "data"));
+
+    [SshHostsFact]
+    public async Task Tutorial_FromFirstLineToLast_WorksOnOneInstance()
+    {
+        TestPrerequisites.RequireSandbox();
+        await using var receiver = await NotificationProviderStandIn.StartAsync();
+        await StartInstanceAsync(receiver);
+
+        await FollowReadmeAsync();
+        await FollowGettingStartedAsync();
+        await FollowFirstWeekAsync(receiver);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_up is not null)
+        {
+            await RunLineAsync("./cavra down && ./cavra reset --yes");
+            _up.Dispose();
+        }
+
+        _client?.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>Starts the built CLI, because the launcher would replace the programs of other tests if a source file had changed.</summary>
+    private async Task StartInstanceAsync(NotificationProviderStandIn receiver)
+    {
+        File.SetUnixFileMode(_folder, (UnixFileMode)0b111_101_101);
+        File.CreateSymbolicLink(Path.Combine(_folder, "cavra"), Path.Combine(WorkingCopy.Root, "cavra"));
+        var cli = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
+        var log = Path.Combine(_folder, "up.log");
+        await File.WriteAllTextAsync(log, "");
+        string[] variables = [$"CAVRA_DATA={Data.Root}", "CAVRA_API_PORT=0", "CAVRA_AGENT_PORT=0", $"CAVRA_CONNECTORS__ALLOW_PRIVATE={receiver.Target}"];
+        _up = Process.Start("env", [.. variables, "sh", "-c", "exec dotnet \"$0\" up >>\"$1\" 2>&1", cli, log]);
+        await RunPoller.ReadUntilAsync(() => File.ReadAllTextAsync(log), text => text.Contains("is running.", StringComparison.Ordinal));
+        var dev = DevFile.Read(Data.DevFilePath)!;
+        _client = new(identity => new HttpClient
+        {
+            BaseAddress = new(dev.Api),
+            DefaultRequestHeaders = { Authorization = new("Bearer", dev.Tokens[identity]) },
+        });
+    }
+
+    private async Task FollowGettingStartedAsync()
     {
         var page = await PreparePageAsync("docs/getting-started.md");
         var blocks = CreateShellBlockRegex().Matches(page).Select(block => block.Groups["lines"].Value.TrimEnd().Split('\n')).ToList();
@@ -37,8 +88,7 @@ public sealed partial class GettingStartedTests(TutorialInstallationFixture fixt
         (await ReadOrdersAsync()).ShouldBe(original);
     }
 
-    [Fact]
-    public async Task Readme_Transcript_ShowsRealOutput()
+    private async Task FollowReadmeAsync()
     {
         var commands = ReadTranscript(await PreparePageAsync("README.md"));
 
@@ -52,13 +102,6 @@ public sealed partial class GettingStartedTests(TutorialInstallationFixture fixt
         await RunLineAsync("./cavra runbook validate rb-tune-nginx.yaml");
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await RunLineAsync("./cavra demo db --remove");
-        _client.Dispose();
-        Directory.Delete(_folder, recursive: true);
-    }
-
     /// <summary>Returns each command of the page's console block, with the lines that follow it.</summary>
     private static List<string[]> ReadTranscript(string page) =>
         [.. page.Split("```console\n$ ")[1].Split("\n```")[0].Split("\n$ ").Select(command => command.Split('\n'))];
@@ -67,7 +110,6 @@ public sealed partial class GettingStartedTests(TutorialInstallationFixture fixt
     private async Task<string> PreparePageAsync(string page)
     {
         var text = await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, page));
-        File.CreateSymbolicLink(Path.Combine(_folder, "cavra"), Path.Combine(WorkingCopy.Root, "cavra"));
         var runbook = CreateRunbookBlockRegex().Match(text);
         await File.WriteAllTextAsync(Path.Combine(_folder, runbook.Groups["id"].Value + ".yaml"), runbook.Groups["text"].Value);
         return text;
@@ -96,16 +138,15 @@ public sealed partial class GettingStartedTests(TutorialInstallationFixture fixt
 
     /// <summary>Runs one line and throws unless it exits with 0.</summary>
     private Task<string> RunLineAsync(string line) =>
-        SetupProgramRunner.RunAsync(_folder, "env", $"CAVRA_DATA={_installation.Data.Root}", "bash", "-c", line);
+        SetupProgramRunner.RunAsync(_folder, "env", $"CAVRA_DATA={Data.Root}", "bash", "-c", line);
 
     /// <summary>Reads the table with <c>psql</c>, without Cavra.</summary>
     private Task<string> ReadOrdersAsync() => RunLineAsync($"""
-        cd -P '{_installation.Data.DemoDatabaseLink}'
+        cd -P '{Data.DemoDatabaseLink}'
         psql -XAt -h "$PWD" -p "$(sed -n 4p postmaster.pid)" -U postgres shop -c 'TABLE orders ORDER BY id'
         """);
 
-    private Task<long> WaitForRequestAsync(long afterRun = 0) =>
-        new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200)).ReadUntilAsync(FindWaitingRunAsync, run => run > afterRun);
+    private Task<long> WaitForRequestAsync(long afterRun = 0) => RunPoller.ReadUntilAsync(FindWaitingRunAsync, run => run > afterRun);
 
     private async Task<long> FindWaitingRunAsync()
     {

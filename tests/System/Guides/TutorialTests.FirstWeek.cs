@@ -6,42 +6,36 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.SystemTests.Guides;
 
-/// <summary>Runs the tutorial's second part in bash, on real SSH hosts in prod. A command that is refused fails the test.</summary>
-public sealed partial class FirstWeekTests : IDisposable
+/// <summary>The tutorial's second part, on real SSH hosts in prod.</summary>
+public sealed partial class TutorialTests
 {
     private const int MaxCommands = 10;
-    private static readonly Poller RunPoller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200));
-    private readonly string _folder = Directory.CreateTempSubdirectory("cavra-week-").FullName;
 
-    [SshHostsFact]
-    public async Task FirstWeek_UnderTeamPreset_NeedsOneApprovalAndReportsFailedCheck()
+    private async Task FollowFirstWeekAsync(NotificationProviderStandIn receiver)
     {
         await using var hosts = await SshHostFixture.StartAsync(
             [.. Enumerable.Range(1, 3).Select(n => new SshHostOptions($"web-{n}") { HasWebServer = true, Sudoers = "deploy ALL=(root) NOPASSWD: ALL" })]);
-        await using var receiver = await NotificationProviderStandIn.StartAsync();
-        await using var installation = await RunningInstallation.StartAsync(
-            workerCount: 1, new Dictionary<string, string> { ["CAVRA_CONNECTORS__ALLOW_PRIVATE"] = receiver.Target }, "--policy", "team");
-        using var client = new RetryingSessionClient(installation);
         var commands = await ReadCommandsAsync();
         commands.Count.ShouldBeLessThanOrEqualTo(MaxCommands);
-        Task<string> RunNextAsync(Func<string, string>? adapt = null) => RunAsync(installation, (adapt ?? (line => line))(commands.Dequeue()));
+        Task<string> RunNextAsync(Func<string, string>? adapt = null) =>
+            RunLineAsync("exec 2>&1 </dev/null; " + (adapt ?? (line => line))(commands.Dequeue()));
 
         await RunNextAsync();
         await RunNextAsync(line => hosts.All.Aggregate(line, (text, host) => text.Replace(host.Name, $"{host.Name}={host.Address}", StringComparison.Ordinal))
             .Replace("~/.ssh/id_ed25519", hosts.KeyFile + " --yes", StringComparison.Ordinal));
         Regex.Count(await RunNextAsync(), "starting on port 443", RegexOptions.None, TimeSpan.FromSeconds(10)).ShouldBe(3);
 
-        var readRun = await GetLatestRunAsync(client);
+        var readRun = await GetLatestRunAsync();
         var restart = RunNextAsync();
-        await RunPoller.UntilAsync(async () => restart.IsCompleted || await GetLatestRunAsync(client) != readRun);
+        await RunPoller.UntilAsync(async () => restart.IsCompleted || await GetLatestRunAsync() != readRun);
         if (restart.IsFaulted) await restart;
-        var restartRun = await GetLatestRunAsync(client);
-        await client.WaitForEventAsync(restartRun, "approval.requested");
+        var restartRun = await GetLatestRunAsync();
+        await _client.WaitForEventAsync(restartRun, "approval.requested");
         (await CountStartsAsync(hosts)).ShouldBe("1");
         await RunNextAsync(line => line.Replace("42", $"{restartRun}", StringComparison.Ordinal));
         await restart;
         (await CountStartsAsync(hosts)).ShouldBe("2");
-        (await client.GetSessionAsync(restartRun))["environment_profile"]!.ToString().ShouldBe("prod-standard");
+        (await _client.GetSessionAsync(restartRun))["environment_profile"]!.ToString().ShouldBe("prod-standard");
 
         await RunNextAsync(line => $"echo {receiver.Address}/alerts | {line}");
         await RunNextAsync();
@@ -50,20 +44,18 @@ public sealed partial class FirstWeekTests : IDisposable
         await RunNextAsync();
 
         commands.ShouldBeEmpty();
-        var check = await client.WaitForEndAsync(await GetLatestRunAsync(client));
+        var check = await _client.WaitForEndAsync(await GetLatestRunAsync());
         check.Select(e => e["event"]!.ToString()).ShouldNotContain("approval.requested");
         var failure = await receiver.WaitForRequestAsync(request => request.Body.Contains("session.failed", StringComparison.Ordinal));
         failure.Body.ShouldContain("rb-check-web");
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     private static async Task<string> CountStartsAsync(SshHostFixture hosts) =>
         (await hosts.RunCommandAsync("web-1", "grep -c 'starting on port' /var/log/web.log")).Output.Trim();
 
-    private static async Task<long> GetLatestRunAsync(RetryingSessionClient client)
+    private async Task<long> GetLatestRunAsync()
     {
-        using var response = await client.SendWithoutRetryAsync(HttpMethod.Get, "/api/v1/executions?limit=1", null);
+        using var response = await _client.SendWithoutRetryAsync(HttpMethod.Get, "/api/v1/executions?limit=1", null);
         return JsonNode.Parse(await response.Content.ReadAsStringAsync())!["items"]![0]!["session_id"]!.GetValue<long>();
     }
 
@@ -71,16 +63,8 @@ public sealed partial class FirstWeekTests : IDisposable
     {
         var blocks = CodeBlockRegex().Matches(await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, "docs/first-week.md")))
             .ToLookup(block => block.Groups["language"].Value, block => block.Groups["text"].Value);
-        File.CreateSymbolicLink(Path.Combine(_folder, "cavra"), Path.Combine(WorkingCopy.Root, "cavra"));
         await File.WriteAllTextAsync(Path.Combine(_folder, "check-web.yaml"), blocks["yaml"].Single());
         return new Queue<string>(blocks["sh"].SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
-    }
-
-    private async Task<string> RunAsync(RunningInstallation installation, string line)
-    {
-        var output = await SetupProgramRunner.RunAsync(_folder, "env", $"CAVRA_DATA={installation.Data.Root}", "bash", "-c", $"exec 2>&1 </dev/null\n{line}");
-        TestContext.Current.TestOutputHelper!.WriteLine($"$ {line}\n{output}");
-        return output;
     }
 
     [GeneratedRegex("(?ms)^```(?<language>[a-z]+)\n(?<text>.*?)^```", RegexOptions.ExplicitCapture, 10_000)]
