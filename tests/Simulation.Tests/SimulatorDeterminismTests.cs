@@ -2,7 +2,7 @@ namespace Cavra.Actors.Simulation;
 
 public class SimulatorDeterminismTests
 {
-    private const int SeedCount = 40;
+    private static readonly int SeedCount = NightlyRun.IsActive ? 200 : 10;
 
     [Theory]
     [InlineData(1)]

@@ -39,7 +39,7 @@ public sealed class AssuranceValidationTests(AssuranceServerFixture fixture) : I
     {
         var seed = Environment.TickCount;
         var bodies = Enumerable
-            .Range(0, Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") == "1" ? 10_000 : 150)
+            .Range(0, NightlyRun.IsActive ? 10_000 : 150)
             .Select(n => new JsonBodyMutator(new Random(seed + n)).Mutate(ValidBodiesByPath[path]));
         var client = fixture.CreateTenant().Operator;
         await Parallel.ForEachAsync(bodies, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (body, _) =>

@@ -13,7 +13,8 @@ public sealed class EventSocketSlowClientTests(ApiFixture fixture)
     [Trait("Tier", "Slow")]
     public async Task D08_EventSocket_SlowClient_ClosesOnlyThatClientWithResumableGap()
     {
-        const int outputs = 900;
+        // The backlog limit, plus the largest socket buffer. A longer flood could outlast the pings that the slow client never answers.
+        const int outputs = 450;
         const int size = 32 * 1024;
         var tenant = fixture.CreateTenant();
         await tenant.SaveHarmlessRunbookAsync();
@@ -27,13 +28,15 @@ public sealed class EventSocketSlowClientTests(ApiFixture fixture)
         // Make sure that the slow client is receiving live events before the flood starts.
         (await ReadMessageAsync(slow)).ShouldNotBeNull();
         var data = new string('x', size);
-        var flood = Stopwatch.StartNew();
+        var flood = new Stopwatch();
         var sent = 0;
         long seen = 0;
         // Send until the slow client exceeds both the backlog and time limits. The fast client keeps up throughout.
         while (sent < outputs || flood.Elapsed < EventSocketConnection.SlowClientTimeout + TimeSpan.FromSeconds(1))
         {
             await worker.SendFramesAsync(TestWorker.CreateOutputFrame(command, ++sent, sent <= outputs ? data : "."));
+            // By now, the server's send is certainly blocked.
+            if (sent == outputs) flood.Start();
             JsonElement item;
             do
             {

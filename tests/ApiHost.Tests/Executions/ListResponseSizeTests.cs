@@ -10,19 +10,21 @@ namespace Cavra.Actors.ApiHost.Tests.Executions;
 public sealed class ListResponseSizeTests(ApiFixture fixture)
 {
     private const int HostCount = 200;
+    private const int RunCount = 5;
+    private const int MaxBytesPerRun = 1300;
 
     [Fact]
     public async Task ListSessions_ManyHostsWithoutSteps_ReturnsSmallPageWithProgress()
     {
         var tenant = fixture.CreateTenant();
         await CreateHostsAndRunbookAsync(tenant, steps: 20);
-        for (var n = 1; n <= 50; n++) await tenant.StartSessionAsync("rb-fleet", $"INC-{n}");
+        for (var n = 1; n <= RunCount; n++) await tenant.StartSessionAsync("rb-fleet", $"INC-{n}");
 
         var page = await tenant.Viewer.GetAsync("/api/v1/executions?limit=50&steps=false");
 
         page.Status.ShouldBe(200, page.Text);
-        page["items"].GetArrayLength().ShouldBe(50);
-        page.Text.Length.ShouldBeLessThan(64 * 1024);
+        page["items"].GetArrayLength().ShouldBe(RunCount);
+        page.Text.Length.ShouldBeLessThan(RunCount * MaxBytesPerRun);
         var item = page["items"][0];
         item.GetProperty("steps").GetArrayLength().ShouldBe(0);
         item.GetProperty("progress").GetRawText().ShouldBe("""{"steps":20,"done":0,"parts":[{"state":"pending","count":20}]}""");

@@ -22,8 +22,8 @@ public sealed class ProfileSelectionTests(ApiFixture fixture)
 
     /// <summary>The CLI's <c>validate</c> previews the draft before it is saved, and <c>apply</c> afterward.</summary>
     [Theory]
-    [InlineData("strict", false)]
-    [InlineData("team", false)]
+    [NightlyData("strict", false)]
+    [NightlyData("team", false)]
     [InlineData("team", true)]
     [Trait("Tier", "Slow")]
     public async Task DraftPreview_EveryRunbookAndEnvironment_PredictsTheStart(string preset, bool isSavedBeforeSwitch)

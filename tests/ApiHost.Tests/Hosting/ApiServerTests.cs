@@ -6,6 +6,7 @@ using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Keys;
 using Microsoft.Extensions.Configuration;
 
@@ -53,10 +54,13 @@ public sealed class ApiServerTests
         var greedy = host.CreateClient(host.CreateToken("greedy", "demo", "viewer"));
         var sameSubject = host.CreateClient(host.CreateToken("greedy", "demo", "viewer", "operator"));
         for (var i = 0; i < 5; i++) (await greedy.GetAsync("/api/v1/workers")).Status.ShouldBe(200);
-        var refused = await greedy.GetAsync("/api/v1/workers");
+        // A permit returns each second, so any single request can pass. The subject's other token must not have its own five.
+        var poller = new Poller(TestApiServer.WaitTimeout, TimeSpan.FromMilliseconds(1));
+        var refused = await poller.ReadUntilAsync(() => greedy.GetAsync("/api/v1/workers"), response => response.Status != 200);
+        var others = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => sameSubject.GetAsync("/api/v1/workers")));
         refused.ShouldBeProblem(429, "rate_limited");
         int.Parse(refused.Headers["Retry-After"]).ShouldBeGreaterThan(0);
-        (await sameSubject.GetAsync("/api/v1/workers")).Status.ShouldBe(429);
+        others.ShouldContain(response => response.Status == 429);
         (await host.CreateClient(host.CreateToken("modest", "demo", "viewer")).GetAsync("/api/v1/workers")).Status.ShouldBe(200);
         (await host.CreateClient(host.CreateToken("greedy", "other", "viewer")).GetAsync("/api/v1/workers")).Status.ShouldBe(200);
     }

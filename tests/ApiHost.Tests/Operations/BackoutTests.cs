@@ -17,7 +17,7 @@ public sealed class BackoutTests(ApiFixture fixture)
     {
         var tenant = fixture.CreateTenant();
         await CreateRunbooksAsync(tenant);
-        for (var round = 0; round < 3; round++)
+        for (var round = 0; round < (NightlyRun.IsActive ? 3 : 2); round++)
         {
             (await tenant.Admin.PutAsync(FlagPath, new { enabled = true, reason = "r" })).Status.ShouldBe(200);
             await using var worker = await tenant.ConnectWorkerAsync($"w-{tenant.Name}-{round}");
@@ -139,7 +139,8 @@ public sealed class BackoutTests(ApiFixture fixture)
     private static async Task StartSessionsUntilCanceledAsync(
         TestTenant tenant, string ticketPrefix, ConcurrentBag<long> started, CancellationToken cancellationToken)
     {
-        for (var n = 0; !cancellationToken.IsCancellationRequested; n++)
+        // On a slow machine, an unlimited load would queue more runs than the built-in worker can finish.
+        for (var n = 0; n < 15 && !cancellationToken.IsCancellationRequested; n++)
         {
             var response = await tenant.Operator.PostAsync(
                 "/api/v1/executions",

@@ -66,6 +66,22 @@ internal sealed class BrowserUser : IAsyncDisposable
         return card;
     }
 
+    /// <summary>Opens an address as a link does, without loading the console again, and waits for its data.</summary>
+    public async Task NavigateAsync(string address)
+    {
+        const string script = """
+            async href => {
+              await __TSR_ROUTER__.navigate({ href })
+              do await new Promise(requestAnimationFrame)
+              while (__TSR_ROUTER__.state.resolvedLocation?.href !== __TSR_ROUTER__.state.location.href)
+              await new Promise(requestAnimationFrame)
+            }
+            """;
+        if (Page.Url == "about:blank") await Page.GotoAsync(address);
+        else await Page.EvaluateAsync(script, address).WaitAsync(WaitTimeout);
+        await WaitUntilLoadedAsync();
+    }
+
     /// <summary>Waits until the page has loaded all of its data.</summary>
     public Task WaitUntilLoadedAsync() => Page.Locator("#page[aria-busy=false]:not(:has([aria-busy=true])) h1").First.WaitForAsync();
 

@@ -78,8 +78,7 @@ public sealed class EveryPageTests(ConsoleFixture fixture)
         var problems = new List<string>();
         foreach (var (address, name) in pages)
         {
-            await person.Page.GotoAsync(address);
-            await person.WaitUntilLoadedAsync();
+            await person.NavigateAsync(address);
             problems.AddRange(await PageQualityChecker.FindProblemsAsync(person, "console-" + name));
         }
 

@@ -25,11 +25,14 @@ internal static class PageQualityChecker
 
     private static readonly (int Width, int Height)[] Screens = [(1440, 900), (1024, 768), (360, 740)];
 
+    /// <summary>The pages that every run also checks on a tablet and in the dark theme. The nightly run does so for all pages.</summary>
+    private static readonly string[] MainPages = ["console-home", "console-approvals", "console-run", "console-editor"];
+
     /// <summary>Returns one line per layout or accessibility problem on the open page, or an empty list if there are none.</summary>
     public static async Task<List<string>> FindProblemsAsync(BrowserUser person, string name)
     {
         var (page, problems) = (person.Page, new List<string>());
-        foreach (var (width, height) in Screens)
+        foreach (var (width, height) in Screens.Where(screen => screen != Screens[1] || HasAllVariants(name)))
         {
             await page.SetViewportSizeAsync(width, height);
             await page.EvaluateAsync(WaitForLayoutScript).WaitAsync(BrowserUser.WaitTimeout);
@@ -51,18 +54,18 @@ internal static class PageQualityChecker
         // The script is evaluated through the debugger, so the page's Content Security Policy does not apply.
         if (!await page.EvaluateAsync<bool>("'axe' in window")) await page.EvaluateAsync($"{{ {AxeScript} }}");
         var result = await page.EvaluateAsync<JsonElement>($$"""
-            async () => {
+            async hasDark => {
               const theme = document.documentElement.dataset
               const run = rules => axe.run({{scope}}, { runOnly: rules, resultTypes: ['violations'] })
               theme.theme = 'light'
               const light = await run(['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'])
+              if (!hasDark) return light.violations
               theme.theme = 'dark'
               const dark = await run(['color-contrast', 'link-in-text-block'])
               theme.theme = 'light'
               return [...light.violations, ...dark.violations]
             }
-            """
-        );
+            """, HasAllVariants(name));
         return result
             .EnumerateArray()
             .Select(v =>
@@ -95,4 +98,6 @@ internal static class PageQualityChecker
         var path = Path.Combine(GeneratedDocument.Root, folder, name + ".png");
         await page.ScreenshotAsync(new() { Path = path, Animations = ScreenshotAnimations.Disabled, Caret = ScreenshotCaret.Hide });
     }
+
+    private static bool HasAllVariants(string name) => NightlyRun.IsActive || MainPages.Contains(name);
 }

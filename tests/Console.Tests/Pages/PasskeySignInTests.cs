@@ -100,7 +100,7 @@ public sealed class PasskeySignInTests(ChromiumFixture browser)
         async Task CheckPageAsync(string title)
         {
             await page.GetByRole(AriaRole.Heading, new() { Name = title, Exact = true }).WaitForAsync();
-            if (Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") != "1") return;
+            if (!NightlyRun.IsActive) return;
             problems.AddRange(await PageQualityChecker.FindProblemsAsync(person, title));
         }
     }

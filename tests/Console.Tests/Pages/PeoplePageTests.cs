@@ -12,7 +12,7 @@ public sealed class PeoplePageTests(ChromiumFixture browser, ITestOutputHelper l
     [Fact]
     public async Task TwoAdmins_AtCliAndConsole_InviteEditAndDisablePeople()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") == "1", "Starts its own server. Set CAVRA_NIGHTLY=1.");
+        Assert.SkipUnless(NightlyRun.IsActive, "Starts its own server. Set CAVRA_NIGHTLY=1.");
         var url = new Uri($"http://localhost:{NginxServer.FindFreePort()}");
         await using var installation = await RunningInstallation.StartAsync(workerCount: 0, new Dictionary<string, string>
         {

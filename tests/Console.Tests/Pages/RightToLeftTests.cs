@@ -55,8 +55,7 @@ public sealed class RightToLeftTests(ConsoleFixture fixture)
             "/accounts", "/accounts?name=rtl", "/audit", "/audit?tab=report",
         })
         {
-            await person.Page.GotoAsync(address);
-            await person.WaitUntilLoadedAsync();
+            await person.NavigateAsync(address);
             problems.AddRange((await person.Page.EvaluateAsync<string[]>(FindUnisolatedTextScript)).Select(f => $"{address}: {f}"));
         }
 

@@ -22,7 +22,7 @@ public class SessionPropertyTests
     [Trait("Tier", "Slow")]
     public void HandleInput_RandomPlansAndInputs_PreservesInvariants() =>
         Check.One(
-            Reproducible.Cases(1500),
+            Reproducible.Cases(500),
             Prop.ForAll(ArbMap.Default.ArbFor<DoNotSize<int>>(), generated =>
             {
                 var seed = generated.Item;

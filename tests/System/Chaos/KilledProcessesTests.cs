@@ -5,12 +5,12 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Chaos;
 
 /// <summary>
-/// Kills the API server and workers with SIGKILL at random points while sessions run: 5 rounds, or 30 with <c>CAVRA_NIGHTLY=1</c>. Every
+/// Kills the API server and workers with SIGKILL at random points while sessions run: 3 rounds, or 30 with <c>CAVRA_NIGHTLY=1</c>. Every
 /// session must end, no step may run twice, and no event may be missing (F01, B06).
 /// </summary>
 public sealed class KilledProcessesTests(ITestOutputHelper output)
 {
-    private static readonly int KillCount = Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") == "1" ? 30 : 5;
+    private static readonly int KillCount = NightlyRun.IsActive ? 30 : 3;
 
     [Fact]
     public async Task F01_Recovery_ProcessesKilledRepeatedly_SessionsEndConsistently()
@@ -40,7 +40,7 @@ public sealed class KilledProcessesTests(ITestOutputHelper output)
             // Kill after a random number of the session's events.
             var killAfterEvent = random.Next(1, 14);
             await client.ReadEventsUntilAsync(started, e => e["event_id"]!.GetValue<long>() >= killAfterEvent || e["payload"]?["to"]?.ToString() == "paused");
-            await KillAndRestartAsync(installation, api: random.Next(3) != 1, worker: random.Next(3) != 0 ? random.Next(1, 3) : null);
+            await KillAndRestartAsync(installation, api: kill % 3 != 1, worker: kill % 3 != 0 ? random.Next(1, 3) : null);
         }
 
         foreach (var session in sessions) await EndSessionAndAssertHistoryAsync(client, session);

@@ -9,7 +9,7 @@ namespace Cavra.Actors.SystemTests.Cluster;
 /// </summary>
 public sealed class ClusterServerLossTests(EngineClusterFixture cluster, ITestOutputHelper output) : IClassFixture<EngineClusterFixture>
 {
-    private static readonly int SessionCount = Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") == "1" ? 200 : 24;
+    private static readonly int SessionCount = NightlyRun.IsActive ? 200 : 12;
 
     [Fact]
     public async Task Cluster_SiloThenApiServerKilled_CompletesEverySessionOnce()

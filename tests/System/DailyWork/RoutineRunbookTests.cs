@@ -18,12 +18,16 @@ public sealed class RoutineRunbookTests
         ("rb-rolling-restart", []),
         ("rb-rolling-web", []),
         ("rb-config-rollout", new() { ["value"] = "/var/www" }),
-        ("rb-deny-address", new() { ["address"] = "192.0.2.7" }),
+        (DenyRunbook, new() { ["address"] = "192.0.2.7" }),
         ("rb-leaver", new() { ["account"] = "robin" }),
         ("rb-host-backup", []),
         (RebootRunbook, new() { ["restart"] = "now" }),
     ];
 
+    // `prod-critical` is the default profile for a prod runbook.
+    private static readonly (string, string)[] Profiles = [("dev", "dev-flex"), ("staging", "staging-standard"), ("prod", "prod-critical")];
+
+    private const string DenyRunbook = "rb-deny-address";
     private const string RebootRunbook = "rb-rolling-reboot";
 
     [SshHostsFact]
@@ -37,12 +41,13 @@ public sealed class RoutineRunbookTests
                 .Replace("max_attempts: 10, backoff: 30s", "max_attempts: 5, backoff: 1s", StringComparison.Ordinal));
         try
         {
-            // `prod-critical` is the default profile for a prod runbook.
-            foreach (var (environment, profile) in new[] { ("dev", "dev-flex"), ("staging", "staging-standard"), ("prod", "prod-critical") })
+            foreach (var (environment, profile) in Profiles)
             {
                 await StartAndRegisterHostsAsync(installation, environment);
                 foreach (var (runbook, inputs) in RunbookInputs)
                 {
+                    // Only the nightly run tries every runbook in every environment.
+                    if (environment != "prod" && runbook != DenyRunbook && !NightlyRun.IsActive) continue;
                     var staysDown = (environment, runbook) == ("prod", RebootRunbook);
                     if (staysDown) await File.WriteAllTextAsync(GetPathOnHost(installation, "web-3", "etc/stays-down"), "");
                     var session = await client.StartSessionAsync($"{runbook}-{environment}", runbook, profile, inputs, approveOnce: true);
@@ -65,7 +70,7 @@ public sealed class RoutineRunbookTests
         var machines = await DemoHostManager.StartAsync(installation.Data, CancellationToken.None);
         using var api = new ApiClient(new ApiConnectionSettings(new Uri(installation.Dev.Api), installation.Dev.Tokens["admin"]));
         await new DemoInventoryClient(api.Client).RegisterHostsAsync(machines, environment, CancellationToken.None);
-        // OpenSSH's default key exchange takes most of a login's CPU time, so each runbook uses it in only one environment.
+        // OpenSSH's default key exchange takes most of a login's CPU time, so only dev uses it.
         if (environment == "dev") return;
         foreach (var machine in machines)
         {

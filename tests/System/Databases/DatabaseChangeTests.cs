@@ -42,7 +42,7 @@ public sealed class DatabaseChangeTests(DatabaseInstallationFixture fixture)
     [Fact]
     public async Task Change_RowIsLocked_TimesOutAndWaitsWithoutConnection()
     {
-        var holder = fixture.QueryAsync("SELECT FROM customers WHERE id = 3 FOR UPDATE; SELECT pg_sleep(25)");
+        var holder = fixture.QueryAsync("SELECT FROM customers WHERE id = 3 FOR UPDATE; SELECT pg_sleep(280)");
         var run = await fixture.StartChangeAsync("shop", "- {name: Change, sql: UPDATE customers SET name = '' WHERE id = 3, on_failure: pause}");
 
         string.Concat(await fixture.Client.WaitForPauseAsync(run)).ShouldContain("a lock timeout");
@@ -58,7 +58,7 @@ public sealed class DatabaseChangeTests(DatabaseInstallationFixture fixture)
         using var proxy = new UnixSocketTcpProxy(fixture.SocketPath);
         await fixture.AddDatabaseAsync("flaky", $"postgresql://127.0.0.1:{proxy.Port}/shop", "dev");
         // The query of a held cursor runs during COMMIT.
-        var run = await fixture.StartChangeAsync("flaky", "- {name: Change, sql: DECLARE slow CURSOR WITH HOLD FOR SELECT pg_sleep(25)}");
+        var run = await fixture.StartChangeAsync("flaky", "- {name: Change, sql: DECLARE slow CURSOR WITH HOLD FOR SELECT pg_sleep(280)}");
         await fixture.WaitForSessionsAsync(1, "query = 'COMMIT'");
 
         proxy.DropConnections();

@@ -50,7 +50,7 @@ public sealed class DatabaseInstallationFixture : IAsyncLifetime
         var port = (await File.ReadAllLinesAsync(Path.Combine(server, "postmaster.pid")))[3];
         SocketPath = $"{server}/.s.PGSQL.{port}";
         Url = $"postgresql://127.0.0.1:{port}/shop";
-        _superuser = NpgsqlDataSource.Create($"Host={server};Port={port};Username=postgres;Database=shop");
+        _superuser = NpgsqlDataSource.Create($"Host={server};Port={port};Username=postgres;Database=shop;Command Timeout=300");
         await QueryAsync("CREATE ROLE reader LOGIN PASSWORD 'correct-horse' IN ROLE cavra_read; CREATE ROLE writer LOGIN PASSWORD 'correct-horse' IN ROLE cavra_write");
         await File.WriteAllTextAsync(Path.Combine(folder, "password"), "correct-horse\n");
     }

@@ -25,7 +25,7 @@ public sealed class KilledDatabaseTests(DefaultInstallationFixture fixture)
         await _client.PutRunbookAsync("rb-killed-database", BuildRunbookYaml());
         var session = await _client.StartSessionAsync($"PG-{processKind}", "rb-killed-database", "dev-flex", new() { ["mark"] = processKind });
         var acknowledged = new SortedDictionary<long, string>();
-        for (var point = 1; point <= KillPointCount; point++)
+        for (var point = 1; point <= KillPointCount; point += NightlyRun.IsActive ? 1 : 3)
         {
             foreach (var received in await _client.ReadEventsUntilAsync(session, e => e["event_id"]!.GetValue<long>() >= point))
                 RecordAcknowledgedEvent(received);

@@ -10,11 +10,11 @@ public sealed partial class HostRollbackSystemTests
     private const string ChangePort = "sudo sed -i s/2222/2200/ /etc/ssh/sshd_config";
     private const string ReloadSsh = "sudo systemctl reload ssh";
 
-    public static TheoryData<string> HomeLockouts => LockoutHost.IsNightly
+    public static TheoryData<string> HomeLockouts => NightlyRun.IsActive
         ? ["chmod 777 /home/deploy", "chmod -R o+w ~", "sudo chown 4711 /home/deploy", "sudo chown -R 4711 /home/deploy", "sudo chmod 700 /home"]
         : ["chmod -R o+w ~"];
 
-    public static TheoryData<string> SocketActivations => LockoutHost.IsNightly
+    public static TheoryData<string> SocketActivations => NightlyRun.IsActive
         ? ["sudo systemctl restart ssh", "true", "sudo systemctl daemon-reload && sudo systemctl restart ssh.socket"]
         : ["sudo systemctl restart ssh"];
 
@@ -95,7 +95,7 @@ public sealed partial class HostRollbackSystemTests
     [Fact]
     public async Task Guard_PowerFailsWithinAUnit_BootRestoresTheFilesAndTheSocket()
     {
-        Assert.SkipUnless(LockoutHost.IsNightly, "boots the host again; set CAVRA_NIGHTLY=1");
+        Assert.SkipUnless(NightlyRun.IsActive, "boots the host again; set CAVRA_NIGHTLY=1");
         var start = await _gate.PrepareAsync(_site, usesSocket: true);
         await _gate.RunAsync("mkfifo /run/hold");
         var change = ChangeAsync("gate", [ChangePort, "chmod 777 /home/deploy", "cat /run/hold", ReloadSsh], state: "failed");

@@ -26,9 +26,9 @@ public sealed partial class HostRollbackSystemTests
         ["other sudoers"] = ("echo 'robin ALL=(' >/etc/sudoers.d/robin", null),
     };
 
-    public static TheoryData<string> LockoutNames => LockoutHost.IsNightly ? [.. Lockouts.Keys] : ["configuration", "keys"];
+    public static TheoryData<string> LockoutNames => NightlyRun.IsActive ? [.. Lockouts.Keys] : ["configuration", "keys"];
 
-    public static TheoryData<string, bool> Interruptions => LockoutHost.IsNightly
+    public static TheoryData<string, bool> Interruptions => NightlyRun.IsActive
         ? [.. Lockouts.Keys.Take(10).Select(name => (name, false)), ("users", true), ("keys", true), ("route", true)]
         : [("route", true)];
 
@@ -56,7 +56,7 @@ public sealed partial class HostRollbackSystemTests
         var run = await StartLockoutAsync(name, "hosts: gate", suffix: "; cat /run/hold");
         await _site.ApproveWithoutWaitingAsync(run);
         await GuardPoller.UntilAsync(async () => await _gate.RunAsync("pgrep -cxf 'cat /run/hold' || true") == "1");
-        if (LockoutHost.IsNightly)
+        if (NightlyRun.IsActive)
             (await _gate.LogInAsync()).ShouldBeEmpty();
 
         var worker = _site.Installation.WorkerProcesses["local-1"];
@@ -83,7 +83,7 @@ public sealed partial class HostRollbackSystemTests
     [Fact]
     public async Task Guard_RollbackDoesNotEndTheLockout_OutcomeIsUnknown()
     {
-        Assert.SkipUnless(LockoutHost.IsNightly, "takes a minute; set CAVRA_NIGHTLY=1");
+        Assert.SkipUnless(NightlyRun.IsActive, "takes a minute; set CAVRA_NIGHTLY=1");
         var start = await _gate.PrepareAsync(_site);
         var run = await _site.StartAsync("""
             hosts: gate-signed

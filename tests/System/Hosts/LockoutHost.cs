@@ -17,8 +17,6 @@ public sealed class LockoutHost : IAsyncDisposable
     private string _systemdPid = "";
     private bool _usesSocket;
 
-    internal static bool IsNightly => Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") == "1";
-
     /// <summary>The file that exists until a guard has finished, as a path on this machine.</summary>
     internal string BootUnitPath => Path.Combine(Root, "etc/systemd/system/cavra-guard-boot.service");
 
@@ -70,10 +68,10 @@ public sealed class LockoutHost : IAsyncDisposable
         _hosts = await SshHostFixture.StartAsync(new SshHostOptions(Name) { Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" });
         var script = Path.Combine(WorkingCopy.Root, "tests/System/Hosts/lockout-host.sh");
         await SetupProgramRunner.RunAsync(Root, script, "install", await site.RunOnWebAsync("cat /etc/ssh/ca.pub"));
-        if (IsNightly)
+        if (NightlyRun.IsActive)
             await SetupProgramRunner.RunAsync(Root, script, "firewalls");
         await BootAsync();
-        if (IsNightly)
+        if (NightlyRun.IsActive)
             await RunAsync("ufw default allow incoming && ufw --force enable && iptables -F ufw-track-input");
         string[] add = ["host", "add", "--user", "deploy", "--env", "prod", "--yes", "--port", "2222"];
         await site.RunCliAsync([.. add, $"{Name}={_hosts[Name].Address}", "--key-file", _hosts.KeyFile]);

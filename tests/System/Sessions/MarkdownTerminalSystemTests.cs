@@ -14,7 +14,7 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     [Fact]
     public async Task Run_GeneratedBlocks_PrintsWhatOneBashSessionPrints()
     {
-        var pages = int.Parse(Environment.GetEnvironmentVariable("CAVRA_TEST_PAGES") ?? "6", CultureInfo.InvariantCulture);
+        var pages = int.Parse(Environment.GetEnvironmentVariable("CAVRA_TEST_PAGES") ?? (NightlyRun.IsActive ? "40" : "2"), CultureInfo.InvariantCulture);
         for (var seed = 1; seed <= pages; seed++)
         {
             var blocks = new ShellBlockGenerator(new Random(seed)).GenerateBlocks(12);

@@ -8,7 +8,7 @@ namespace Cavra.Actors.SystemTests.Workers;
 
 /// <summary>Tests a worker that runs as a non-root user. See docs/guides/workers.md.</summary>
 [Collection(FaultCollection.Name)]
-public sealed class NonRootWorkerTests(FaultInstallationFixture installation)
+public sealed class NonRootWorkerTests(FaultInstallationFixture installation) : IAsyncDisposable
 {
     // A user ID that belongs to no account.
     private const int UserId = 61001;
@@ -39,10 +39,15 @@ public sealed class NonRootWorkerTests(FaultInstallationFixture installation)
         var events = await client.WaitForEndAsync(await client.StartSessionAsync("ORDINARY-1", "rb-system-ordinary", "dev-flex"));
 
         events[^1]["event"]!.GetValue<string>().ShouldBe("session.completed", string.Join('\n', events.TakeLast(4).Select(e => e.ToJsonString())));
-        events.Where(e => e["event"]!.GetValue<string>() == "execution.step.output").Select(e => e["payload"]!["data"]!.GetValue<string>())
-            .ShouldBe(["here\n", await File.ReadAllTextAsync("/etc/hostname"), "reached\n", "reached\n"]);
+        string.Concat(events.Where(e => e["event"]!.GetValue<string>() == "execution.step.output").Select(e => e["payload"]!["data"]))
+            .ShouldBe($"here\n{await File.ReadAllTextAsync("/etc/hostname")}reached\nreached\n");
         File.ReadLines($"/proc/{worker.Id}/status").First(line => line.StartsWith("Uid:", StringComparison.Ordinal)).ShouldContain($"{UserId}");
-        await installation.StopWorkerAsync("local-2");
+    }
+
+    // Other tests start a worker with the same name, so it must also stop after a failure.
+    public async ValueTask DisposeAsync()
+    {
+        if (installation.Processes.WorkerProcesses.GetValueOrDefault("local-2") is { HasExited: false }) await installation.StopWorkerAsync("local-2");
     }
 
     private static async Task AddHostToInventoryAsync(RunningInstallation installation, SshHostFixture hosts)

@@ -17,7 +17,7 @@ public sealed class AptChangeTests(SandboxFixture sandbox, PackageHost host) : I
         "sudo apt upgrade -qq && grep -x mine /etc/thumbs.conf",
         "install codec++ 1 (dependency), upgrade libthumb 1.1 -> 1.10, upgrade thumbs 1.0 -> 1:2.0~rc1",
         "codec++=1 libthumb=1.10 thumbs=1:2.0~rc1 auto:codec++ auto:libthumb")]
-    [InlineData(
+    [NightlyData(
         "apt-mark hold thumbs",
         "sudo DEBIAN_FRONTEND=noninteractive apt-get install --allow-change-held-packages rival foreign:s390x thumbs-",
         "remove thumbs 1.0, install foreign:s390x 1, install rival 1",

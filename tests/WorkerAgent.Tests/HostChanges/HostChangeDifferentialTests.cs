@@ -17,7 +17,7 @@ public sealed class HostChangeDifferentialTests(SandboxFixture sandbox, ChangeHo
     [SshHostsFact]
     public async Task GeneratedSequences_PreviewEqualsChangeAndRollbackEqualsStart()
     {
-        var setting = (Environment.GetEnvironmentVariable("CAVRA_HOST_DIFFERENTIAL") ?? "6:1").Split(':')
+        var setting = (Environment.GetEnvironmentVariable("CAVRA_HOST_DIFFERENTIAL") ?? (NightlyRun.IsActive ? "60:1" : "3:1")).Split(':')
             .Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToList();
         (string Host, string? Become)[] variants = [("gnu", null), ("gnu", "root"), ("busybox", null), ("busybox", "root")];
 

@@ -121,7 +121,7 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
         (await rig.RollBackAsync(1, isConfirmed: false)).Outcome.ShouldBe(StepOutcome.Succeeded, rig.Output);
     }
 
-    /// <summary>A wrapper around the host's tools kills the whole SSH session at the Nth call, for every N until none is left.</summary>
+    /// <summary>A wrapper around the host's tools kills the whole SSH session at the Nth call, for every third N, or nightly for each.</summary>
     [SshHostsFact]
     public async Task SessionKilledAtEachStage_EndsInExactRestoreOrPause()
     {
@@ -141,7 +141,8 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
             do
             {
                 rig.Plan("root", step);
-                await rig.ShellAsync($"echo {calls++} >../../fuse");
+                await rig.ShellAsync($"echo {calls} >../../fuse");
+                calls += NightlyRun.IsActive ? 1 : 3;
                 var ran = await rig.RunAsync(1);
                 var result = await rig.RollBackAsync(1, isConfirmed: ran.Outcome == StepOutcome.Succeeded);
                 for (var retries = 0; result.Outcome != StepOutcome.Succeeded && retries < 2; retries++)

@@ -11,7 +11,7 @@ public sealed partial class LiveHostDifferentialTests
     [SshHostsFact]
     public async Task FilesChangeDuringApproval_AllThatPlainSshKeepsStaysAtItsPath()
     {
-        var setting = ReadSetting(Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") is null or "" ? "9:0" : "200:0");
+        var setting = ReadSetting(NightlyRun.IsActive ? "200:0" : "9:0");
         await using var host = new LiveHost();
         await using var rig = await host.CreateRigAsync(sandbox);
         await host.RunAsync("systemctl stop store");

@@ -10,7 +10,7 @@ public sealed partial class LiveHostDifferentialTests
     [SshHostsFact]
     public async Task TreeCommands_RotationAndLinkSwapsAfterApproval_EqualPlainSshAndAreRestored()
     {
-        var setting = ReadSetting(Environment.GetEnvironmentVariable("CAVRA_NIGHTLY") == "1" ? "30:0" : "3:0");
+        var setting = ReadSetting(NightlyRun.IsActive ? "30:0" : "3:0");
         await using var host = new LiveHost();
         foreach (var seed in Enumerable.Range(setting[1], setting[0]))
         {

@@ -20,7 +20,7 @@ public sealed partial class LiveHostDifferentialTests(SandboxFixture sandbox) : 
     [SshHostsFact]
     public async Task GeneratedSequences_EqualPlainSshAndRollbackDoesNoHarm()
     {
-        var setting = ReadSetting("6:1");
+        var setting = ReadSetting(NightlyRun.IsActive ? "60:1" : "3:1");
         var seeds = new ConcurrentQueue<int>(Enumerable.Range(setting[1], setting[0]));
 
         await Task.WhenAll(Enumerable.Range(0, Math.Clamp(setting[0] / 10, 1, MaxHosts)).Select(_ => RunOnNewHostAsync(seeds)));

@@ -14,10 +14,10 @@ public sealed class LiveHostRollbackTests(SandboxFixture sandbox, LiveHost host)
 
     [SshHostsTheory]
     [InlineData("root", "nginx -t && systemctl restart nginx", true)]
-    [InlineData(null, "systemctl restart nginx", true)]
-    [InlineData("root", "false && mv /srv/live/data /srv/live/data.bak", true)]
+    [NightlyData(null, "systemctl restart nginx", true)]
+    [NightlyData("root", "false && mv /srv/live/data /srv/live/data.bak", true)]
     [InlineData("root", "systemctl restart blue && false", false)]
-    [InlineData("root", "mkdir /srv/live/new && false", false)]
+    [NightlyData("root", "mkdir /srv/live/new && false", false)]
     public async Task FailedStep_WithEitherKindOfRollback_ReportsWhetherItChangedAnything(string? become, string command, bool isUnchanged)
     {
         foreach (var rollback in (string[])["auto", "{command: systemctl restart nginx}"])
@@ -35,11 +35,11 @@ public sealed class LiveHostRollbackTests(SandboxFixture sandbox, LiveHost host)
     [SshHostsTheory]
     [InlineData("systemctl stop store && mv /srv/live/data /srv/live/data.bak", "")]
     [InlineData("systemctl stop store && cp /srv/live/backup /srv/live/data", "")]
-    [InlineData("mv /srv/live/data /srv/live/data.bak", "")]
+    [NightlyData("mv /srv/live/data /srv/live/data.bak", "")]
     [InlineData("rm /srv/live/data", "")]
     [InlineData("chmod 600 /srv/live/data", "preview: auto")]
-    [InlineData("mv /srv/live/data /srv/live/data.bak", "preview: auto")]
-    [InlineData("systemctl stop store && mv /srv/live/data /srv/live/data.bak", "preview: auto")]
+    [NightlyData("mv /srv/live/data /srv/live/data.bak", "preview: auto")]
+    [NightlyData("systemctl stop store && mv /srv/live/data /srv/live/data.bak", "preview: auto")]
     public async Task Rollback_FileInUse_KeepsItsInodeAndEveryRecord(string command, string fields)
     {
         const string ShowFiles = "stat -c '%n %i %a %h' /srv/live/*";

@@ -136,24 +136,6 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Sigterm_SentTwice_ExitsImmediately()
-    {
-        var worker = StartWorker();
-        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "sleep 60"));
-        await _orchestrator.AssignSessionAsync(assignment);
-        await _orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 1));
-        await _orchestrator.WaitForFrameAsync<StepStartedFrame>();
-        SendSignal(worker, "TERM");
-        using var timeout = new CancellationTokenSource(OrchestratorStandIn.WaitTimeout);
-        while (!_orchestrator.IsDrainRequested)
-            await _orchestrator.Heartbeats.Reader.ReadAsync(timeout.Token);
-        SendSignal(worker, "TERM");
-        await worker.WaitForExitAsync(timeout.Token);
-        worker.ExitCode.ShouldBe(0);
-        _orchestrator.ReceivedFrames.OfType<StepResultFrame>().ShouldBeEmpty();
-    }
-
-    [Fact]
     public async Task Sigterm_OrchestratorUnreachable_Exits()
     {
         var worker = StartWorker();
@@ -201,8 +183,8 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     [InlineData("INT", WorkerStartupStage.Journal)]
     [InlineData("TERM", WorkerStartupStage.Configuration)]
     [InlineData("INT", WorkerStartupStage.ControlGroup)]
-    [InlineData("TERM", WorkerStartupStage.ControlGroup)]
-    [InlineData("INT", WorkerStartupStage.Sandbox)]
+    [NightlyData("TERM", WorkerStartupStage.ControlGroup)]
+    [NightlyData("INT", WorkerStartupStage.Sandbox)]
     [InlineData("TERM", WorkerStartupStage.Sandbox)]
     [InlineData("INT", WorkerStartupStage.Connection)]
     public async Task Signal_AtAnyStartupStage_LeaksNoResources(string signal, WorkerStartupStage stage)
@@ -219,7 +201,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("INT")]
+    [NightlyData("INT")]
     [InlineData("TERM")]
     public async Task Signal_SentTwiceDuringStep_LeaksNoResources(string signal)
     {
@@ -236,7 +218,9 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         SendSignal(worker, signal);
 
         await worker.WaitForExitAsync(timeout.Token);
+        worker.ExitCode.ShouldBe(0);
         FindLeakedResources(worker.Id).ShouldBeEmpty();
+        _orchestrator.ReceivedFrames.OfType<StepResultFrame>().ShouldBeEmpty();
     }
 
     [Fact]

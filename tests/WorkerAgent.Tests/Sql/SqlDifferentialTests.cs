@@ -17,7 +17,8 @@ public sealed class SqlDifferentialTests(SqlStepFixture sql, ITestOutputHelper o
     private const int MaxCandidatesPerStatement = 50;
 
     private static readonly int[] CountAndSeed =
-        [.. (Environment.GetEnvironmentVariable("CAVRA_SQL_DIFFERENTIAL") ?? "800").Split(':').Select(n => int.Parse(n, CultureInfo.InvariantCulture)), 1];
+        [.. (Environment.GetEnvironmentVariable("CAVRA_SQL_DIFFERENTIAL") ?? (NightlyRun.IsActive ? "8000" : "400"))
+            .Split(':').Select(n => int.Parse(n, CultureInfo.InvariantCulture)), 1];
 
     public static TheoryData<string> Clients => ["psql", "mariadb", "sqlite3"];
 
@@ -47,7 +48,7 @@ public sealed class SqlDifferentialTests(SqlStepFixture sql, ITestOutputHelper o
         failed.ShouldBeLessThan(executed * 3 / 4, "too few of the generated statements are valid");
     }
 
-    /// <summary>Also verifies that the state snapshot detects each kind of change.</summary>
+    /// <summary>Also verifies that the state snapshot detects a sample of the changes, or all of them in the nightly run.</summary>
     [Theory]
     [MemberData(nameof(Clients))]
     public async Task IsReadOnly_WritingStatements_ReturnsFalse(string client)
@@ -56,7 +57,7 @@ public sealed class SqlDifferentialTests(SqlStepFixture sql, ITestOutputHelper o
 
         var statements = database.WritingStatements.Concat(database.WritingExpressions.Select(e => $"select {e} from t")).ToList();
         var undetected = new List<string>();
-        foreach (var statement in statements)
+        foreach (var statement in statements.Where((_, index) => NightlyRun.IsActive || index % 6 == 0))
         {
             if (await FindWritingStatementAsync(database, [statement], variant: 0) is null)
                 undetected.Add(statement);

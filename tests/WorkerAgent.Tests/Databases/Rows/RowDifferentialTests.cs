@@ -16,12 +16,14 @@ public sealed class RowDifferentialTests(ITestOutputHelper output)
     private const string WriterSettings =
         "Options=-cDateStyle=SQL,DMY -cextra_float_digits=-3 -cTimeZone=Asia/Kolkata -cIntervalStyle=sql_standard -cbytea_output=escape";
 
+    private static readonly string DefaultSetting = NightlyRun.IsActive ? "200:1" : "20:1";
+
     [Theory]
-    [InlineData(14)]
+    [NightlyData(14)]
     [InlineData(18)]
     public async Task GeneratedScripts_WithAConcurrentWriter_MatchLogicalDecodingAndAreUndone(int version)
     {
-        var settings = Array.ConvertAll((Environment.GetEnvironmentVariable("CAVRA_ROW_DIFFERENTIAL") ?? "40:1").Split(':'), int.Parse);
+        var settings = Array.ConvertAll((Environment.GetEnvironmentVariable("CAVRA_ROW_DIFFERENTIAL") ?? DefaultSetting).Split(':'), int.Parse);
         await using var server = await TargetPostgresServer.StartAsync(version);
         await using var owner = await server.ConnectAsync("owner");
         await using var other = await server.ConnectAsync("owner", "Options=-csession_replication_role=replica -clock_timeout=50");
