@@ -37,7 +37,7 @@ public sealed class LauncherPreflightTests : IDisposable
         var (code, output) = await RunAsync(machine, $"CAVRA_API_PORT={port} ./cavra up");
 
         code.ShouldBe(1, output);
-        output.ShouldMention($"dotnet-install.sh ... openssl ... port {port} ... CAVRA_API_PORT=0 ... user.max_user_namespaces=16384");
+        output.ReplaceLineEndings(" ").ShouldMention($"dotnet-install.sh ... openssl ... port {port} ... CAVRA_API_PORT=0 ... user.max_user_namespaces=16384");
     }
 
     [Theory]

@@ -23,8 +23,8 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] SlowestCollections =
     [
-        ClusterCollection.Name, DefaultInstallationCollection.Name, nameof(RoutineRunbookTests), FaultCollection.Name,
-        nameof(ClusterServerLossTests), DatabaseInstallationFixture.Name, nameof(HostRollbackSystemTests), nameof(TutorialTests),
+        nameof(HostRollbackSystemTests), ClusterCollection.Name, DefaultInstallationCollection.Name, FaultCollection.Name,
+        nameof(ClusterServerLossTests), DatabaseInstallationFixture.Name, nameof(RoutineRunbookTests), nameof(TutorialTests),
         nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
     ];
 

@@ -7,7 +7,7 @@ namespace Cavra.Actors.ApiHost.Tests.Sources;
 public sealed partial class RunbookSourceTests
 {
     [Theory]
-    [InlineData("sha1")]
+    [NightlyData("sha1")]
     [InlineData("sha256")]
     public async Task Sync_EachKindOfRef_ImportsTheCommitThatGitResolves(string objectFormat)
     {

@@ -61,7 +61,7 @@ public sealed partial class RunbookSourceTests
 
     [Theory]
     [InlineData("ssh")]
-    [InlineData("openpgp")]
+    [NightlyData("openpgp")]
     public async Task Sync_SignerRemoved_RevokesTrustInSignedPreviews(string format)
     {
         Assert.SkipUnless(format == "ssh" || File.Exists("/usr/bin/gpg-agent"), "needs gpg and its agent: apt-get install gnupg");

@@ -33,7 +33,8 @@ public sealed class RoutineRunbookTests
     [SshHostsFact]
     public async Task RoutineRunbooks_DevStagingAndProd_CompleteUnchanged()
     {
-        await using var installation = await RunningInstallation.StartAsync();
+        await using var installation = await RunningInstallation.StartAsync(
+            environment: new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath });
         using var client = new RetryingSessionClient(installation);
         // Use the shipped runbooks, but poll faster for a rebooted host.
         foreach (var (runbook, _) in RunbookInputs)

@@ -61,7 +61,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("root", "sudo ")]
-    [InlineData("deploy", "")]
+    [NightlyData("deploy", "")]
     public async Task Undo_LinkThatALaterRestartMadeLive_RepeatsTheRestart(string owner, string sudo)
     {
         var service = $"release-{owner}";

@@ -20,7 +20,7 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
     }
 
     [Theory]
-    [InlineData("web-1")]
+    [NightlyData("web-1")]
     [InlineData("signed")]
     public async Task CheckFails_FileIsRestoredBeforeNginxReloads(string host)
     {
@@ -50,9 +50,9 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
 
     [Theory]
     [InlineData("edit restart")]
-    [InlineData("edit stop start")]
+    [NightlyData("edit stop start")]
     [InlineData("stop edit start")]
-    [InlineData("halt edit restart")]
+    [NightlyData("halt edit restart")]
     public async Task CheckFails_WrittenRollbackAmongAutomaticOnes_ServiceEndsWithItsOldFile(string order)
     {
         var steps = order.Split().Select(verb => verb switch
