@@ -50,9 +50,11 @@ internal sealed partial class RunbookCatalogGrain
         if (folderRefusal is not null) return (null, folderRefusal);
         // Plan the draft as it would be once it is saved. Saving unchanged content keeps the stored version and its signature.
         var current = FindLatestDocument(resolved.RunbookId);
+        var unchanged = current is not null && current.Digest == CanonicalRunbookSerializer.ComputeDigest(resolved) ? current : null;
         var document = entry.Document with
         {
-            Origin = current?.Origin is { } origin && current.Digest == CanonicalRunbookSerializer.ComputeDigest(resolved) ? origin : null,
+            Origin = unchanged?.Origin,
+            PredatesV1 = unchanged?.PredatesV1 == true,
             AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(resolved, current, RegistryStamp),
         };
         return (new(document, DraftRunbookLoader.AddPlaceholders(resolved)), null);

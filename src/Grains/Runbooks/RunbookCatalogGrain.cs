@@ -128,6 +128,7 @@ internal sealed partial class RunbookCatalogGrain(
             command.Actor.Subject)
         {
             AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(runbook, current, RegistryStamp),
+            PredatesV1 = current?.Digest == digest && current.PredatesV1,
             NamingFile = NamingFileRules.SelectForNewVersion(command, current),
         };
         var audit = new AuditEntry(

@@ -56,7 +56,7 @@ internal sealed partial class ScheduleGrain(
             Owner = actor.Person,
             Paused = before?.Schedule.Paused,
             LastRun = before?.Schedule.LastRun,
-            IsTicketAccepted = before?.Schedule.IsTicketAccepted == true,
+            IsTicketAccepted = before?.Schedule is { IsTicketAccepted: true } early && early.RunbookId == schedule.RunbookId,
         };
         var decided = before is not null && ScheduleRules.HaveSameTiming(before.Schedule, saved) ? before.ProcessedThrough : now;
         var next = new StoredSchedule(

@@ -50,6 +50,9 @@ public sealed class ScheduleOutlookTests(ApiFixture fixture)
         edited.Text.ShouldNotContain("needs a ticket");
         (await tenant.Operator.PostAsync("/api/v1/schedules/early/run", new { })).Status.ShouldBe(201);
         (await tenant.Operator.PostAsync("/api/v1/schedules/after-v1/run", new { })).ShouldBeProblem(422, "ticket_required");
+        await tenant.SaveRunbookAsync("rb-other", "  - {name: Mark, command: [touch, /work/b], rollback: {command: [rm, /work/b]}}\n");
+        (await tenant.Operator.PutAsync("/api/v1/schedules/early", schedule with { runbook_id = "rb-other" })).Text.ShouldContain("needs a ticket");
+        (await tenant.Operator.GetAsync("/api/v1/schedules/early")).Text.ShouldContain("needs a ticket");
     }
 
     [Theory]

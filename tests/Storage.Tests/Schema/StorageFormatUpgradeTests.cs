@@ -57,12 +57,17 @@ public sealed class StorageFormatUpgradeTests
         await database.ExecuteAsync($$"""
             UPDATE schema_migrations SET applied_at = '{{upgradedAt}}' WHERE version = 200;
             UPDATE schedules SET schedule = (schedule::jsonb || '{"updated_at":"2200-01-01T00:00:00.000Z"}')::json;
+            INSERT INTO runbook_versions (tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by)
+            SELECT tenant_id, runbook_id, next, digest || edit, source, content_type, canonical, '2200-01-01', created_by
+            FROM runbook_versions, (VALUES (2, ''), (3, 'edited')) AS later (next, edit) WHERE runbook_id IN ('rb-routine', 'rb-failed');
+            UPDATE runbooks SET newest_version = 2 WHERE runbook_id = 'rb-routine';
+            UPDATE runbooks SET newest_version = 3 WHERE runbook_id = 'rb-failed';
             """);
         var tenant = new TenantId("demo");
 
         await using var storage = await OpenStorageAsync(database);
 
-        (await storage.Runbooks.ListLatestVersionsAsync(tenant)).ShouldAllBe(runbook => runbook.PredatesV1 == isEarly);
+        (await storage.Runbooks.ListLatestVersionsAsync(tenant)).ShouldAllBe(runbook => runbook.PredatesV1 == (isEarly && runbook.Version < 3));
         (await storage.Schedules.LoadScheduleAsync(tenant, "routine"))!.Schedule.IsTicketAccepted.ShouldBe(isEarly);
         var audited = await database.ReadFirstColumnAsync("SELECT object FROM audit_log WHERE action = 'schedule.ticket'");
         string.Concat(audited).ShouldBe(isEarly ? "schedule:routine" : "");

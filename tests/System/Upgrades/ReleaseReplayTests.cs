@@ -26,7 +26,8 @@ public sealed class ReleaseReplayTests : IDisposable
         await RunScriptAsync(former, "define", hosts.KeyFile, hosts["web-1"].Address, hosts["dev-1"].Address);
         var before = await RunScriptAsync(former, "work");
         TestContext.Current.TestOutputHelper!.WriteLine(string.Join('\n', before[false]));
-        before[false].ShouldContain("ended: completed");
+        before[false].ShouldContain("evidence verify: exit code 0");
+        before[false].ShouldContain("command: exit code 0, changed, 600");
         before[false].ShouldContain("ended: failed rolled_back");
 
         await installation.UpgradeAsync();

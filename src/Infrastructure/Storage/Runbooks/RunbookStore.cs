@@ -17,7 +17,11 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 {
     private const string SelectVersionsSql = """
         SELECT v.runbook_id, v.version, v.digest, v.source, v.content_type, v.canonical, v.created_at, v.created_by, v.origin::text,
-            v.allows_standard_profile, v.naming_file, v.predates_v1
+            v.allows_standard_profile, v.naming_file,
+            -- A source stores the same content again when its signature changes.
+            (SELECT e.digest = v.digest FROM runbook_versions e
+             WHERE e.tenant_id = v.tenant_id AND e.runbook_id = v.runbook_id AND e.version <= v.version AND (e.predates_v1 OR e.digest <> v.digest)
+             ORDER BY e.version DESC LIMIT 1) IS TRUE
         FROM runbook_versions v
         """;
 

@@ -28,7 +28,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
 
     private const string UpdateSql = """
         UPDATE schedules SET version = $4, schedule = $5::json, decided_at = $6, starting_for = $7::timestamptz, runs = $8::json,
-            either_day_of = $9::text
+            either_day_of = $9::text, is_ticket_accepted = is_ticket_accepted AND schedule ->> 'runbook_id' = $5::json ->> 'runbook_id'
         WHERE tenant_id = $1 AND name = $2 AND version = $3 RETURNING 1
         """;
 
