@@ -42,7 +42,7 @@ internal static class InvestigationResolver
             [] => null,
             var several => throw new CliFailureException(
                 $"you are part of several investigations. Select one with --ticket {FormatTickets(several.ConvertAll(i => i.TicketId))}, or "
-                    + $"set {TicketVariableName}.", ExitCodes.Usage),
+                    + $"set {TicketVariableName}. For targets in another environment, pass --env.", ExitCodes.Usage),
         };
     }
 

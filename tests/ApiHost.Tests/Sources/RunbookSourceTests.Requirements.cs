@@ -1,4 +1,5 @@
 using Cavra.Actors.Installation.Galaxy;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.ApiHost.Tests.Sources;
 
@@ -8,6 +9,7 @@ public sealed partial class RunbookSourceTests
     [Fact]
     public async Task Sync_RequirementsWithLockFile_SavesPinnedContentAndRefusesOther()
     {
+        TestPrerequisites.RequireSandbox();
         Assert.SkipUnless(File.Exists("/usr/bin/ansible-galaxy"), "needs Ansible: apt-get install ansible-core");
         var origin = new Uri(_git.Url).GetLeftPart(UriPartial.Authority);
         var role = await CreateSubmoduleRepositoryAsync(("meta/main.yml", "dependencies: []\n"), ("tasks/main.yml", "- ping:\n"));

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Hosting;
 
 namespace Cavra.Actors.SystemTests.Up;
@@ -147,6 +148,7 @@ public sealed class InterruptedStartTests : IDisposable
 
     private Process StartCli(string verb = "up")
     {
+        TestPrerequisites.RequireSandbox();
         var cli = Path.Combine(AppContext.BaseDirectory, "..", "..", "Cli", new DirectoryInfo(AppContext.BaseDirectory).Name, "Cavra.Actors.Cli.dll");
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >up.out 2>&1 </dev/null", "sh", "dotnet", Path.GetFullPath(cli), verb])
         {

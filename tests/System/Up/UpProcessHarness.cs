@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.SystemTests.Up;
 
@@ -59,6 +60,7 @@ internal sealed class UpProcessHarness : IAsyncDisposable
     /// <summary>Starts <c>cavra up</c> and waits until it is ready.</summary>
     public async Task StartAsync()
     {
+        TestPrerequisites.RequireSandbox();
         _up = StartCli("up");
         _up.OutputDataReceived += (_, line) =>
         {

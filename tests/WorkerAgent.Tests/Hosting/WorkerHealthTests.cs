@@ -2,6 +2,7 @@ using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Probes;
@@ -103,6 +104,7 @@ public sealed class WorkerHealthTests : WorkerTestBase
     [Fact]
     public async Task Start_BubblewrapTooOld_LeavesReport()
     {
+        TestPrerequisites.RequireSandbox();
         var program = WriteScript("echo bubblewrap 0.6.1");
 
         await Should.ThrowAsync<WorkerStartupException>(() => StartWorkerAsync(options => options with { BubblewrapPath = program }));

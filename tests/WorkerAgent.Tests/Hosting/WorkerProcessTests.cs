@@ -4,6 +4,7 @@ using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
@@ -24,6 +25,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        TestPrerequisites.RequireSandbox();
         _authority = TestCertificateAuthority.LoadOrCreate(new DataDirectory(Path.Combine(_folder, "installation")), TimeProvider.System);
         _authority.EnrollWorker(Path.Combine(_folder, "keys"), "worker-1", WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow);
         _server = await WorkerPortStandIn.StartAsync(_orchestrator, _authority, useBatchProtocol: true);

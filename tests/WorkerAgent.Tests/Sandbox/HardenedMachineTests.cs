@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
@@ -10,6 +11,7 @@ public sealed class HardenedMachineTests
     [Fact]
     public async Task CheckSandbox_HardCoreLimitZero_VerifiesEveryProfile()
     {
+        TestPrerequisites.RequireSandbox();
         // Simulates `* hard core 0` in limits.conf. Only root can then raise the limit to 1, the value at which the kernel does not pipe
         // core dumps to a handler.
         using var worker = Process.Start(

@@ -12,6 +12,7 @@ public class IdMapNamespaceCacheTests
     [RootFact("a worker that is not root maps nobody")]
     public async Task GetOrCreateNamespace_NewOwner_LeavesNoHelperProcesses()
     {
+        TestPrerequisites.RequireSandbox();
         var cache = new IdMapNamespaceCache(MachineSandboxSupport.FindProgram("bwrap", null)!, StepUser.CreateIfRoot(StepUser.DefaultId)!, "cavra-owner-map");
 
         using var handle = await cache.GetOrCreateNamespaceAsync(UniqueOwnerId, UniqueOwnerId);
