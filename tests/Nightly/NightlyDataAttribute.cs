@@ -4,7 +4,7 @@ using Xunit.v3;
 
 namespace Cavra.Actors.Nightly;
 
-/// <summary>A row of a theory that only the nightly run has. The theory also needs at least one <see cref="InlineDataAttribute"/>.</summary>
+/// <summary>A row of a theory that is skipped except in the nightly run. Keep at least one <see cref="InlineDataAttribute"/>.</summary>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 internal sealed class NightlyDataAttribute(params object?[] values) : DataAttribute
 {
@@ -14,7 +14,8 @@ internal sealed class NightlyDataAttribute(params object?[] values) : DataAttrib
 
     public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker)
     {
-        IReadOnlyCollection<ITheoryDataRow> rows = NightlyRun.IsActive ? [new TheoryDataRow(Values)] : [];
+        var row = new TheoryDataRow(Values) { Skip = NightlyRun.IsActive ? null : "an exhaustive variant; set CAVRA_NIGHTLY=1" };
+        IReadOnlyCollection<ITheoryDataRow> rows = [row];
         return new(rows);
     }
 }

@@ -17,7 +17,7 @@ public sealed class BackoutTests(ApiFixture fixture)
     {
         var tenant = fixture.CreateTenant();
         await CreateRunbooksAsync(tenant);
-        for (var round = 0; round < (NightlyRun.IsActive ? 3 : 2); round++)
+        for (var round = 0; round < 3; round++)
         {
             (await tenant.Admin.PutAsync(FlagPath, new { enabled = true, reason = "r" })).Status.ShouldBe(200);
             await using var worker = await tenant.ConnectWorkerAsync($"w-{tenant.Name}-{round}");

@@ -87,7 +87,7 @@ internal sealed class TestApiServer : IAsyncDisposable
             ["BENCH_NOOP_EXECUTOR"] = "true",
             ["SECRETS:KEY_FILE"] = TestInstallationKey.SharedPath,
             // Test workers acknowledge only the first assignment, which can take longer than the default timeout on a busy machine.
-            ["ASSIGNMENT:ACK_TIMEOUT"] = "2m",
+            ["ASSIGNMENT:ACK_TIMEOUT"] = "45s",
         };
         foreach (var (key, value) in settings ?? []) values[key] = value;
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
