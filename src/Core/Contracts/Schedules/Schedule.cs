@@ -105,7 +105,7 @@ public sealed record Schedule : IVersioned
     /// <summary>Whether to run only the steps that are proven to be read-only, as a check that the runbook still works.</summary>
     [Id(25), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool OnlyReads { get; init; }
 
-    /// <summary>Whether the default ticket counts as a real one, because the schedule was stored before release 1.0.0.</summary>
+    /// <summary>Whether changes can run with the default ticket, because the schedule was stored before release 1.0.0.</summary>
     [Id(530), JsonIgnore] public bool IsTicketAccepted { get; init; }
 }
 
