@@ -36,6 +36,7 @@ internal sealed partial class NotificationSender(
     IPersonNames names,
     Func<RunAudience> getAudience,
     Func<SlackPublisher> getSlack,
+    Func<PrivateEditRedactor> getPrivateEdits,
     TimeProvider time,
     NotificationClient client,
     ILogger<NotificationSender> log
@@ -250,6 +251,8 @@ internal sealed partial class NotificationSender(
         if (notice.Details is { } details
             && await getAudience().IsPrivateAsync(notification.Tenant, new(notice.Payload.GetProperty("session_id").GetInt64()), cancellationToken))
             notice = notice with { Details = ApprovalDetailsLoader.HidePrivate(details) };
+        if (provider.Provider is SlackNotificationProvider)
+            notice = await getPrivateEdits().RedactAsync(notification.Tenant, notice, cancellationToken);
         var people = names.GetNames(notification.Tenant);
         notice = await ApprovalDetailsLoader.AddObjectionsAsync(getApprovalReader(), notification.Tenant, notice, people);
         notice = NoticeNamer.AddNames(notice, people);

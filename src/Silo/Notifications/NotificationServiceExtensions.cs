@@ -55,6 +55,7 @@ internal static class NotificationServiceExtensions
             s.GetRequiredService<IPersonNames>(),
             s.GetRequiredService<RunAudience>,
             s.GetRequiredService<SlackPublisher>,
+            s.GetRequiredService<PrivateEditRedactor>,
             s.GetRequiredService<TimeProvider>(),
             s.GetRequiredKeyedService<NotificationClient>(nameof(NotificationSender)),
             s.GetRequiredService<ILogger<NotificationSender>>()));

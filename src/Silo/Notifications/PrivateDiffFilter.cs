@@ -3,12 +3,12 @@ using Cavra.Actors.Runbooks.FileEdits;
 namespace Cavra.Actors.Silo.Notifications;
 
 /// <summary>
-/// Keeps the lines of private files out of chat, which has more readers than a run. Cavra writes the diff of a file that not everyone can read
-/// without context lines, so every such diff is treated as private.
+/// Withholds diffs without context lines, which Cavra omits unless the host reports that everyone can read the file. This covers an editor's
+/// patch, which has no preview. <see cref="PrivateEditRedactor"/> covers other commands.
 /// </summary>
 internal static class PrivateDiffFilter
 {
-    private const string Notice = "This diff may be private, so it is shown only in Cavra.";
+    public const string Notice = "This change may be private, so it is shown only in Cavra.";
 
     public static bool IsPrivateEdit(string command) => FileEditCommand.Parse(command) is { } edit && LacksContext("\n" + edit.Patch);
 

@@ -75,12 +75,7 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
         var layout = new SlackLayout(redactor.MaskText);
         layout.AddHeading(FormatHeading(request));
         if (item.State == ApprovalState.Approved) layout.AddText(request.Run.Recap?.Result);
-        foreach (var vote in item.Votes)
-        {
-            var voter = FormatName(request, vote.By) + ApprovalAuthorityFormatter.FormatBasisSuffix(vote);
-            layout.AddText($"{(vote.Approved ? "Approved" : "Rejected")} by {voter}" + (vote.Notes is { Length: > 0 } notes ? $": “{notes}”" : "."));
-        }
-
+        foreach (var vote in item.Votes) layout.AddText(DescribeVote(request, vote));
         foreach (var objection in item.Recap!.Objections.AsSpan()) layout.AddText($"Earlier, {objection.Describe(FormatName(request, objection.By))}");
         layout.AddText(item.RestoreWarning);
         layout.AddText(item.RequesterProblem);
@@ -92,8 +87,22 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
         return layout;
     }
 
+    private string DescribeVote(SlackRequest request, ApprovalVote vote)
+    {
+        var decision = vote.Approved ? "Approved" : "Rejected";
+        var voter = FormatName(request, vote.By) + ApprovalAuthorityFormatter.FormatBasisSuffix(vote);
+        if (string.IsNullOrEmpty(vote.Notes)) return $"{decision} by {voter}.";
+        return $"{decision} by {voter}: “{vote.Notes}”";
+    }
+
     private void AddDetails(SlackLayout layout, SlackRequest request)
     {
+        if (request.HasPrivateStep)
+        {
+            layout.AddText(PrivateDiffFilter.Notice);
+            return;
+        }
+
         var item = request.Item;
         foreach (var preview in request.Previews) layout.AddCode(PrivateDiffFilter.FilterPreview(preview.Output));
         foreach (var step in item.Steps)
@@ -110,7 +119,10 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
     private string FormatHeading(SlackRequest request)
     {
         var parts = request.Item.Recap!.RequestParts.Select(part => part.Kind == "person" ? FormatName(request, part.Text) : part.Text);
-        return $"{DescribeState(request)}: {string.Concat(parts)}";
+        var sentence = string.Concat(parts);
+        if (request is { Item.RunbookId: PlannedUndo.RunbookId, PrivateSteps.IsEmpty: false })
+            sentence = PrivateEditRedactor.HideUndoTitle(sentence, request.Item.Title);
+        return $"{DescribeState(request)}: {sentence}";
     }
 
     private string FormatName(SlackRequest request, string person) =>

@@ -15,6 +15,11 @@ internal sealed record SlackRequest(ApprovalItem Item, SessionView Run)
 
     public required bool IsVotingEnabled { get; init; }
 
+    /// <summary>The run's steps that may write to private files.</summary>
+    public required ImmutableHashSet<int> PrivateSteps { get; init; }
+
+    public bool HasPrivateStep => PrivateSteps.Overlaps(Item.StepNumbers);
+
     public IEnumerable<StepFinding> Previews => (Item.Findings?.Steps ?? []).Where(step => step.IsPreview).Reverse();
 
     /// <summary>Returns why the request must be decided in the console, or null.</summary>
@@ -26,7 +31,7 @@ internal sealed record SlackRequest(ApprovalItem Item, SessionView Run)
         if (Item.GrantScope is not null) return "it approves later runs";
         if (!ShowsDetails) return "this channel does not show its details";
         if (Item.Steps.Any(step => step.Connector == "database")) return "it concerns database rows";
-        if (HasPrivateDiff()) return "its diff is private";
+        if (HasPrivateDiff()) return "its change may be private";
         var isShortened = !isMessageWhole || Item.Findings is { HasMorePreviews: true }
             || Previews.Any(preview => preview.HasMore || PhraseFallback.OmitsContent(preview.Output));
         return isShortened || Item.Steps.IsEmpty || Item.Steps.Any(HasMoreToShow) ? "this message does not show its whole effect" : null;
@@ -37,7 +42,8 @@ internal sealed record SlackRequest(ApprovalItem Item, SessionView Run)
         || (!step.Fields.IsDefault && step.Fields.Any(field => field.Name == PlannedProbe.Field));
 
     private bool HasPrivateDiff() =>
-        Item.Steps.Any(step => step.Inspection is { HasPrivateDiff: true })
+        HasPrivateStep
+        || Item.Steps.Any(step => step.Inspection is { HasPrivateDiff: true })
         || Item.Commands.Any(command => PrivateDiffFilter.IsPrivateEdit(command.ToString()))
         || Previews.Any(preview => PrivateDiffFilter.IsPrivatePreview(preview.Output));
 }

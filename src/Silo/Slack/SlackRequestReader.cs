@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.SinglePerson;
 using Cavra.Actors.Application.Teams;
@@ -15,7 +16,7 @@ namespace Cavra.Actors.Silo.Slack;
 /// <summary>Loads an approval request and its run for one channel.</summary>
 internal sealed class SlackRequestReader(
     IApprovalReader approvals, IGrainFactory grains, UndoHistoryReader undos, RunAudience audience, ShellStateProtector shellState,
-    PolicyDataProvider policy, SinglePersonMode singlePerson, ServiceAccountAuthorizer accounts)
+    PolicyDataProvider policy, SinglePersonMode singlePerson, ServiceAccountAuthorizer accounts, PrivateEditReader privateEdits)
 {
     /// <summary>Returns the request or its latest renewal, or null if its run is gone.</summary>
     public async Task<SlackRequest?> ReadAsync(TenantId tenant, NotificationProviderSettings app, ApprovalId id, CancellationToken cancellationToken)
@@ -34,6 +35,7 @@ internal sealed class SlackRequestReader(
         return new(item, await undos.MarkIfUndoneAsync(run, cancellationToken))
         {
             IsVisible = isVisible,
+            PrivateSteps = await privateEdits.ListStepsAsync(tenant, run.SessionId, item.ApprovalId, cancellationToken) ?? [.. item.StepNumbers],
             ShowsDetails = isVisible && app.IncludesDetails && !await audience.IsPrivateAsync(tenant, run.SessionId, cancellationToken),
             IsVotingEnabled = app.SlackAppToken is not null
                 && policy.GetForTenant(tenant).Settings.AllowsSlackApprovals

@@ -157,6 +157,9 @@ internal sealed record StepExecutionResult
     /// <inheritdoc cref="HostProgress.HasPrivateDiff"/>
     internal bool HasPrivateDiff { get; init; }
 
+    /// <inheritdoc cref="HostProgress.HasOnlyPublicFiles"/>
+    internal bool HasOnlyPublicFiles { get; init; }
+
     /// <inheritdoc cref="HostProgress.HasOnlyFailedRead"/>
     internal bool HasOnlyFailedRead { get; init; }
 

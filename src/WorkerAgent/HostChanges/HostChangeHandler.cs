@@ -68,6 +68,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         {
             var text = RestoreReportFormatter.FormatUndo(report, step.Redactor.MaskText);
             var result = report.Result with { Preview = new UndoPreview(report.GetValue("token") ?? "-") };
+            result = result with { HasOnlyPublicFiles = report.GetFiles("current").Values.All(file => file.Privacy == ContentPrivacy.Public) };
             return await invocation.CompletePreviewAsync(result, text, FileChangeFormatter.HardLinkNotes, report.GetValue("token") ?? "");
         }
 
@@ -81,6 +82,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
             if (isEstimate)
                 await invocation.WriteOutputAsync("Warning: this diff is an estimate, because an earlier command may change the same files.\n");
             var previewed = report.Result with { Preview = preview, HasPreviewGap = isEstimate || preview.After is null };
+            previewed = previewed with { HasOnlyPublicFiles = preview.HasOnlyPublicFiles };
             return await invocation.CompletePreviewAsync(previewed, preview.Text, FileChangeFormatter.HardLinkNotes, preview.Fingerprint);
         }
         catch (PreviewException error)

@@ -150,6 +150,10 @@ public sealed record HostProgress
     [Id(541), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasPrivateDiff { get; init; }
 
+    /// <summary>True if a preview found that every user of the host can read the step's files, before and after it.</summary>
+    [Id(560), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasOnlyPublicFiles { get; init; }
+
     /// <summary>True if the command made all of its changes on this host, and its exit code is that of a read after them.</summary>
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOnlyFailedRead { get; init; }

@@ -44,6 +44,7 @@ internal sealed class HostInspector(
             var obstacle = _step.IsPreview ? null : await JudgeAsync(report, diff);
             var result = await ShowEffectAsync(report, diff, obstacle, cancellationToken);
             result = result with { UndoObstacle = obstacle, IsUndoRefused = obstacle is not null };
+            result = result with { HasOnlyPublicFiles = diff is { IsPrivate: false, Preview.HasOnlyPublicFiles: true } };
             if (!_step.IsPreview)
                 cache.Replace(invocation, _change, result);
             return result;

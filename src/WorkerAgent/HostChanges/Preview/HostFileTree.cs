@@ -142,6 +142,9 @@ internal sealed class HostFileTree
         }
     }
 
+    internal bool IsPublic(KeyValuePair<string, HostFile> entry) => entry.Value.Kind != HostFileKind.File
+        || (entry.Value.Privacy == ContentPrivacy.Public && CanEveryoneRead(entry.Key) && !_isSecret(entry.Key, entry.Value));
+
     /// <summary>Sets what a new inspection would find, except that private content stays private until an approved step has published it.</summary>
     private void UpdatePrivacy()
     {

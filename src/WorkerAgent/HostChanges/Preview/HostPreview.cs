@@ -18,6 +18,8 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
     /// <summary>Whether the step writes content that could not be calculated.</summary>
     internal bool HasUnknownContent { get; init; }
 
+    internal bool HasOnlyPublicFiles { get; init; }
+
     /// <summary>Whether the preview is from before the approval, so that only identical files confirm it.</summary>
     public bool IsCached { get; init; }
 

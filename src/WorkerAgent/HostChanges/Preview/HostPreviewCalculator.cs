@@ -79,6 +79,7 @@ internal sealed class HostPreviewCalculator
         {
             Fingerprint = FileChangeFormatter.ComputeFingerprint(files),
             Obstacle = obstacle,
+            HasOnlyPublicFiles = files.Count + renames.Count + tree.DirectoryChanges.Count > 0 && before.Concat(after).All(tree.IsPublic),
             HasUnknownContent = files.Exists(file => file.After is { Kind: HostFileKind.File, Digest: null } && IsWritten(file.After)),
         };
 

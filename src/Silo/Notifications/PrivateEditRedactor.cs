@@ -1,0 +1,54 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Application.Notifications;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Silo.Notifications;
+
+/// <summary>Removes the commands that may write to private files from a notification, and the text that quotes them.</summary>
+internal sealed class PrivateEditRedactor(PrivateEditReader edits)
+{
+    private const string HiddenName = "(shown in Cavra)";
+    private static readonly string[] StepLists = ["failed_steps", "rolled_back_steps", "rollback_failed_steps"];
+
+    /// <summary>Replaces the title of an undo, which quotes the original command, in the sentence of its request.</summary>
+    public static string HideUndoTitle(string sentence, string title) =>
+        sentence.Replace(title, "undo a change", StringComparison.OrdinalIgnoreCase);
+
+    public async Task<NotificationContent> RedactAsync(TenantId tenant, NotificationContent notice, CancellationToken cancellationToken)
+    {
+        // Commands are the titles and step names of these runs.
+        var quotesCommands = notice.GetFieldText("runbook_id") is AdHocCommand.RunbookId or PlannedUndo.RunbookId;
+        if (!quotesCommands && notice.Details is null) return notice;
+        if (!long.TryParse(notice.GetFieldText("session_id"), CultureInfo.InvariantCulture, out var run)) return notice;
+
+        var steps = await edits.ListStepsAsync(tenant, new(run), approval: null, cancellationToken);
+        if (steps is { IsEmpty: true }) return notice;
+        if (quotesCommands) notice = notice with { Payload = HideQuotes(notice) };
+        if (steps is null || notice.Details is not { } details) return notice with { Details = null };
+        return notice with { Details = HideSteps(details, steps) };
+    }
+
+    private static ApprovalNotificationDetails HideSteps(ApprovalNotificationDetails details, ImmutableHashSet<int> hidden)
+    {
+        var first = hidden.Min();
+        if (details.Steps.All(step => step.Number < first)) return details;
+        return details with { Steps = [.. details.Steps.Select(HideStep)], PriorStepOutputs = [] };
+
+        NotificationStep HideStep(NotificationStep step) =>
+            hidden.Contains(step.Number) ? step with { Name = HiddenName, Command = PrivateDiffFilter.Notice } : step;
+    }
+
+    private static JsonElement HideQuotes(NotificationContent notice)
+    {
+        var payload = JsonObject.Create(notice.Payload)!;
+        if (notice.GetFieldText("runbook_id") == PlannedUndo.RunbookId && payload["sentence"] is { } sentence)
+            payload["sentence"] = HideUndoTitle($"{sentence}", $"{payload["title"]}");
+        payload.Remove("title");
+        payload.Remove("detail");
+        foreach (var step in StepLists.SelectMany(list => payload[list]?.AsArray() ?? [])) step!["name"] = HiddenName;
+        return JsonElement.Parse(payload.ToJsonString());
+    }
+}
