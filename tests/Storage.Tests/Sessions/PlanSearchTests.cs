@@ -93,6 +93,38 @@ public sealed class PlanSearchTests(StorageFixture fixture) : IClassFixture<Stor
         (await ListAsync(new() { Text = "app.conf" })).ShouldBe([undo, run]);
     }
 
+    [Fact]
+    public async Task Backfill_RunsThatPredateTheIndex_AreFoundNewestFirst()
+    {
+        var file = await AddChangeAsync("execution.step.file_changed", """{"change":{"path":"/etc/pool.conf"}}""");
+        var table = await AddChangeAsync("execution.step.rows_changed", """{"row_change":{"table":"public.order_items"}}""");
+        var large = await AddRunAsync("uptime");
+        await fixture.QueryScalarAsync($"""
+            UPDATE execution_sessions SET source = 'person', source_name = 'olga', source_reason = 'stampede', last_event_seq = 50000
+            WHERE session_id = {large};
+            TRUNCATE unindexed_events, run_search;
+            INSERT INTO run_search_backfill VALUES ({large})
+            """);
+        var indexer = new RunIndexer(fixture.Storage.Database, text => text);
+
+        (await indexer.TryBackfillAsync(default)).ShouldBeTrue();
+        (await ListAsync(new() { Text = "stampede" })).ShouldBe([large]);
+        (await ListAsync(new() { Text = "pool.conf" })).ShouldBeEmpty();
+
+        (await indexer.TryBackfillAsync(default)).ShouldBeTrue();
+        (await ListAsync(new() { Text = "pool.conf" })).ShouldBe([file]);
+        (await ListAsync(new() { Text = "order_items" })).ShouldBe([table]);
+        (await indexer.TryBackfillAsync(default)).ShouldBeFalse();
+    }
+
+    private async Task<long> AddChangeAsync(string type, string payload)
+    {
+        var first = CreateFirstCommit(NextSessionId(), null, _tenant);
+        await fixture.Storage.Journal.AppendCommitAsync(first);
+        await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(first, first.Events[^1] with { EventType = type, Payload = payload }));
+        return first.Session.Value;
+    }
+
     private async Task<List<long>> ListAsync(SessionFilter filter) =>
         [.. (await fixture.Storage.Sessions.ListSessionsAsync(_tenant, filter, default)).Items.Select(run => run.SessionId.Value)];
 

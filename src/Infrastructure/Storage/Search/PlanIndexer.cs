@@ -47,6 +47,7 @@ internal sealed partial class PlanIndexer : IAsyncDisposable
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan IndexInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan BackfillDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stopSource = new();
@@ -57,6 +58,7 @@ internal sealed partial class PlanIndexer : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly ITimer? _timer;
     private Task _pass = Task.CompletedTask;
+    private Task _backfill = Task.CompletedTask;
 
     internal PlanIndexer(DatabaseExecutor database, Func<string, string>? maskSecrets, TimeProvider time, ILogger logger)
     {
@@ -66,7 +68,7 @@ internal sealed partial class PlanIndexer : IAsyncDisposable
         _logger = logger;
         _stopToken = _stopSource.Token;
         if (maskSecrets is not null)
-            _timer = time.CreateTimer(state => _ = JoinOrStartPassAsync(), null, StartDelay, IndexInterval);
+            _timer = time.CreateTimer(_ => StartBackgroundWork(), null, StartDelay, IndexInterval);
     }
 
     /// <summary>Waits until the tenant's plans are indexed. After an upgrade, older plans can still be missing when the wait times out.</summary>
@@ -94,8 +96,30 @@ internal sealed partial class PlanIndexer : IAsyncDisposable
         if (_timer is not null)
             await _timer.DisposeAsync();
         await _stopSource.CancelAsync();
-        await _pass.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_pass, _backfill).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopSource.Dispose();
+    }
+
+    private void StartBackgroundWork()
+    {
+        _ = JoinOrStartPassAsync();
+        if (_backfill.IsCompleted)
+            _backfill = Task.Run(BackfillAsync, _stopToken);
+    }
+
+    /// <summary>This is separate from a pass, because searches wait for that.</summary>
+    private async Task BackfillAsync()
+    {
+        try
+        {
+            var runs = new RunIndexer(_database, _maskSecrets);
+            while (await runs.TryBackfillAsync(_stopToken))
+                await Task.Delay(BackfillDelay, _time, _stopToken);
+        }
+        catch (Exception error) when (error is StoreUnavailableException or NpgsqlException)
+        {
+            LogIndexingFailed(_logger, error);
+        }
     }
 
     private Task JoinOrStartPassAsync()

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
 
@@ -8,6 +9,28 @@ namespace Cavra.Actors.Storage.Search;
 /// <summary>Adds the reasons of runs, and the names that they changed, to the search index.</summary>
 internal sealed class RunIndexer(DatabaseExecutor database, Func<string, string> maskSecrets)
 {
+    private const int MaxBackfillRuns = 500;
+    private const int MaxBackfillEvents = 20_000;
+
+    // Does for earlier runs what the triggers do for new ones. The lock gives each server a batch of its own.
+    private const string QueueEarlierRunsSql = $"""
+        WITH runs AS (
+            SELECT * FROM (
+                SELECT s.*, sum(last_event_seq) OVER (ORDER BY session_id DESC) - last_event_seq AS earlier_events FROM (
+                    SELECT session_id, tenant_id, last_event_seq, source_reason IS NOT NULL AND source <> 'schedule' AS has_reason
+                    FROM execution_sessions WHERE session_id <= (SELECT next_session_id FROM run_search_backfill FOR UPDATE)
+                    ORDER BY session_id DESC LIMIT $1) s
+            ) sized WHERE earlier_events < $2
+        ), queued AS (
+            INSERT INTO unindexed_events
+            SELECT session_id, 0, tenant_id FROM runs WHERE has_reason
+            UNION ALL SELECT session_id, event_id, tenant_id FROM execution_events
+            WHERE session_id = ANY (ARRAY(SELECT session_id FROM runs)) AND event_type IN ('{EventTypes.StepFileChanged}', '{EventTypes.StepRowsChanged}')
+            ON CONFLICT DO NOTHING
+        )
+        UPDATE run_search_backfill SET next_session_id = (SELECT min(session_id) - 1 FROM runs) WHERE EXISTS (SELECT FROM runs) RETURNING 1
+        """;
+
     private const string SelectBatchSql = """
         SELECT u.session_id, u.event_id, u.tenant_id, coalesce(e.payload::text, s.source_reason)
         FROM (SELECT * FROM unindexed_events ORDER BY session_id DESC LIMIT 1000) u
@@ -25,6 +48,15 @@ internal sealed class RunIndexer(DatabaseExecutor database, Func<string, string>
 
     private const string DequeueSql =
         "DELETE FROM unindexed_events WHERE (session_id, event_id) IN (SELECT * FROM unnest($1::bigint[], $2::bigint[]))";
+
+    /// <summary>Indexes one batch of the runs that predate the index, newest first. Returns false if none were left.</summary>
+    internal async Task<bool> TryBackfillAsync(CancellationToken cancellationToken)
+    {
+        var queue = DatabaseExecutor.CreateCommand(QueueEarlierRunsSql, MaxBackfillRuns, MaxBackfillEvents);
+        if (!await database.QueryAsSystemAsync(queue, (rows, token) => rows.ReadAsync(token), cancellationToken)) return false;
+        await IndexAllAsync(cancellationToken);
+        return true;
+    }
 
     internal async Task IndexAllAsync(CancellationToken cancellationToken)
     {
