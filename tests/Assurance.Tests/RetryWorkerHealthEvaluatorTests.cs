@@ -80,6 +80,16 @@ public sealed class RetryWorkerHealthEvaluatorTests
         static int? ParseAge(string minutes) => minutes.StartsWith('-') ? null : int.Parse(minutes);
     }
 
+    [Theory]
+    [InlineData(1, "audit delivery ")]
+    [InlineData(2, "audit deliveries ")]
+    public void Evaluate_FailingDeliveries_NounMatchesTheCount(int count, string noun)
+    {
+        var health = RetryWorkerHealthEvaluator.Evaluate(CreateInput("0", "0", "completed", count, count), new(), AssuranceTestData.Now);
+
+        health.Alerts.Count(alert => alert.Message.Contains(noun, StringComparison.Ordinal)).ShouldBe(2);
+    }
+
     [Fact]
     public void Evaluate_SameStateAtDifferentTimes_ReturnsSameHealthId()
     {

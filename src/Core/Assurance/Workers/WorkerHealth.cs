@@ -78,9 +78,10 @@ public static class RetryWorkerHealthEvaluator
         [
             .. CreateAlertIf(missed, "critical", "missed_worker_run", "The worker that retries failed audit deliveries did not run within the expected interval."),
             .. CreateAlertIf(failed, "critical", "failed_worker_run", "The last run of the audit retry worker failed."),
-            .. CreateAlertIf(retryable > 0, "warning", "retryable_deliveries", $"{retryable} failed audit deliveries can be retried."),
+            .. CreateAlertIf(retryable > 0, "warning", "retryable_deliveries", $"{retryable} failed audit {NameDeliveries(retryable)} can be retried."),
             .. CreateAlertIf(
-                failing.Length > 0, "warning", "connector_failure", $"{failing.Length} audit deliveries failed for at least one connector."),
+                failing.Length > 0, "warning", "connector_failure",
+                $"{failing.Length} audit {NameDeliveries(failing.Length)} failed for at least one connector."),
             .. CreateAlertIf(stale, "warning", "stale_retry_plan", "The retry plan is missing or stale."),
             .. CreateAlertIf(disabled, "warning", "disabled_schedule", "The audit retry worker's schedule is disabled."),
         ];
@@ -172,4 +173,6 @@ public static class RetryWorkerHealthEvaluator
             "stale_retry_plan" => "Create a new retry plan.",
             _ => "Re-enable the worker's schedule.",
         };
+
+    private static string NameDeliveries(int count) => count == 1 ? "delivery" : "deliveries";
 }
