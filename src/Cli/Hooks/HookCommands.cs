@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
@@ -89,6 +90,7 @@ internal static class HookCommands
             call.Printer.PrintLine($"rule {rule.Name}: {(conditions.Any() ? string.Join(" and ", conditions) : "every alert")}");
             call.Printer.PrintLine(
                 $"  ticket {rule.Ticket}, runbook {(rule.Runbook is { Length: > 0 } id ? id : "matched by ticket")}");
+            call.Printer.PrintLine($"  environment {FormatEnvironment(rule.EnvironmentProfile)}");
         }
     }
 
@@ -96,6 +98,13 @@ internal static class HookCommands
     {
         PrintHook(call, saved.Hook);
         foreach (var offer in saved.GrantOffers) call.Printer.PrintLine($"runs of rule {offer.Rule}: {GrantRequestCommand.FormatOffer(offer)}");
+    }
+
+    private static string FormatEnvironment(string profile)
+    {
+        if (profile.Length == 0) return "from the runbook";
+        if (profile.Contains("{{", StringComparison.Ordinal)) return $"from the alert: {profile}";
+        return EnvironmentProfileSelector.FormatEnvironment(profile);
     }
 
     private static string FormatCondition(HookCondition condition)

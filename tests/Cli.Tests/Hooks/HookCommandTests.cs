@@ -12,6 +12,18 @@ public sealed class HookCommandTests
         """;
 
     [Fact]
+    public async Task HookAdd_ServerInfersTheProfile_PrintsItsEnvironment()
+    {
+        const string Saved = """{"hook":{"name":"disks","path":"/hooks/k3","rules":[{"environment_profile":"prod-standard"}]}}""";
+        await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/hooks/disks", Saved, 201);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("hook", "add", "disks", "--kind", "grafana", "--ticket", "INC-1")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldContain("environment prod");
+    }
+
+    [Fact]
     public async Task HookAdd_SendsRuleAndPrintsUrlAndSecret()
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse("PUT /api/v1/hooks/disks", $$"""{"hook":{{HookJson}},"secret":"the-new-secret"}""", 201);
