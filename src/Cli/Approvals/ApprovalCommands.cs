@@ -59,7 +59,9 @@ internal static class ApprovalCommands
         var grant = approved ? new GrantOptions() : null;
         grant?.AddTo(command);
         var watch = new Option<bool>("--watch", "-w") { Description = "Then watch the run until it finishes" };
+        var exitStatus = new Option<bool>("--exit-status") { Description = "Like --watch, but exit as `run watch --exit-status` does" };
         if (approved) command.Add(watch);
+        if (approved) command.Add(exitStatus);
         return command.WithApiHandler(context, "approver", async call =>
         {
             var runId = call.FindRunId(id);
@@ -76,7 +78,8 @@ internal static class ApprovalCommands
                 : await ApprovalChooser.ChooseAsync(call, approved, grant);
             if (vote is null) return ExitCodes.Ok;
             var response = await SendVoteAsync(call, vote, call.GetValue(notes), call.GetValue(role));
-            return await ReportVoteAsync(call, vote, response, vote.IsApproved && call.GetValue(watch));
+            var usesExitStatus = vote.IsApproved && call.GetValue(exitStatus);
+            return await ReportVoteAsync(call, vote, response, vote.IsApproved && call.GetValue(watch), usesExitStatus);
         });
     }
 
@@ -103,15 +106,22 @@ internal static class ApprovalCommands
             request, new() { View = BriefResponseReader.GetCommandView(call) }, call.CancellationToken);
     }
 
-    private static async Task<int> ReportVoteAsync(ApiCommandContext call, ApprovalDecision vote, SessionView response, bool shouldWatch)
+    private static async Task<int> ReportVoteAsync(
+        ApiCommandContext call, ApprovalDecision vote, SessionView response, bool shouldWatch, bool usesExitStatus)
     {
         var summary = $"run {vote.RunId}: step {vote.Step} {(vote.IsApproved ? "approved" : "rejected")}; "
             + $"now {StateNameFormatter.FormatRunState(response)}{FormatQuorumProgress(response, vote.Step)}"
             + FormatGrant(response, vote);
-        if (!shouldWatch || response.State is "completed" or "failed" or "cancelled")
+        if (!shouldWatch && !usesExitStatus)
             return call.Printer.PrintResponse(response, summary);
+        if (response.State is "completed" or "failed" or "cancelled")
+        {
+            call.Printer.PrintResponse(response, summary);
+            return usesExitStatus ? ExitCodes.FromSessionState(response.State) : ExitCodes.Ok;
+        }
+
         call.Printer.PrintStatus(summary);
-        return await RunWatchCommand.WatchSessionAsync(call, vote.RunId, useExitStatus: false, response.LastEventSeq);
+        return await RunWatchCommand.WatchSessionAsync(call, vote.RunId, usesExitStatus, response.LastEventSeq);
     }
 
     private static string FormatGrant(SessionView run, ApprovalDecision vote)
