@@ -175,6 +175,36 @@ public sealed class CommandBoxTests(ConsoleFixture fixture)
             (await api.GetFromJsonAsync<JsonNode>($"/api/v1/executions?text={text}"))!["items"]!.AsArray().Select(run => $"{run!["recap"]!["outcome"]}");
     }
 
+    [SshHostsFact]
+    public async Task RejectedQueue_IsEditedAndRequestedAgain_InItsOrder()
+    {
+        await using var person = await fixture.SignInAsync("operator");
+        await using var approver = await fixture.SignInAsync("approver");
+        using var api = fixture.Installation.CreateClient("operator");
+        var hosts = "host-1".Split();
+        var then = new[] { new { command = "echo second >>/home/deploy/queue.conf", hosts, no_rollback = "only a note" } };
+        var request = new { command = "echo wrong >/home/deploy/queue.conf", hosts, ticket_id = "QUEUE-2", rollback = "auto", then };
+        using var started = await api.PostAsJsonAsync("/api/v1/commands", request);
+        var page = $"/executions/{(await started.Content.ReadFromJsonAsync<JsonNode>())!["session_id"]}";
+        await approver.Page.GotoAsync(page);
+        await approver.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" }).GetByLabel("Comment").FillAsync("Wrong word.");
+        await ClickAsync(approver, "Reject");
+
+        await person.Page.GotoAsync(page);
+        await person.Page.Locator(".outcome", new() { HasText = "Wrong word." }).WaitForAsync();
+        await ClickAsync(person, "Edit and request again");
+        await ClickAsync(person, "Edit command 2");
+        await Assertions.Expect(person.Page.GetByLabel("Or why there is no rollback")).ToHaveValueAsync("only a note");
+        await ClickAsync(person, "Edit command 1");
+        await person.Page.GetByLabel("Command or query").FillAsync("echo first >/home/deploy/queue.conf");
+        await ClickAsync(person, "Update queue");
+        await ClickAsync(person, "Submit queue");
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Review run" }).ClickAsync();
+        await ApproveAsync(person, approver);
+
+        (await fixture.Hosts!.RunCommandAsync("host-1", "cat queue.conf")).Output.ShouldBe("first\nsecond\n");
+    }
+
     private static Task ClickAsync(BrowserUser person, string button) =>
         person.Page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
 

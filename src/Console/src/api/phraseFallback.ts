@@ -19,6 +19,8 @@ export function isPreviewNameOf(previewName: string, stepName: string): boolean 
   return name === stepName || name === splitBatchName(stepName).baseName || splitBatchName(name).baseName === stepName
 }
 
+export const readNoRollbackReason = (description: string): string => /^Nothing undoes it: (.*)/s.exec(description)?.[1] ?? ''
+
 export const removeCliHint = (detail: string): string => detail.replace(/ For details, run .*/, '')
 
 /** The sentences that follow the list of steps in the server's summary of a rollback, such as the result of a repeated check. */

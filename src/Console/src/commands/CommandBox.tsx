@@ -5,6 +5,7 @@ import { defer } from '../design/deferred'
 import { Field } from '../design/Form'
 import { Environment, Mark, Wrong } from '../design/Mark'
 import { isUnlisted, outlookOf, runLabel } from '../investigations/outlook'
+import type { CommandLine } from './stored'
 import { parseTarget } from './target'
 import { TargetPicker } from './TargetPicker'
 import { useCommand, type CommandState } from './useCommand'
@@ -22,11 +23,12 @@ interface CommandBoxProps {
   initialTarget?: string
   initialCommand?: string
   initialOptions?: Partial<Form> | undefined
+  initialQueue?: CommandLine[] | undefined
 }
 
 /** Runs a command or query on a target, and first shows whether it needs approval and can be undone. */
-export function CommandBox({ investigation, initialTarget = '', initialCommand = '', initialOptions }: CommandBoxProps): ReactNode {
-  const prompt = usePrompt({ target: initialTarget, command: initialCommand, ...initialOptions }, investigation)
+export function CommandBox({ investigation, initialTarget = '', initialCommand = '', initialOptions, initialQueue }: CommandBoxProps): ReactNode {
+  const prompt = usePrompt({ target: initialTarget, command: initialCommand, ...initialOptions }, investigation, initialQueue)
   const { form, edit, request } = prompt
   const state = useCommand(request, investigation)
   const { plan, isCurrent } = state
@@ -35,13 +37,15 @@ export function CommandBox({ investigation, initialTarget = '', initialCommand =
   const hasQueue = prompt.queue.length > 0
   const isReady = !!outlook?.startable
   // A change must not overtake those that were entered before it.
-  const joinsQueue = hasQueue && isReady && !outlook.looks
+  const joinsQueue = prompt.isEditing || (hasQueue && isReady && !outlook.looks)
+  const queueLabel = prompt.isEditing ? 'Update queue' : 'Add to queue'
   // The verdict already shows the problem of the command in the box.
   const results = prompt.results.filter((result) => 'run' in result || result.error !== state.problem?.words)
   const submit = (event: { preventDefault: () => void }) => {
     event.preventDefault()
     if (!hasCommand) return
-    if (!outlook || prompt.isSending) prompt.readOrQueue()
+    if (prompt.isEditing) prompt.enqueue()
+    else if (!outlook || prompt.isSending) prompt.readOrQueue()
     else if (joinsQueue) prompt.enqueue()
     else if (isReady) prompt.run()
   }
@@ -65,7 +69,7 @@ export function CommandBox({ investigation, initialTarget = '', initialCommand =
           onChange={(event) => edit({ command: event.target.value })}
           onKeyDown={handleKey}
         />
-        <button type="submit" className="button primary" disabled={!isReady}>{joinsQueue ? 'Add to queue' : runLabel(outlook)}</button>
+        <button type="submit" className="button primary" disabled={!isReady}>{joinsQueue ? queueLabel : runLabel(outlook)}</button>
       </div>
       <div className="row wrap small" role="status">
         {prompt.isSending && <span className="muted">Sending…</span>}

@@ -13,7 +13,8 @@ export function CommandQueue({ prompt, investigation }: { prompt: Prompt; invest
   const { queue, isSending } = prompt
   const { plan, isCurrent, problem } = useCommand(prompt.queueRequest, investigation)
   const outlook = plan && isCurrent ? outlookOf(plan) : undefined
-  const verdict = outlook?.lacksRollback ? 'A change has no rollback. Remove it, and add it again with one.' : outlook?.words
+  const verdict = outlook?.lacksRollback ? 'A change has no rollback. Edit it to add one.' : outlook?.words
+  const canSubmit = outlook?.startable && !isSending && !prompt.isEditing
   // A database's preview has an unknown effect, but is always rolled back.
   const changes = plan?.steps.filter((step) => !isRead(step) && !(step.connector === 'database' && step.effect?.action === 'unknown')) ?? []
   return (
@@ -27,14 +28,19 @@ export function CommandQueue({ prompt, investigation }: { prompt: Prompt; invest
               {line.become && <> as <UserText>{line.become}</UserText></>}
             </span>
             <Command command={line.command} />
-            <button type="button" className="button small" aria-label={`Remove command ${index + 1}`} disabled={isSending} onClick={() => prompt.dequeue([line])}>
-              Remove
-            </button>
+            <span className="row">
+              <button type="button" className="button small" aria-label={`Edit command ${index + 1}`} disabled={isSending} onClick={() => prompt.editLine(line)}>
+                Edit
+              </button>
+              <button type="button" className="button small" aria-label={`Remove command ${index + 1}`} disabled={isSending} onClick={() => prompt.dequeue([line])}>
+                Remove
+              </button>
+            </span>
           </li>
         ))}
       </ol>
       <div className="row wrap small">
-        <button type="button" className="button primary" disabled={!outlook?.startable || isSending} onClick={prompt.submitQueue}>Submit queue</button>
+        <button type="button" className="button primary" disabled={!canSubmit} onClick={prompt.submitQueue}>Submit queue</button>
         {!isCurrent && <span className="muted">Checking…</span>}
         {isCurrent && problem && <span className="tone-bad">{problem.words}</span>}
         {plan && outlook && <><Environment name={plan.environment} /><span className={`tone-${outlook.tone}`}>{verdict}</span></>}

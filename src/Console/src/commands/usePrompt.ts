@@ -1,9 +1,9 @@
 import { useState, type KeyboardEvent } from 'react'
-import { useKept } from '../api/kept'
 import { newKey, Problem } from '../api/request'
-import { parseQueue, toRequest, type CommandLine } from './stored'
+import { toRequest, type CommandLine } from './stored'
 import type { CommandRequest } from './useCommand'
 import { useHistory } from './useHistory'
+import { useQueue } from './useQueue'
 import { useSender } from './useSender'
 
 const maxResults = 3
@@ -25,6 +25,9 @@ export interface Prompt {
   /** Starts the typed command if the server proves it to be a read, and otherwise queues it. */
   readOrQueue: () => void
   enqueue: () => void
+  /** Puts a queued command in the box. Queueing it again keeps its position. */
+  editLine: (line: CommandLine) => void
+  isEditing: boolean
   queue: CommandLine[]
   queueRequest: CommandRequest
   dequeue: (lines: CommandLine[]) => void
@@ -34,10 +37,10 @@ export interface Prompt {
 }
 
 /** The state of a command box. Entering a command clears the box at once, so that the user can type the next one. */
-export function usePrompt(initial: Partial<Form>, investigation: number | undefined): Prompt {
+export function usePrompt(initial: Partial<Form>, investigation: number | undefined, initialQueue?: CommandLine[]): Prompt {
   const [form, setForm] = useState({ ...emptyForm, ...initial })
   const [results, setResults] = useState<Result[]>([])
-  const [queue, changeQueue] = useKept(`command-queue.${investigation ?? 'own'}`, parseQueue)
+  const { queue, isEditing, startEditing, save, dequeue } = useQueue(investigation, initialQueue)
   const edit = (fields: Partial<Form>) => setForm((current) => ({ ...current, ...fields }))
   const { remember, recallOnArrow } = useHistory(form.command, (command) => edit({ command }))
   const { send, isPending } = useSender(investigation)
@@ -47,10 +50,9 @@ export function usePrompt(initial: Partial<Form>, investigation: number | undefi
 
   const show = (result: Result) => setResults((earlier) => [result, ...earlier].slice(0, maxResults))
   const showError = (command: string, error: unknown) => show({ id: newKey(), command, error: error instanceof Problem ? error.words : String(error) })
-  const dequeue = (lines: CommandLine[]) => changeQueue((queued) => queued.filter(({ id }) => lines.every((removed) => removed.id !== id)))
   const addToQueue = () => {
     remember(line.command)
-    changeQueue((queued) => [...queued, { ...line, id: newKey() }])
+    save(line)
   }
   const sendLine = async (body: CommandRequest) => {
     edit(emptyLine)
@@ -84,6 +86,11 @@ export function usePrompt(initial: Partial<Form>, investigation: number | undefi
       addToQueue()
       edit(emptyLine)
     },
+    editLine: ({ id, ...queued }) => {
+      startEditing(id)
+      edit({ ...emptyLine, ...queued })
+    },
+    isEditing,
     queue,
     queueRequest,
     dequeue,

@@ -15,7 +15,7 @@ import { actionsOf } from './runActions'
 import { TakeOverButton } from './TakeOver'
 import { UndoButton } from './UndoButton'
 import { deferUntilClick } from '../design/deferred'
-import { findEditableCommand } from './editableCommand'
+import { findEditableRequest } from './editableCommand'
 import { EditAgainButton } from './EditAgainButton'
 
 const Menu = deferUntilClick(async () => (await import('../design/Menu')).Menu)
@@ -28,12 +28,12 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
   const lock = wait?.locks[0]
   const holder = lock && <OpenHolder lock={lock} look="primary" />
   if (!me.can('operator')) return holder
-  const editable = findEditableCommand(session)
+  const editable = findEditableRequest(session)
   if (editable) {
     const items = [...(next ? [next] : []), ...rest].map(({ word, ask }) => ({ word, danger: ask.danger, run: () => confirm(ask) }))
     return (
       <>
-        <EditAgainButton run={session} form={editable} />
+        <EditAgainButton run={session} request={editable} />
         {items.length > 0 && <Menu label="More actions" items={items} />}
       </>
     )

@@ -3,14 +3,14 @@ import { useState, type ReactNode } from 'react'
 import { useCommands } from '../api/commands'
 import { live } from '../api/queries'
 import type { Session } from '../api/shapes'
-import type { Form } from '../commands/usePrompt'
 import { defer } from '../design/deferred'
 import { toast } from '../shell/toasts'
+import type { EditableRequest } from './editableCommand'
 
 const CommandDialog = defer(async () => (await import('../commands/CommandDialog')).CommandDialog)
 
-/** Ends a rejected run, and opens its command in the command box. */
-export function EditAgainButton({ run, form }: { run: Session; form: Form }): ReactNode {
+/** Ends a rejected run, and opens its commands in the command box. */
+export function EditAgainButton({ run, request: { form, queue } }: { run: Session; request: EditableRequest }): ReactNode {
   const [isOpen, setOpen] = useState(false)
   const commands = useCommands()
   const edit = useMutation({
@@ -21,7 +21,7 @@ export function EditAgainButton({ run, form }: { run: Session; form: Form }): Re
   return (
     <>
       <button type="button" className="button small primary" disabled={edit.isPending} onClick={() => edit.mutate()}>Edit and request again</button>
-      {isOpen && <CommandDialog command={form.command} options={form} onClose={() => setOpen(false)} />}
+      {isOpen && <CommandDialog command={form.command ?? ''} options={form} queue={queue} onClose={() => setOpen(false)} />}
     </>
   )
 }

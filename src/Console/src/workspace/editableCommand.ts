@@ -1,27 +1,49 @@
 import { isExcerpt } from '../api/brief'
-import type { Session } from '../api/shapes'
+import { readNoRollbackReason } from '../api/phraseFallback'
+import type { Session, Step } from '../api/shapes'
+import type { CommandLine } from '../commands/stored'
 import type { Form } from '../commands/usePrompt'
 import { removeHeader } from '../design/Command'
 import { commandLine } from '../design/text'
 import { isGeneratedTicket } from '../executions/profiles'
 
-/** Returns the form that repeats a rejected command. The form cannot express a queue, a shell's state, an editor's patch or a copy. */
-export function findEditableCommand(run: Session): Form | undefined {
+export interface EditableRequest {
+  form: Partial<Form>
+  queue?: CommandLine[]
+}
+
+const readField = (step: Step, name: string) => step.fields?.find((field) => field.name === name)?.value ?? ''
+
+/** The form cannot express a shell's state, an editor's patch or a copy. */
+const fitsForm = (step: Step) =>
+  !commandLine(step.command).startsWith('#!cavra ') && !['terminal', 'upload', 'download'].some((name) => readField(step, name))
+
+function formatTarget(step: Step): string {
+  const kind = ['database', 'cluster'].find((name) => readField(step, name))
+  if (kind) return `${kind}:${readField(step, kind).split(' ')[0]}`
+  return (step.hosts ?? []).map(({ host }) => host).join(' ')
+}
+
+const toLine = (step: Step) => ({
+  command: removeHeader(commandLine(step.command)).trimEnd(),
+  target: formatTarget(step),
+  become: readField(step, 'become'),
+  rollback: step.rollback ? removeHeader(commandLine(step.rollback.command)) : '',
+  no_rollback: readNoRollbackReason(readField(step, 'description')),
+})
+
+/** Returns the contents of the command box that repeat a rejected command or queue. */
+export function findEditableRequest(run: Session): EditableRequest | undefined {
   if (run.runbook_id !== 'command' || run.recap?.outcome !== 'rejected' || isExcerpt(run)) return undefined
-  const [step, ...others] = run.steps.filter((candidate) => !candidate.is_preview)
-  if (!step || others.length > 0) return undefined
-  const readField = (name: string) => step.fields?.find((field) => field.name === name)?.value
-  const text = commandLine(step.command)
-  if (text.startsWith('#!cavra ') || readField('terminal') || readField('copy')) return undefined
-  const other = run.targets?.find((targets) => targets.kind !== 'host')
-  return {
-    command: removeHeader(text).trimEnd(),
-    target: other ? `${other.kind}:${other.names[0]}` : (step.hosts ?? []).map(({ host }) => host).join(' '),
-    become: readField('become') ?? '',
-    rollback: step.rollback ? removeHeader(commandLine(step.rollback.command)) : '',
-    no_rollback: '',
+  const steps = run.steps.filter((step) => !step.is_preview)
+  const [first] = steps
+  if (!first || !steps.every(fitsForm)) return undefined
+  const form = {
+    target: formatTarget(first),
     reason: run.origin?.reason ?? '',
     ticket_id: isGeneratedTicket(run.ticket_id) ? '' : run.ticket_id,
     environment: run.environment,
   }
+  if (steps.length === 1) return { form: { ...form, ...toLine(first) } }
+  return { form, queue: steps.map((step) => ({ ...toLine(step), id: String(step.step_number) })) }
 }
