@@ -110,6 +110,7 @@ internal static class McpBriefSummarizer
     private static JsonObject CopyRunFields(JsonObject session)
     {
         var result = McpSessionSummarizer.CopyProperties(session, RunFields);
+        if (result["recap"] is { } recap && recap["cause"] is JsonObject cause) recap["cause"] = CopyWithDetail(cause, "heading", "by");
         result.Insert(0, "run", ToolResultFactory.CloneProperty(session, "session_id"));
         return result;
     }

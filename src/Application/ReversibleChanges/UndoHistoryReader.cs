@@ -11,7 +11,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Application.ReversibleChanges;
 
 /// <summary>Loads the runs that an undo depends on. A finished run never changes, so only the undo runs tell what has been undone.</summary>
-public sealed class UndoHistoryReader(ISessionReader reader, RunAuthorizer access, ServiceAccountAuthorizer accounts)
+public sealed class UndoHistoryReader(ISessionReader reader, RunAuthorizer access, ServiceAccountAuthorizer accounts, TimeProvider time)
 {
     public const int MaxRuns = 1000;
     private const int MaxOtherUndos = 200;
@@ -26,14 +26,19 @@ public sealed class UndoHistoryReader(ISessionReader reader, RunAuthorizer acces
     /// <summary>This outcome is final, so a list that is polled does not replay its runs again.</summary>
     private readonly ConcurrentDictionary<SessionId, UndoMark> _fullyUndone = new();
 
-    /// <summary>Returns the view without its offer to undo, if the run has been undone.</summary>
+    /// <summary>Returns the view without its offer to undo, if the run has been undone. Also marks an offer that has expired.</summary>
     public async ValueTask<SessionView> MarkIfUndoneAsync(SessionView view, CancellationToken cancellationToken)
     {
         if (view is { UndoableUntil: null, Recap: null or { Outcome: null } }) return view;
+        var recap = view.Recap ?? new();
+        if (view.UndoableUntil <= time.GetUtcNow()) recap = recap with { Undo = UndoRecap.Expired };
         var marks = await FindMarksAsync([view], view.UndoableUntil ?? view.CompletedAt + PlannedUndo.DefaultLifetime, cancellationToken);
-        if (!marks.TryGetValue(view.SessionId, out var mark)) return view;
+        if (!marks.TryGetValue(view.SessionId, out var mark)) return view with { Recap = recap };
         if (mark.CompletingUndo is { } undo && view.UndoableUntil is not null) view = view with { UndoableUntil = null, UndoneBy = undo };
-        return view with { Recap = (view.Recap ?? new()).WithOutcome(mark.Outcome, mark.Result) };
+        recap = recap.WithOutcome(mark.Outcome, mark.Result);
+        if (view.UndoneBy is not null || mark.Outcome == RunOutcome.Undone)
+            recap = recap with { Undo = new("undone", recap.Label!) { Detail = $"by run {view.UndoneBy ?? mark.LatestUndo}" } };
+        return view with { Recap = recap };
     }
 
     /// <summary>Corrects the outcomes in a page of one tenant's runs.</summary>
@@ -44,7 +49,7 @@ public sealed class UndoHistoryReader(ISessionReader reader, RunAuthorizer acces
         return [.. views.Select(Mark)];
 
         SessionView Mark(SessionView view) =>
-            marks.TryGetValue(view.SessionId, out var mark) ? view with { Recap = new RunRecap().WithOutcome(mark.Outcome) } : view;
+            marks.TryGetValue(view.SessionId, out var mark) ? view with { Recap = (view.Recap ?? new()).WithOutcome(mark.Outcome) } : view;
     }
 
     internal async Task<UndoableChangeFinder> CreateFinderAsync(List<Session> runs, CancellationToken cancellationToken)

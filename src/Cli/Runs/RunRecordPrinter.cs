@@ -28,25 +28,20 @@ internal static class RunRecordPrinter
     internal static IEnumerable<string> FormatObjections(RunRecap recap, PersonNames names) => recap.Objections
         .Select(entry => new Sessions.Objection(new(entry.SessionId), entry.By, entry.Notes, default).Describe(names.Format(entry.By)));
 
+    internal static string FormatCause(RunCause cause, string approver) =>
+        new Sessions.RunCause(cause.Heading) { By = approver, Detail = cause.Detail }.Describe();
+
     /// <summary>Returns an empty string unless the run has finished and left a change.</summary>
     internal static string FormatUndoStatus(SessionView run, DateTimeOffset now)
     {
-        if (run.UndoneBy is { } undo)
-            return $"undone by run {undo}";
-        if (run.UndoableUntil <= now)
-            return "no longer possible: the saved copies have expired";
-        var reversals = run.Steps.Where(HasLeftChange).Select(step => step.Effect.Reversal).ToList();
-        if (run.UndoableUntil is { } expiry)
-        {
-            var isWhole = !BriefResponseReader.IsExcerpt(run) && reversals.TrueForAll(reversal => reversal is "exact" or "state");
-            var status = isWhole ? "possible" : "possible for the saved changes";
-            var command = $"{CliExecutable.Name} run undo {run.SessionId}";
-            return string.Create(CultureInfo.InvariantCulture, $"{status} until {expiry.UtcDateTime:yyyy-MM-dd}: {command}");
-        }
-
-        if (run.CompletedAt is null || reversals.Count == 0 || BriefResponseReader.IsExcerpt(run))
-            return "";
-        return reversals.Contains("command") ? "only with its written rollback" : "not possible";
+        var undo = run.Recap.Undo;
+        if (!undo.Exists)
+            return FormatUndoFields(run, now);
+        var label = undo.Label.ToLowerInvariant();
+        if (undo.Detail.Length > 0 || run.UndoableUntil is not { } expiry)
+            return $"{label} {undo.Detail}";
+        var command = $"{CliExecutable.Name} run undo {run.SessionId}";
+        return string.Create(CultureInfo.InvariantCulture, $"{label} until {expiry.UtcDateTime:yyyy-MM-dd}: {command}");
     }
 
     /// <summary>Returns the previews that approvers accepted, oldest first. An earlier server keeps none.</summary>
@@ -123,6 +118,11 @@ internal static class RunRecordPrinter
         };
     }
 
-    private static bool HasLeftChange(StepView step) =>
-        step is { Effect.Action: "change", IsPreview: false, IsUnchanged: false, StartedAt: not null, State: not "rolled_back" };
+    /// <summary>A server of release 1.0.0 sends no recap.</summary>
+    private static string FormatUndoFields(SessionView run, DateTimeOffset now)
+    {
+        if (run.UndoneBy is { } undo)
+            return $"undone by run {undo}";
+        return run.UndoableUntil > now ? NextActionFormatter.FormatUndoHint(run)! : "";
+    }
 }

@@ -99,7 +99,8 @@ internal static class RunShowCommand
             ("ticket", session.TicketId),
             ("runbook", $"{session.RunbookId} version {session.RunbookVersion}"),
             ("state", FormatSessionState(session)),
-        ("outcome", session.Recap.Label.Length > 0 ? $"{session.Recap.Label}. {session.Recap.Result}" : ""),
+            ("cause", RunRecordPrinter.FormatCause(session.Recap.Cause, printer.Names.Format(session.Recap.Cause.By))),
+            ("outcome", session.Recap.Label.Length > 0 ? $"{session.Recap.Label}. {session.Recap.Result}" : ""),
             ("waiting for", verbose && IsWaitingForPerson(session.State) ? "a person (the run does not occupy a worker slot while it waits)" : ""),
             ("env", $"{(verbose ? session.EnvironmentProfile : EnvironmentProfileSelector.FormatEnvironment(session.EnvironmentProfile))}, "
                 + $"approval mode {ApprovalModeReader.GetMode(session)}"),
@@ -108,7 +109,7 @@ internal static class RunShowCommand
             ("by", printer.Names.Format(session.RequestedBy)),
             ("emergency login", session.Origin.EmergencyLogin),
             ("reason", session.Origin.Reason.ToCommandSummary()),
-        ("objections", string.Join(' ', RunRecordPrinter.FormatObjections(session.Recap, printer.Names))),
+            ("objections", string.Join(' ', RunRecordPrinter.FormatObjections(session.Recap, printer.Names))),
             ("approved by", RunRecordPrinter.FormatApprovers(session, printer.Names)),
             ("groups", verbose ? session.Facts.Groups.ToText() : ""),
             ("size", verbose ? FormatHostCountAndBlastRadius(session.Facts) : ""),

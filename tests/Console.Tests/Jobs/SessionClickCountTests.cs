@@ -107,7 +107,7 @@ public sealed class SessionClickCountTests(ConsoleFixture fixture)
         var sessionRequested = false;
         person.Page.Request += (_, request) => sessionRequested |= request.Url.Contains($"/executions/{id}", StringComparison.Ordinal);
 
-        const string FailureSummary = "Step 2 (Clean), exit 3: no space left on /srv/summary";
+        const string FailureSummary = "Failed at step 2 (Clean), exit 3: no space left on /srv/summary";
         await person.Page.GetByRole(AriaRole.Region, new() { Name = "Latest runs" }).GetByText(FailureSummary).WaitForAsync();
         (await clicks.GetCountAsync()).ShouldBe(0);
         await GetLink(person, "Runs").ClickAsync();

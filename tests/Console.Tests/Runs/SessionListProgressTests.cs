@@ -21,7 +21,7 @@ public sealed class SessionListProgressTests(ConsoleFixture fixture)
         var row = person.Page.Locator("[data-session]");
         await row.GetByTitle("1 of 2 steps done").WaitForAsync();
         (await row.Locator(".pip").EvaluateAllAsync<string[]>("pips => pips.map(p => p.className)")).ShouldBe(["pip pip-succeeded", "pip pip-failed"]);
-        await row.GetByText("Step 2 (Clean), exit 3: no space left on /srv").WaitForAsync();
+        await row.GetByText("Failed at step 2 (Clean), exit 3: no space left on /srv").WaitForAsync();
         var listRequests = requests.Where(u => u.Contains("/api/v1/executions?", StringComparison.Ordinal)).ToList();
         listRequests.ShouldNotBeEmpty();
         listRequests.ShouldAllBe(u => u.Contains("steps=false", StringComparison.Ordinal));

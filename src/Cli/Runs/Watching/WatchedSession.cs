@@ -132,6 +132,9 @@ internal sealed class WatchedSession
     /// <summary>Whether a large run has more events that occurred before the watch started.</summary>
     internal bool IsCatchingUp => IsExcerpt && LastEventId < _lastPastEventId;
 
+    /// <summary>The server's account of a failure, from the last snapshot. It omits the error, which the events have shown.</summary>
+    private string Cause { get; set; } = "";
+
     internal string? UndoHint { get; private set; }
 
     internal bool HasEnded => State is "completed" or "failed" or "cancelled";
@@ -142,6 +145,8 @@ internal sealed class WatchedSession
         State = session.State;
         Reason = session.Reason;
         Detail = session.Detail;
+        var cause = session.Recap.Cause;
+        Cause = cause.By.Length > 0 ? RunRecordPrinter.FormatCause(cause, cause.By) : cause.Heading;
         StoppedBy = session.StoppedBy;
         WorkerId = session.WorkerId;
         _resultHint = RunResultCommand.FormatHint(session);
@@ -179,6 +184,7 @@ internal sealed class WatchedSession
         if (envelope.EventId <= LastEventId) return false;
         LastEventId = envelope.EventId;
         _totals = null;
+        Cause = "";
         var kind = envelope.Event;
         var payload = envelope.Payload;
         ApplyToSession(kind, envelope, payload);
@@ -197,6 +203,7 @@ internal sealed class WatchedSession
     /// <summary>Prints the session's outcome as one line, followed by a line for each available action if the session is paused.</summary>
     internal void PrintSummary(Action<string> printLine)
     {
+        if (Cause.Length > 0) printLine(Cause);
         var total = IsExcerpt ? StepCount - _previewCount : CountedSteps.Count();
         var succeededCount = CountSteps("succeeded");
         var skipped = CountSteps("skipped") is > 0 and var number ? $", {number} skipped" : "";

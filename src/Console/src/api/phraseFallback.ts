@@ -5,9 +5,6 @@
 export const beyondExit = (detail: string | null | undefined): string | undefined =>
   detail?.replace(/^(?:([\w.-]+: )exit code \d+, expected 0: |exit code \d+, expected 0(?:: )?)/, '$1').trim() || undefined
 
-export const removeHostCount = (detail: string | null | undefined): string | undefined =>
-  detail?.replace(/^failed on \d+ of \d+ hosts \([^)]*\)[^.]*\. /, '')
-
 export const removePreviewPrefix = (name: string): string => name.replace(/^What would change: /, '')
 
 export const formatStepName = (name: string): string => name.replace(/^What would change: /, 'Preview: ')
@@ -22,12 +19,6 @@ export function isPreviewNameOf(previewName: string, stepName: string): boolean 
 export const readNoRollbackReason = (description: string): string => /^Nothing undoes it: (.*)/s.exec(description)?.[1] ?? ''
 
 export const removeCliHint = (detail: string): string => detail.replace(/ For details, run .*/, '')
-
-/** The sentences that follow the list of steps in the server's summary of a rollback, such as the result of a repeated check. */
-export const listRollbackNotes = ({ detail }: { detail: string | null }): string[] =>
-  (detail?.startsWith('rolled back ') ? detail.split('; ').slice(1) : [])
-    .filter((note) => note !== 'waiting for an operator')
-    .map((note) => `${note.charAt(0).toUpperCase()}${note.slice(1)}.`)
 
 /** The API's field errors have no subject, such as "is required". Adds one, so that the error reads as a sentence below its field. */
 export const completeProblem = (problem: string): string => (/^(is|must|cannot) /.test(problem) ? `This field ${problem}` : problem)

@@ -16,6 +16,7 @@ export function sessionAt(session: Session, all: readonly SessionEvent[], at: nu
     reason: null,
     detail: null,
     failure: null,
+    recap: null,
     worker_id: has('session.assigned') ? session.worker_id : null,
     started_at: has('session.assigned') ? session.started_at : null,
     completed_at: null,

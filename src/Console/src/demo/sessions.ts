@@ -141,6 +141,7 @@ export function make(id: number, runbook: (typeof runbooks)[number], created: nu
       origin: originOf(by, chosen.reason),
       inputs: inputsOf(runbook),
       failure: fails ? { step_number: end + 1, name: planned[end]!.name, detail: words, reason: 'exit_code', exit_code: 1 } : null,
+      recap: fails ? { cause: { heading: `Failed at step ${end + 1} (${planned[end]!.name}), exit 1`, detail: words } } : null,
       progress: progressOf(steps),
     },
   }

@@ -59,9 +59,9 @@ it('puts failures of one reason together, whatever numbers and names of hosts th
 })
 
 it('says why a run failed by its last words, or else by where it ended', () => {
-  expect(causeOf(failed(1, '\u001b[31mHTTP 503\u001b[0m'))).toBe('HTTP 503')
-  expect(causeOf(failed(1, ''))).toBe('Purge: exit 22')
-  expect(causeOf({ failure: null, detail: null, reason: 'worker_lost' })).toBe('Worker lost')
+  const heading = 'Failed at step 1 (Purge), exit 22'
+  expect(causeOf({ detail: null, recap: { cause: { heading, detail: '\u001b[31mHTTP 503\u001b[0m' } } })).toBe('HTTP 503')
+  expect(causeOf({ detail: null, recap: { cause: { heading } } })).toBe(heading)
 })
 
 it('keeps a failure out of sight until it happens again, without keeping its words', () => {

@@ -1,8 +1,7 @@
-import { beyondExit } from '../api/phraseFallback'
 import type { Session, Why } from '../api/shapes'
 import type { RunProgress } from '../api/wire'
-import { isWaitingForLock, plain, sentence } from '../design/states'
-import { failureText, plainLine } from '../workspace/failure'
+import { isWaitingForLock } from '../design/states'
+import { plainLine } from '../workspace/failure'
 
 const minute = 60_000
 
@@ -80,8 +79,5 @@ export function failuresOf<T extends Failed>(newestFirst: readonly T[]): Failure
 }
 
 /** Why a run failed in as few words as it takes: what it said last, or else where it ended. */
-export function causeOf({ failure, detail, reason }: Pick<Session, 'failure' | 'detail' | 'reason'>): string {
-  if (reason === 'rollback_failed' && detail) return plainLine(detail)
-  const words = plainLine(beyondExit(failure?.detail) ?? detail ?? '')
-  return words || (failure ? `${failure.name}: ${failureText(failure)}` : sentence(plain(reason ?? 'failed')))
-}
+export const causeOf = ({ recap, detail }: Pick<Session, 'recap' | 'detail'>): string =>
+  plainLine(recap?.cause?.detail ?? recap?.cause?.heading ?? detail ?? '')

@@ -10,7 +10,7 @@ import { Panel } from '../design/Panel'
 import { lookOf, sessionLooks } from '../design/states'
 import { count } from '../design/text'
 import { Ago } from '../design/Time'
-import { explanation, failedStep, failureText } from '../workspace/failure'
+import { formatCause } from '../workspace/failure'
 import { UserText } from '../workspace/UserText'
 import { Outlook } from './Outlook'
 
@@ -61,12 +61,11 @@ function LatestRun({ id }: { id: number }) {
   const run = useQuery({ queryKey: ['sessions', 'scheduled', id], queryFn: ({ signal }) => getBriefRun(id, signal) }).data
   if (!run || (!live(run) && run.state !== 'failed')) return null
   const look = lookOf(sessionLooks, run.state)
-  const step = failedStep(run)
   const link = <Link to="/executions/$id" params={{ id: String(id) }}>Run {id}</Link>
   return (
     <Note tone={look.tone} icon={look.icon}>
       <strong>{link} {live(run) ? `is ${look.word.toLowerCase()}. Later runs are skipped until it ends.` : 'failed.'}</strong>{' '}
-      {step && <UserText>{`Step ${step.step_number} (${step.name}): ${explanation(step) ?? failureText(step)}`}</UserText>}
+      {run.recap?.cause && <UserText>{formatCause(run)}</UserText>}
     </Note>
   )
 }

@@ -1,20 +1,15 @@
 import { useMemo } from 'react'
-import { listRollbackNotes } from '../api/phraseFallback'
-import { countSteps } from '../api/brief'
-import type { Session, Step } from '../api/shapes'
-import { voteRight } from '../approvals/right'
-import { plain, sentence } from '../design/states'
-import { count } from '../design/text'
+import type { Session } from '../api/shapes'
+import type { RunCause } from '../api/wire'
 import { PersonName } from '../people/names'
-import { errorLine, explanation, failedStep, failureText, orderOf, plainLine, type Order } from './failure'
+import { errorLine, failedStep, hasError, orderOf, plainLine, type Order } from './failure'
 import type { SessionStream } from './stream'
 import { UserText } from './UserText'
 
-/** What happened, its cause first: where a session failed and why, then what was rolled back and on whose order. */
+/** The server's account of a failure and its rollback, and who cancelled the run or ordered the rollback. */
 export function Outcome({ session, stream }: { session: Session; stream: SessionStream }) {
-  const step = failedStep(session)
   const order = orderOf(session, stream.events)
-  const undone = countSteps(session, 'rolled_back')
+  const { cause, rollback } = session.recap ?? {}
   const cancelled = session.state === 'cancelled'
   return (
     <>
@@ -24,26 +19,10 @@ export function Outcome({ session, stream }: { session: Session; stream: Session
           <By order={order} />{' '}
         </>
       )}
-      {step && <Failure session={session} step={step} stream={stream} />}
-      {step?.is_unchanged && step.rollback && undone === 0 && <span>It changed nothing, so its rollback was skipped. </span>}
-      {!step && !cancelled && session.reason && session.reason !== 'rolled_back' && (
-        <>
-          <strong>{sentence(session.reason)}</strong>
-          {session.detail && (
-            <>
-              : <UserText>{session.detail}</UserText>
-            </>
-          )}
-          {end(session.detail ?? '')}{' '}
-        </>
-      )}
-      {(undone > 0 || session.state === 'rollback') && (
-        <span>
-          {session.state === 'rollback' ? `Rolling back: ${count(undone, 'step')} rolled back so far` : `${count(undone, 'step')} rolled back`}
-          <By order={cancelled ? undefined : order} />
-          {listRollbackNotes(session).map((note) => <strong key={note}> <UserText>{note}</UserText></strong>)}
-        </span>
-      )}
+      {cause && <Failure session={session} cause={cause} stream={stream} />}
+      {rollback && <UserText>{rollback}</UserText>}
+      {!cancelled && !cause && !rollback && <UserText>{session.detail ?? ''}</UserText>}
+      {rollback && order && !cancelled && <> Ordered<By order={order} /></>}
     </>
   )
 }
@@ -68,43 +47,20 @@ function By({ order }: { order: Order | undefined }) {
 /** People's words may bring their own full stop. */
 const end = (words: string | undefined) => (/[.!?]$/.test(words ?? '') ? '' : '.')
 
-function Failure({ session, step, stream }: { session: Session; step: Step; stream: SessionStream }) {
+function Failure({ session, cause, stream }: { session: Session; cause: RunCause; stream: SessionStream }) {
+  const step = failedStep(session)
+  // The recap has no output, so the log supplies the error of a command that only exited.
   const words = useMemo(() => {
-    const line = explanation(step) ? -1 : errorLine(stream.log, step)
-    return explanation(step) ?? (line < 0 ? undefined : plainLine(stream.log.text(line)))
-  }, [step, stream, stream.version])
-  // Previews leave gaps in the step numbers.
-  const name = session.steps.some((other) => other.is_preview) ? <>“<UserText>{step.name}</UserText>”</> : (
-    <>
-      step {step.step_number} (<UserText>{step.name}</UserText>)
-    </>
-  )
-  if (step.reason === 'rejected') {
-    const approval = session.approvals.findLast((a) => a.step_numbers.includes(step.step_number))
-    const vote = approval?.votes.findLast((v) => !v.approved)
-    return (
-      <>
-        <strong>Rejected at {name}</strong>
-        <By order={vote && { by: vote.by + voteRight(approval!.quorum, vote), words: vote.notes ?? '' }} />{' '}
-      </>
-    )
-  }
-  if (step.reason === 'cancelled')
-    return (
-      <>
-        <strong>Stopped during {name}</strong>
-        {step.outcome === 'unknown' && '; the step’s outcome is unknown'}.{' '}
-      </>
-    )
+    if (cause.detail || !step || !hasError(step)) return cause.detail ?? ''
+    const line = errorLine(stream.log, step)
+    return line < 0 ? '' : plainLine(stream.log.text(line))
+  }, [cause, step, stream, stream.version])
+  const heading = <strong><UserText>{cause.heading}</UserText></strong>
+  if (cause.by) return <>{heading}<By order={{ by: cause.by, words }} />{' '}</>
   return (
     <>
-      <strong>Failed at {name}</strong>
-      {step.outcome === 'unknown' ? `, outcome unknown, ${plain(step.reason ?? '')}` : `, ${failureText(step)}`}
-      {words && (
-        <>
-          : <UserText>{words}</UserText>
-        </>
-      )}
+      {heading}
+      {words && <>: <UserText>{words}</UserText></>}
       {end(words)}{' '}
     </>
   )

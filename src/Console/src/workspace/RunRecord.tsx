@@ -8,16 +8,16 @@ import { ApprovalEffect, listPreviews } from '../approvals/ApprovalEffect'
 import { Notes, Voter } from '../approvals/Votes'
 import { Icon } from '../design/Icon'
 import { Mark, WrongNote } from '../design/Mark'
-import { Ago, useNow } from '../design/Time'
+import { Ago } from '../design/Time'
 import { RunTargets } from '../targets/RunTargets'
 import { Asker } from './Asker'
-import { describeUndo } from './undoStatus'
+import { undoLook } from './undoStatus'
 import { UserText } from './UserText'
 import { Objections } from '../approvals/Objections'
 
 /** A finished change: who asked, who approved, where it ran, whether it can still be undone, and the approved diff. */
 export function RunRecord({ run }: { run: Session }): ReactNode {
-  const undo = describeUndo(run, useNow(60_000))
+  const undo = undoLook(run)
   const approvals = run.approvals.filter((approval) => approval.state === 'approved' && approval.votes.length > 0)
   if (approvals.length === 0 && !(undo && run.targets)) return null
   // A file edit has no preview, because its command is the diff.
@@ -33,6 +33,7 @@ export function RunRecord({ run }: { run: Session }): ReactNode {
         <Objections recap={run.recap} run={run.session_id} />
         <Approvers approvals={approvals} />
         {undo && <p className="review-verdict"><Mark look={undo} /> <span className="muted">{undo.detail}</span></p>}
+        {run.recap?.outcome === 'partly_undone' && <p>{run.recap.result}</p>}
       </div>
       {canHaveDiff && approvals.length > 0 && <ApprovedChanges run={run} />}
     </section>

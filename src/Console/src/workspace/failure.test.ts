@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { listRollbackNotes } from '../api/phraseFallback'
 import type { Session, SessionEvent, Step } from '../api/shapes'
-import { explanation, failedStep, failureText, orderOf, plainLine } from './failure'
+import { failedStep, formatCause, orderOf, plainLine } from './failure'
 
 const step = (step_number: number, state: Step['state'], more: Partial<Step> = {}) =>
   ({ step_number, state, reason: null, hosts: [], ...more }) as Step
@@ -19,11 +18,8 @@ describe('failedStep', () => {
   })
 })
 
-it('says of hosts how many failed', () => {
-  const host = (name: string, outcome: string) => ({ host: name, state: 'rolled_back', outcome })
-  const hosts = [host('web-1', 'succeeded'), host('web-2', 'failed')] as Step['hosts']
-  expect(failureText(step(1, 'rolled_back', { ...failed, hosts }))).toBe('on 1 of 2 hosts')
-  expect(failureText(step(1, 'failed', failed))).toBe('exit 1')
+it('shows the cause in the server’s words', () => {
+  expect(formatCause({ detail: null, recap: { cause: { heading: 'Failed at “Purge”', detail: 'HTTP 503' } } })).toBe('Failed at “Purge”: HTTP 503')
 })
 
 it('shows a line without its colours', () => {
@@ -35,14 +31,4 @@ it('names who ordered a rollback, unless the session went on since', () => {
   const order = { event: 'session.directive', payload, meta: { actor: 'olga' } } as unknown as SessionEvent
   expect(orderOf(session('failed', []), [order])).toEqual({ by: 'olga', words: 'wrong volume' })
   expect(orderOf(session('failed', []), [order, { ...order, event: 'session.resumed' }])).toBeUndefined()
-})
-
-it('the explanation of a failure on several hosts does not repeat their count', () => {
-  expect(explanation({ detail: 'failed on 1 of 3 hosts (web-2). web-2: disk full' } as Step)).toBe('web-2: disk full')
-})
-
-it('reports what a rollback did not fix', () => {
-  const detail = 'rolled back steps 2, 3; the check in step 4 still fails after the rollback'
-  expect(listRollbackNotes({ detail })).toEqual(['The check in step 4 still fails after the rollback.'])
-  expect(listRollbackNotes({ detail: 'rolled back step 1' })).toEqual([])
 })

@@ -1,8 +1,6 @@
-import { beyondExit, removeHostCount } from '../api/phraseFallback'
 import type { Session, SessionEvent, Step, StepHost } from '../api/shapes'
-import { hasFailed, plain } from '../design/states'
+import { hasFailed } from '../design/states'
 import { spans } from './ansi'
-import { countStepHosts, totalOf } from './hosts'
 import type { Log } from './log'
 
 const unfinished = ['pending', 'awaiting_approval', 'approved']
@@ -27,19 +25,10 @@ export const isStopped = ({ event, payload }: SessionEvent): boolean => event ==
 /** Hosts on which a step went wrong, also those that were rolled back since. */
 export const failedHosts = (step: Pick<Step, 'hosts'>): StepHost[] => (step.hosts ?? []).filter(hasFailed)
 
-/** How a step failed, in as few words as it takes: `exit 1`, `timeout`. */
-export function failureText(step: Pick<Step, 'reason' | 'exit_code'> & Partial<Pick<Step, 'hosts' | 'host_counts'>>): string {
-  const counts = countStepHosts(step)
-  if (totalOf(counts) > 1 && counts.failed > 0) return `on ${counts.failed} of ${totalOf(counts)} hosts`
-  return step.reason === 'exit_code' && step.exit_code != null ? `exit ${step.exit_code}` : plain(step.reason ?? 'failed')
-}
-
-/** What the worker said of a failure beyond the exit code, which stands beside it already. */
-export function explanation(step: Step): string | undefined {
-  const host = failedHosts(step).find((h) => beyondExit(h.detail))
-  // `failureText` already counts the hosts.
-  const detail = removeHostCount(step.detail)
-  return beyondExit(detail) ?? (host && `${host.host}: ${beyondExit(host.detail)}`)
+/** The server's account of a failure, as one line. */
+export function formatCause({ recap, detail }: Pick<Session, 'recap' | 'detail'>): string {
+  const parts = recap?.cause ? [recap.cause.heading, recap.cause.detail] : [detail]
+  return plainLine(parts.filter(Boolean).join(': '))
 }
 
 /** The line of the output that says why a step failed; -1 when none does. */

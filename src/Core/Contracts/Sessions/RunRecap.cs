@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The account of a run or an approval request that every client shows. A list of runs has only the outcome and its label.</summary>
+/// <summary>The account of a run or an approval request that every client shows. A list of runs has only the outcome, label and cause.</summary>
 [GenerateSerializer, Alias("cavra.run-recap"), Immutable]
 public sealed record RunRecap
 {
@@ -28,6 +28,15 @@ public sealed record RunRecap
 
     /// <summary>A sentence that explains the outcome.</summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Result { get; init; }
+
+    /// <summary>Where and why the run failed, stopped or was rejected.</summary>
+    [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunCause? Cause { get; init; }
+
+    /// <summary>A sentence on what was rolled back, and what remains.</summary>
+    [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Rollback { get; init; }
+
+    /// <summary>Whether the changes can be undone. Absent unless the run has finished and left a change.</summary>
+    [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public UndoRecap? Undo { get; init; }
 
     public RunRecap WithOutcome(RunOutcome outcome, string? result = null)
     {

@@ -91,11 +91,22 @@ public static partial class PhraseFallback
         return detail.Split(": ", 2) is [_, var rest] ? rest : "";
     }
 
+    /// <summary>Removes the count of failed hosts and the exit code from a step's detail.</summary>
+    public static string RemoveFailureCounts(string detail) => FailureCountsRegex().Replace(detail, "${host}").Trim();
+
+    public static bool IsRollbackSummary(string runDetail) => runDetail.StartsWith("rolled back ", StringComparison.Ordinal);
+
     /// <summary>Removes a condition's error, which can name the values that it read, from a requirement's reason.</summary>
     public static string RemoveConditionError(string reason) =>
         reason.Split(UndecidedCondition + ": ", 2) is [var start, _] ? $"{start}{UndecidedCondition}." : reason;
 
     private static bool Has(string text, string phrase) => text.Contains(phrase, StringComparison.Ordinal);
+
+    [GeneratedRegex(
+        @"^(failed on \d+ of \d+ hosts \([^)]*\)[^.]*\. )?((?<host>[\w.-]+: )?exit code \d+, expected 0: |([\w.-]+: )?exit code \d+, expected 0\z)?",
+        RegexOptions.ExplicitCapture,
+        MatchTimeoutMs)]
+    private static partial Regex FailureCountsRegex();
 
     [GeneratedRegex(
         @"^(?<table>.*): (?<count>[0-9]{1,9}) (?<action>delete|update|insert)e?d(?<others> by others since)?\z",

@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -80,7 +81,8 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
         }).ToImmutableArray();
         if (plansByDigest is not null)
             views = await AddStepsAndApprovalsAsync(tenant, views, [.. rows.Select(r => plansByDigest[r.PlanDigest])], cancellationToken);
-        return new(await _failures.AddFailureDetailsAsync(tenant, views, cancellationToken), cursor?.ToString());
+        views = await _failures.AddFailureDetailsAsync(tenant, views, cancellationToken);
+        return new([.. views.Select(RunCauseBuilder.AddToListItem)], cursor?.ToString());
     }
 
     private async Task<ImmutableArray<SessionView>> AddStepsAndApprovalsAsync(

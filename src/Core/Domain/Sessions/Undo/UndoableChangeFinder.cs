@@ -88,9 +88,9 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
             .Where(attempt => RunRecapBuilder.HasSucceededAnywhere(attempt.Progress)).Select(attempt => attempt.Undo).ToHashSet();
         if (undos.LastOrDefault(undo => effective.Contains(undo.Id)) is not { } last) return null;
         var remaining = ListChanges(run).Select(change => change.Step.Number).Order().ToArray();
-        if (remaining.Length == 0) return new(RunOutcome.Undone, $"Run {last.Id} undid the changes.", FindCompletingUndo(run));
+        if (remaining.Length == 0) return new(RunOutcome.Undone, $"Run {last.Id} undid the changes.", last.Id, FindCompletingUndo(run));
         var result = $"Run {last.Id} undid some changes. Those of {StepNumberFormatter.FormatStepNumbers(remaining)} remain.";
-        return new(RunOutcome.PartlyUndone, result, FindCompletingUndo(run));
+        return new(RunOutcome.PartlyUndone, result, last.Id, FindCompletingUndo(run));
     }
 
     private static IEnumerable<string?> ListChangedHosts(Session run, PlannedStep step) =>
@@ -109,4 +109,4 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
 }
 
 /// <summary>The outcome of a run that other runs have undone.</summary>
-internal sealed record UndoMark(RunOutcome Outcome, string Result, SessionId? CompletingUndo);
+internal sealed record UndoMark(RunOutcome Outcome, string Result, SessionId LatestUndo, SessionId? CompletingUndo);

@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Approvals;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -9,16 +10,25 @@ namespace Cavra.Actors.Domain.Sessions.Views;
 /// <summary>Summarizes a run. The result quotes neither commands nor output, so notifications can carry it.</summary>
 internal static class RunRecapBuilder
 {
+    private static readonly RunRecap Empty = new();
+
     public static RunRecap? Build(Session session)
     {
-        RunRecap? recap = null;
+        var recap = Empty;
         if (session.Approvals.LastOrDefault(approval => !approval.Request.Automatic) is { } latest)
         {
             var objections = ApprovalRecapBuilder.ListObjections(session.Approvals);
             recap = ApprovalRecapBuilder.Build(latest) with { RequestParts = default, Objections = objections };
         }
 
-        return FindOutcome(session) is var (outcome, result) ? (recap ?? new()).WithOutcome(outcome, result) : recap;
+        recap = recap with
+        {
+            Cause = RunCauseBuilder.Build(session),
+            Rollback = RunCauseBuilder.DescribeRollback(session),
+            Undo = DescribeUndo(session),
+        };
+        if (FindOutcome(session) is var (outcome, result)) return recap.WithOutcome(outcome, result);
+        return recap == Empty ? null : recap;
     }
 
     /// <summary>A run does not know whether it was undone, so readers add that outcome.</summary>
@@ -38,6 +48,21 @@ internal static class RunRecapBuilder
         if (checks.Count > 0) return (RunOutcome.Recovered, $"{NameCheck(session)} passes after the rollback.");
         return hasRolledBack ? (RunOutcome.RolledBack, "No check was repeated after the rollback.") : null;
     }
+
+    /// <summary>Readers correct this once the run is undone, or its saved copies expire.</summary>
+    private static UndoRecap? DescribeUndo(Session session)
+    {
+        if (!session.Ended) return null;
+        var reversals = session.Steps.Where(step => step.MayHaveActed && IsChange(session, step))
+            .Select(step => GetReversal(session, session.Plan.Steps[step.Number - 1])).ToHashSet();
+        if (UndoableChangeFinder.GetExpiry(session) is not null)
+            return reversals.IsSubsetOf([Reversal.Exact, Reversal.State]) ? UndoRecap.Possible : UndoRecap.Partial;
+        if (reversals.Count == 0) return null;
+        return reversals.Contains(Reversal.Command) ? UndoRecap.Manual : UndoRecap.Impossible;
+    }
+
+    private static Reversal GetReversal(Session session, PlannedStep step) =>
+        RefusedUndoRules.Apply(StepEffectAnalyzer.Describe(step, RunChangeAnalyzer.GetPreviewCoverage(session, step)), session, step).Reversal;
 
     /// <summary>If every change failed, the run's state is the whole account.</summary>
     private static (RunOutcome, string)? DescribeRemaining(Session session, List<StepProgress> remaining)
