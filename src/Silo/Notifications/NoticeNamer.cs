@@ -8,7 +8,7 @@ namespace Cavra.Actors.Silo.Notifications;
 /// <summary>Adds people's names to a notification. Fields keep their subjects, which receivers may depend on.</summary>
 internal static class NoticeNamer
 {
-    private static readonly string[] PersonFields = ["requested_by", "confirmed_by", "paused_by", "proposed_by", "owner"];
+    private static readonly string[] PersonFields = ["requested_by", "confirmed_by", "paused_by", "rejected_by", "proposed_by", "owner"];
 
     public static NotificationContent AddNames(NotificationContent notice, IReadOnlyDictionary<string, string> names)
     {

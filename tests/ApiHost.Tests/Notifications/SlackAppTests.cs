@@ -117,6 +117,21 @@ public sealed class SlackAppTests(SlackServerFixture fixture) : IClassFixture<Sl
     }
 
     [Fact]
+    public async Task Rejection_Reply_SaysWhoAndWhy()
+    {
+        await using var scenario = await CreateAsync();
+        var run = await scenario.StartAsync();
+        await WaitAsync(Post, "Approval requested");
+
+        var rejection = new { step_number = 1, approved = false, notes = "not during the sale" };
+        await TwoTeams.Expect(scenario.Site.Approver.PostAsync($"/api/v1/executions/{run}/approve", rejection));
+
+        var reply = (await WaitAsync(Post, "thread_ts")).ToJsonString();
+        reply.ShouldMatch("Rejected by anna.*not during the sale");
+        reply.ShouldNotContain("Failed");
+    }
+
+    [Fact]
     public async Task Rejection_DuringARateLimit_ReachesItsMessageAndTheNextRequest()
     {
         await using var scenario = await CreateAsync();

@@ -66,6 +66,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                 "question.asked" => $"Question{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
                 "question.reminder" =>
                     $"Still waiting for an answer{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
+                "session.paused" when IsRejection && GetFieldText("outcome") == "rejected" => $"Rejected: {sessionLabel}",
                 "session.paused" when FormatPerson("paused_by") is { Length: > 0 } person => $"Paused by {person}: {sessionLabel}",
                 "session.paused" => $"Paused ({GetFieldText("reason")}): {sessionLabel}",
                 "session.queued" when GetFieldText("lock_wait") is { Length: > 0 } wait => $"Waiting for a lock ({wait}): {sessionLabel}",
@@ -110,6 +111,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
 
     private string TicketSuffix =>
         GetFieldText("ticket_id") is var ticket && ticket.StartsWith(GeneratedTicket.Prefix, StringComparison.Ordinal) ? "" : $" for {ticket}";
+
+    private bool IsRejection => GetFieldText("rejected_by").Length > 0;
 
     private string ProposalSubject => GetFieldText("runbook_id") is { Length: > 0 } runbook ? $"runbook {runbook}" : "the policy";
 
@@ -176,7 +179,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
             fields = [.. fields, .. summary.EnumerateObject()];
         return fields
             .Where(f => f.Name is not ("link" or "product" or "detail" or "next_command" or "access_warning" or "sentence" or "grant_problem")
-                && f.Name is not ("effect" or "outcome_label" or "result")
+                && f.Name is not ("effect" or "outcome_label" or "result" or "rejection_notes")
                 && f.Value.ValueKind is (JsonValueKind.String or JsonValueKind.Number))
             .Select(f => KeyValuePair.Create(f.Name.Replace('_', ' '), SanitizeText(f.Value.ToString(), MaxTextLength)))
             .Where(f => f.Value.Length > 0)
@@ -190,10 +193,11 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     public IEnumerable<string> GetOutcomeLines()
     {
         foreach (var alert in GetAlertMessages()) yield return alert;
-        if (GetFieldText("outcome_label") is { Length: > 0 } outcome) yield return $"{outcome}. {GetFieldText("result")}";
+        foreach (var line in GetRecapLines()) yield return line;
         if (Payload.TryGetProperty("access_warning", out var warning)) yield return SanitizeText(warning.ToString(), MaxDetailLength);
         foreach (var line in GetApprovalLines()) yield return line;
-        if (Payload.TryGetProperty("detail", out var detail)) yield return "Why: " + SanitizeText(detail.ToString(), MaxDetailLength);
+        var isExplained = IsRejection && GetFieldText("reason") == "rejected";
+        if (!isExplained && Payload.TryGetProperty("detail", out var detail)) yield return "Why: " + SanitizeText(detail.ToString(), MaxDetailLength);
         foreach (
             var (field, label) in new[]
             {
@@ -203,10 +207,12 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
             }
         )
         {
-            if (!Payload.TryGetProperty(field, out var steps) || steps.ValueKind != JsonValueKind.Array || steps.GetArrayLength() == 0)
+            if (!Payload.TryGetProperty(field, out var steps) || steps.ValueKind != JsonValueKind.Array)
                 continue;
-            var descriptions = steps.EnumerateArray().Take(MaxSteps).Select(FormatStep);
-            var more = steps.GetArrayLength() > MaxSteps ? $" and {steps.GetArrayLength() - MaxSteps} more" : "";
+            var listed = steps.EnumerateArray().Where(step => !IsRejection || !IsRejectedStep(step)).ToList();
+            if (listed.Count == 0) continue;
+            var descriptions = listed.Take(MaxSteps).Select(FormatStep);
+            var more = listed.Count > MaxSteps ? $" and {listed.Count - MaxSteps} more" : "";
             yield return $"{label}: {string.Join("; ", descriptions)}{more}";
         }
 
@@ -221,6 +227,18 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     private string CountRuns(string field) => GetFieldText(field) == "1" ? "a run" : $"{GetFieldText(field)} consecutive runs";
 
     private string FormatPerson(string field) => PersonNameFormatter.Format(GetFieldText(field), GetFieldText(field + "_name"));
+
+    private IEnumerable<string> GetRecapLines()
+    {
+        if (Payload.TryGetProperty("rejection_notes", out var notes))
+        {
+            var rejection = new RunCause("Rejected") { By = FormatPerson("rejected_by"), Detail = SanitizeText(notes.ToString(), MaxDetailLength) };
+            yield return rejection.Describe();
+        }
+
+        if (IsRejection && GetFieldText("outcome") == "rejected") yield return GetFieldText("result");
+        else if (GetFieldText("outcome_label") is { Length: > 0 } outcome) yield return $"{outcome}. {GetFieldText("result")}";
+    }
 
     private IEnumerable<string> GetApprovalLines()
     {
@@ -250,6 +268,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                 yield return SanitizeText(message.ToString(), MaxTextLength);
         }
     }
+
+    private static bool IsRejectedStep(JsonElement step) => step.TryGetProperty("reason", out var reason) && reason.ValueEquals("rejected");
 
     private static string FormatStep(JsonElement step)
     {

@@ -103,7 +103,14 @@ internal static class SessionNotificationPayload
     /// <summary>Writes the failed and rolled-back steps, with only their names and codes.</summary>
     private static void WriteStepOutcomes(Utf8JsonWriter json, Session session)
     {
-        if (RunRecapBuilder.Build(session) is { Outcome: { } outcome } recap)
+        var recap = RunRecapBuilder.Build(session);
+        if (recap?.Cause is { By: { } approver } rejection)
+        {
+            json.WriteString("rejected_by", approver);
+            json.WriteString("rejection_notes", rejection.Detail ?? "");
+        }
+
+        if (recap is { Outcome: { } outcome })
         {
             json.WriteString("outcome", outcome.ToWireName());
             json.WriteString("outcome_label", recap.Label);
