@@ -33,6 +33,9 @@ public sealed class SlackStandIn(WebApplication app) : IAsyncDisposable
 
     public int RefusedCalls { get; private set; }
 
+    /// <summary>The client's port in the latest Socket Mode connection.</summary>
+    public int ClientPort { get; private set; }
+
     public static async Task<SlackStandIn> StartAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -117,6 +120,7 @@ public sealed class SlackStandIn(WebApplication app) : IAsyncDisposable
     private async Task ListenAsync(HttpContext context)
     {
         using var socket = await context.WebSockets.AcceptWebSocketAsync();
+        ClientPort = context.Connection.RemotePort;
         await WriteAsync(socket, new { type = "hello", num_connections = 1 });
         _sockets[context.Request.Query["ticket"].ToString()] = socket;
         var buffer = new byte[65_536];
