@@ -224,7 +224,7 @@ public sealed class ImplicitInvestigationTests(ApiFixture fixture)
     public async Task Read_UnderTheGuidesRunbooksOnlyRequirement_IsDenied()
     {
         var tenant = await CreateTenantAsync();
-        var guide = await File.ReadAllLinesAsync(Path.Combine(GeneratedDocument.Root, "docs/guides/investigations.md"));
+        var guide = await File.ReadAllLinesAsync(Path.Combine(GeneratedDocument.Root, "docs/reference/ad-hoc-commands.md"));
         var requirement = guide.Single(line => line.Contains("id: runbooks-only", StringComparison.Ordinal));
         await tenant.AcceptPolicyAsync($"preset: team\nrequirements:\n{requirement}");
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Contracts.Architecture;
@@ -5,6 +6,8 @@ namespace Cavra.Actors.Contracts.Architecture;
 /// <summary>Checks that the tests named in the guides exist and that links resolve.</summary>
 public partial class GuideTests
 {
+    private static string ChangelogPath => Path.Combine(SourceTree.Root, "CHANGELOG.md");
+
     [Fact]
     public void SecurityGuide_EveryThreat_NamesExistingTests()
     {
@@ -28,6 +31,7 @@ public partial class GuideTests
     [Fact]
     public void Docs_RelativeLinks_Resolve()
     {
+        var moved = ReadMovedSections();
         var brokenLinks = new List<string>();
         foreach (
             var page in Directory
@@ -42,14 +46,32 @@ public partial class GuideTests
                     .Where(l => !l.Contains("://", StringComparison.Ordinal) && !l.EndsWith(".png", StringComparison.Ordinal))
             )
             {
-                var (file, heading) = link.Split('#') is [var f, var h] ? (f, h) : (link, null);
-                var target = file.Length == 0 ? page : Path.GetFullPath(file, Path.GetDirectoryName(page)!);
-                if (!Path.Exists(target) || (heading is not null && !ReadHeadingAnchors(target).Contains(heading, StringComparer.Ordinal)))
+                // The changelog's entries keep their links when a section moves.
+                if (!LinkExists(page, page == ChangelogPath ? moved.GetValueOrDefault(link, link) : link))
                     brokenLinks.Add($"{Path.GetRelativePath(SourceTree.Root, page)}: {link}");
             }
         }
 
         brokenLinks.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void MovedSections_EveryRedirect_LeadsFromMissingToExistingHeading() =>
+        ReadMovedSections().ShouldAllBe(move => !LinkExists(ChangelogPath, move.Key) && LinkExists(ChangelogPath, move.Value));
+
+    private static Dictionary<string, string> ReadMovedSections()
+    {
+        using var moves = JsonDocument.Parse(File.ReadAllText(Path.Combine(SourceTree.Root, "deploy/manual/theme/moved-sections.json")));
+        return moves.RootElement.EnumerateObject().ToDictionary(m => ToLink(m.Name), m => ToLink(m.Value.GetString()!), StringComparer.Ordinal);
+
+        static string ToLink(string section) => "docs/" + section.Replace("#", ".md#", StringComparison.Ordinal);
+    }
+
+    private static bool LinkExists(string page, string link)
+    {
+        var (file, heading) = link.Split('#') is [var f, var h] ? (f, h) : (link, null);
+        var target = file.Length == 0 ? page : Path.GetFullPath(file, Path.GetDirectoryName(page)!);
+        return Path.Exists(target) && (heading is null || ReadHeadingAnchors(target).Contains(heading, StringComparer.Ordinal));
     }
 
     private static List<string> ReadThreatRows(string page) =>

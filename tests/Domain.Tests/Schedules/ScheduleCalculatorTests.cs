@@ -6,7 +6,7 @@ namespace Cavra.Actors.Domain.Tests.Schedules;
 
 /// <summary>
 /// Tests how the cron expression or interval, time zone, quiet hours and jitter determine run times. See "Run times" in
-/// docs/guides/schedules.md.
+/// docs/reference/schedule-rules.md.
 /// </summary>
 public class ScheduleCalculatorTests
 {

@@ -4,7 +4,7 @@ using static Cavra.Actors.Domain.Tests.Schedules.ScheduleCalculatorTests;
 
 namespace Cavra.Actors.Domain.Tests.Schedules;
 
-/// <summary>Tests how a schedule is evaluated on time and after an outage. See "Missed runs" in docs/guides/schedules.md.</summary>
+/// <summary>Tests how a schedule is evaluated on time and after an outage. See "Missed runs" in docs/reference/schedule-rules.md.</summary>
 public class ScheduleEvaluationTests
 {
     private static readonly TimeSpan OnTimeTolerance = ScheduleRules.OnTimeTolerance;

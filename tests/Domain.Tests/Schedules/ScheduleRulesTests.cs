@@ -6,7 +6,7 @@ using static Cavra.Actors.Domain.Tests.Schedules.ScheduleCalculatorTests;
 namespace Cavra.Actors.Domain.Tests.Schedules;
 
 /// <summary>
-/// Tests that a schedule that could never run as written is rejected with the name of the invalid field. See docs/guides/schedules.md.
+/// Tests that a schedule that could never run as written is rejected with the name of the invalid field. See docs/reference/schedule-rules.md.
 /// </summary>
 public class ScheduleRulesTests
 {

@@ -143,7 +143,7 @@ internal static partial class SessionReferenceModel
     }
 
     /// <summary>
-    /// Returns the timeout of an approval request. Each escalation doubles it, up to one day (docs/guides/approvals.md, "Time").
+    /// Returns the timeout of an approval request. Each escalation doubles it, up to one day (docs/reference/approval-rules.md).
     /// </summary>
     private static TimeSpan GetApprovalTimeout(TimeSpan sla, int unanswered)
     {
