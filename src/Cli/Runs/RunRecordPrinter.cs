@@ -66,7 +66,9 @@ internal static class RunRecordPrinter
     internal static async Task PrintApprovedChangesAsync(ApiCommandContext call, SessionView run, List<ApprovalFindings> changes)
     {
         var printer = call.Printer;
-        foreach (var preview in changes.SelectMany(findings => findings.Steps.Reverse()).DistinctBy(step => step.StepNumber))
+        // A step that has asked again runs under its latest approval.
+        var previews = changes.SelectMany(findings => findings.Steps.Reverse()).GroupBy(step => step.StepNumber);
+        foreach (var preview in previews.Select(same => same.LastOrDefault(step => step.IsPreview, same.First())))
         {
             printer.PrintLine("--- approved changes" + FormatSubject(run, preview));
             printer.PrintIndented(preview.Output.ExpandTabs());
@@ -87,7 +89,8 @@ internal static class RunRecordPrinter
         if (run.State != "waiting_for_approval" || inspected.Count == 0)
             return;
         var page = await call.Client.Approvals.GetAsync(new() { State = "open", SessionId = run.SessionId }, call.CancellationToken);
-        foreach (var found in page.Items.SelectMany(item => item.Findings.Steps.Reverse()).Where(step => inspected.Contains(step.StepNumber)))
+        var findings = page.Items.SelectMany(item => item.Findings.Steps.Reverse());
+        foreach (var found in findings.Where(step => step.IsPreview && inspected.Contains(step.StepNumber)))
         {
             call.Printer.PrintLine($"--- step {found.StepNumber} inspection");
             call.Printer.PrintIndented(found.Output.ExpandTabs());
@@ -108,6 +111,8 @@ internal static class RunRecordPrinter
 
     private static string FormatSubject(SessionView run, StepFinding preview)
     {
+        if (run.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Inspection.StepNumber == step.StepNumber))
+            return $" of step {preview.StepNumber}";
         var id = run.Steps.FirstOrDefault(step => step.StepNumber == preview.StepNumber)?.StepId;
         var numbers = run.Steps.Where(step => step.PreviewId == id).Select(step => step.StepNumber).ToList();
         return numbers switch
