@@ -73,6 +73,8 @@ internal sealed class HostChangeAttempt
         recorded ??= await _client.SendAsync($"record {_saved!.GetValue("entry")} {outcome}", CancellationToken.None);
         await _client.ReportChangesAsync(_saved!, recorded);
         var isUnchanged = !recorded.HasFailed && recorded.Has("unchanged") && !_step.Planned!.HostChange!.IsPartial;
+        if (recorded.GetValue("unhealthy") is { } unhealthy)
+            return Fail(result with { HasOnlyFailedRead = false }, result.Reason ?? StepReason.ExpectationFailed, unhealthy);
         result = FailedReadDetector.CheckServices(result, recorded);
         result = result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) };
         if (result.Outcome != StepOutcome.Succeeded && !result.HasOnlyFailedRead)

@@ -118,7 +118,8 @@ internal sealed class HostScriptClient(StepCommandRunner commands, CommandInvoca
     {
         var step = invocation.Step;
         script ??= HostChangeScript.CreateStep(step.Planned!, step.ChangeScope?.RunKey ?? "", invocation.Host!, step.IsRollback);
-        var minTimeout = request.StartsWith("restore ", StringComparison.Ordinal) ? MinRestoreTimeout : MinTimeout;
+        var waitsForServices = request.StartsWith("restore ", StringComparison.Ordinal) || step.Planned!.HostChange is { HasContainers: true };
+        var minTimeout = waitsForServices ? MinRestoreTimeout : MinTimeout;
         return invocation with
         {
             Step = ReplaceStep(step, script) with

@@ -9,6 +9,7 @@ internal static class RestoreReportFormatter
         return report.GetLines("interrupted")
             .Select(line => $"step {line[0]} did not report its end, so it may still be running. Check that its processes have ended")
             .Concat(report.GetLines("uncertain").Select(line => $"the host does not show whether the step restarted {line[0]}"))
+            .Concat(report.GetLines("redeployed").Select(line => $"the container {line[0]} was replaced or removed after the step"))
             .Concat(report.GetLines("conflict")
                 .Select(line => line[1] == "blocked" ? $"{line[0]} cannot be checked, because {line[5]}" : $"{line[0]} {cause}"))
             .Distinct(StringComparer.Ordinal);
@@ -54,6 +55,7 @@ internal static class RestoreReportFormatter
             .Concat(report.GetLines("tree").Select(line => line[0]))
             .Concat(report.GetLines("remove").Select(line => $"delete the link {line[0]}"))
             .Concat(report.GetLines("create").Select(line => $"create the link {line[0]}"))
+            .Concat(report.GetLines("container").Select(line => line[0]))
             .Concat(report.GetLines("service").Select(FormatService));
         var warnings = report.GetLines("warning").Select(line => $"Warning: {line[0]}.\n").Distinct(StringComparer.Ordinal);
         return string.Concat(warnings) + FileChangeFormatter.Format(files, services, mask);

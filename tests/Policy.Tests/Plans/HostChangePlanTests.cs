@@ -9,7 +9,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Plans;
 
 /// <summary>Tests what <c>preview: auto</c> and <c>rollback: auto</c> cover on hosts.</summary>
-public sealed class HostChangePlanTests
+public sealed partial class HostChangePlanTests
 {
     private static readonly PolicyData Team = PolicyData.Load("preset: team", out _)!;
 

@@ -59,6 +59,7 @@ internal static partial class EquivalentCommandCatalog
 
     private static IEnumerable<string> ListSynonyms(AnalyzedCommand command, string[] texts) => command.Program switch
     {
+        "docker" or "podman" when ZeroScaleRegex().IsMatch(string.Join(' ', texts)) => ["stop", "rm"],
         "docker" or "podman" => texts.TakeWhile(text => text is not ("exec" or "run")).SelectMany(ListContainerSynonyms),
         "kubectl" or "oc" or "helm" => ListKubeSynonyms(command, [.. texts.TakeWhile(text => text != "--")]),
         "redis-cli" when command.Subcommand.Verb is { Dynamic: false } verb => [verb.Text, verb.Text.ToUpperInvariant()],
@@ -135,4 +136,7 @@ internal static partial class EquivalentCommandCatalog
 
     [GeneratedRegex("""\breplicas"?\s*(,\s*"value"\s*)?:\s*0\b""", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ZeroReplicasRegex();
+
+    [GeneratedRegex(@"( --scale[ =]| scale( \S+)* )[\w.-]+=[-+]?0+( |$)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
+    private static partial Regex ZeroScaleRegex();
 }

@@ -15,6 +15,9 @@ public sealed record PlannedHostChange
     /// <summary>The capability of a worker that supports <see cref="IsKeptAfterFailedRead"/>.</summary>
     public const string TrailingReadCapability = "trailing-reads";
 
+    /// <summary>The capability of a worker that previews and restores containers and Compose projects.</summary>
+    public const string ContainerCapability = "containers";
+
     /// <summary>The files and services, in the order in which the command uses them.</summary>
     [Id(0)] public ImmutableArray<HostChangeItem> Items { get; init; } = [];
 
@@ -46,13 +49,15 @@ public sealed record PlannedHostChange
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsKeptAfterFailedRead { get; init; }
 
     [JsonIgnore] public bool HasServices => Items.Any(item => item.Action == HostChangeItem.Service);
+
+    [JsonIgnore] public bool HasContainers => Items.Any(item => item.IsContainer);
 }
 
 /// <summary>One use of a file or service by a command.</summary>
 /// <param name="Action">How the command uses the target, such as <c>write</c>, <c>replace</c> or <c>service</c>.</param>
 /// <param name="Target">An absolute path, or the name of a service, user or group.</param>
 /// <param name="Name">The file name that is used if the target is a directory, or the verb for a service. Otherwise empty.</param>
-/// <param name="Source">The path that is moved or copied to the target without following links. Otherwise empty.</param>
+/// <param name="Source">The path that is moved or copied to the target without following links, or Docker's verb. Otherwise empty.</param>
 /// <param name="KeepsLink">Whether a target that links to a directory is replaced instead of entered.</param>
 [GenerateSerializer, Alias("cavra.host-change-item"), Immutable]
 public sealed record HostChangeItem(string Action, string Target, string Name = "", string Source = "", bool KeepsLink = false)
@@ -61,6 +66,9 @@ public sealed record HostChangeItem(string Action, string Target, string Name = 
 
     /// <summary>A path under the step's <c>files</c>.</summary>
     public const string Listed = "listed";
+
+    /// <summary>Whether the service is a container or a Compose project.</summary>
+    [JsonIgnore] public bool IsContainer => Action == Service && Source.Length > 0;
 
     /// <summary>Whether the target is a path that the command may change.</summary>
     [JsonIgnore] public bool IsChangedPath => Action is not (Service or "cd" or "read" or "user" or "group");

@@ -48,6 +48,9 @@ public sealed record PlannedInspection
     /// <summary>For a read: the files that must contain no credentials for a grant to cover it. Absent for a change.</summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<FileSearch> Searches { get; init; }
 
+    /// <summary>Whether policy allows a diff. Otherwise, the items only tell a Compose preview about queued edits.</summary>
+    [JsonIgnore] public bool ShowsDiff => Command.Argv is ["cat", ..];
+
     public static bool IsAttempt(long attempt) => attempt >= FirstAttempt;
 }
 

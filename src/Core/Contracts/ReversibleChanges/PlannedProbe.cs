@@ -26,4 +26,7 @@ public sealed record PlannedProbe
 
     /// <summary>The positions of the calls whose lists are not enforced, for example because an earlier step can change them.</summary>
     [Id(4)] public ImmutableArray<int> EstimatedCalls { get; init; } = [];
+
+    /// <summary>Whether the command has calls of <c>docker</c> with a list.</summary>
+    [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ListsContainers { get; init; }
 }

@@ -125,9 +125,14 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
     public static HostCommandEffects Analyze(PlannedStep step, PolicyData policy) =>
         HostCommandAnalyzer.Analyze(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false), policy.Tools);
 
-    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, CompileRequest request) => request.AllowsTreeUndo
-        ? HostCommandAnalyzer.AnalyzeForUndo(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false), request.Policy.Tools)
-        : Analyze(step, request.Policy);
+    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, CompileRequest request)
+    {
+        if (!request.AllowsTreeUndo)
+            return Analyze(step, request.Policy);
+        var effects = HostCommandAnalyzer.AnalyzeForUndo(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false), request.Policy.Tools);
+        var isTooNew = !request.HasTenthFormat && effects.Operations.Any(operation => operation.IsContainer);
+        return isTooNew ? Analyze(step, request.Policy) : effects;
+    }
 
     /// <summary>Returns the command that policy and approvers see for a preview, which reads the same files as the login user.</summary>
     public static StepCommand CreateReadCommand(PlannedStep step, PlannedHostChange change) => step.Undo is not null ? step.Command : new()

@@ -24,14 +24,15 @@ internal static class HostProbePlanner
     {
         if (!request.CanProbeHosts || !PrefersList(effects, request.Runbook) || !CanProbe(step))
             return null;
-        var command = ProbeAnalyzer.Analyze(step.Command);
+        var command = ProbeAnalyzer.Analyze(step.Command, readsDocker: request.HasTenthFormat);
         if (!command.NeedsList && request.Runbook.RunbookId == AdHocCommand.RunbookId)
             return null;
         // This preview only tells approvers that there is none, which takes no privileges.
         if (command.Calls.IsEmpty && !effects.IsExpandedOnHost)
             return new() { Command = step.Command };
         var isPrivileged = step.Become is not null || command.SwitchesUser || RootLoginRule.AppliesTo(step, request.Profile, request.Policy);
-        return new() { Command = step.Command, Become = step.Become, IsPrivileged = isPrivileged };
+        var usesDocker = command.Calls.Any(call => call.UsesDocker);
+        return new() { Command = step.Command, Become = step.Become, IsPrivileged = isPrivileged, ListsContainers = usesDocker };
     }
 
     /// <summary>Gives a preview step and its steps the same probe. A rolling update has one such step for each wave.</summary>
@@ -56,7 +57,7 @@ internal static class HostProbePlanner
     {
         var impacts = owners.SelectMany(owner => ListEarlierChanges(steps, index, owner)).DistinctBy(step => step.Command)
             .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts).ToList();
-        var estimated = ProbeAnalyzer.Analyze(probe.Command).Calls.Index().Where(call => IsEstimate(call.Item, owners[0], impacts));
+        var estimated = ProbeAnalyzer.Analyze(probe).Calls.Index().Where(call => IsEstimate(call.Item, owners[0], impacts));
         return probe with { EstimatedCalls = [.. estimated.Select(call => call.Index)] };
     }
 

@@ -66,7 +66,8 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         {
             if (Analyze(step) is null || !HostChangeKind.IsOnHosts(step))
                 return LeavesHostsPredictable(step);
-            return !ProbeAnalyzer.Analyze(SubstituteInputs(step)).Impacts.Any(impact => probed.Calls.Any(call => call.IsDisturbedBy(impact)));
+            return !ProbeAnalyzer.Analyze(SubstituteInputs(step)).Impacts
+                .Any(impact => probed.Calls.Any(call => call.Compose is not null || call.IsDisturbedBy(impact)));
         }
     }
 

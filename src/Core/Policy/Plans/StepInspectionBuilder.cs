@@ -1,6 +1,7 @@
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.HostChanges.Inspections;
+using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
@@ -31,7 +32,13 @@ internal sealed class StepInspectionBuilder(CompileRequest request, List<(Planne
     {
         step = step with { Hosts = [.. step.Hosts.Select(host => host with { BecomeMethod = request.Hosts[host.Name].BecomeMethod })] };
         var probe = step.Preview is null && wanted.IsBinding ? CreateProbe(step) : step.HostChange?.Probe;
-        var items = wanted.ShowsDiff ? ListItems(step) : [];
+        var readsEdits = probe is not null && ProbeAnalyzer.Analyze(probe).Calls.Any(call => call.Compose is not null);
+        var items = wanted.ShowsDiff || readsEdits ? ListItems(step) : [];
+        if (readsEdits && !items.Any(item => item.IsChangedPath))
+            items = [];
+        // The list of a project shows values from its edited .env file.
+        if (readsEdits && step.Preview is null && items.Any(IsCredentialFile))
+            probe = probe! with { IsPrivileged = true };
         var accounts = ListAccounts(step, probe, wanted.ShowsDiff);
         var needsGrant = accounts.Count > 0 && !request.Policy.Settings.CanPreviewWithPrivileges;
         var canSwitch = !needsGrant || PrivilegedPreviewRule.FindGrant(step, accounts, request) is not null;
@@ -40,7 +47,7 @@ internal sealed class StepInspectionBuilder(CompileRequest request, List<(Planne
             step = step with { HostChange = step.HostChange! with { Probe = probe } };
         var inspection = new PlannedInspection
         {
-            Command = items.IsEmpty ? HostRead : HostChangePlanner.CreateReadCommand(step, new() { Items = items }),
+            Command = items.IsEmpty || !wanted.ShowsDiff ? HostRead : HostChangePlanner.CreateReadCommand(step, new() { Items = items }),
             Items = items,
             Accounts = canSwitch ? [.. accounts] : [],
             IsBinding = isBinding || step.Preview is not null,
@@ -63,6 +70,8 @@ internal sealed class StepInspectionBuilder(CompileRequest request, List<(Planne
             ? HostProbePlanner.AddEstimates(probe, steps, 0, [step]) with { PreviewStep = step.Number }
             : null;
     }
+
+    private bool IsCredentialFile(HostChangeItem item) => new CredentialFileDetector(request.Policy.CredentialFiles).IsCredentialFile(item.Target);
 
     private bool IsDisturbed(PlannedStep step, ImmutableArray<HostChangeItem> items) =>
         EstimatedDiffRule.IsDisturbed(items, HostProbePlanner.ListEarlierChanges(steps, 0, step));

@@ -61,6 +61,8 @@ public static class PolicyEvaluator
                 $"{profile.Name} does not allow network access for steps on the worker. Use prod-standard, or run the step on an inventory host.")));
         if (question.BlastRadius == BlastRadius.High)
             hits.Add((RuleEffect.TwoKeys, new RuleHit(HighBlastRule, "A step with a high blast radius needs two approvals.")));
+        if (hits.Exists(hit => hit.Effect == RuleEffect.TwoKeys) && facts.Commands.Any(ContainerRules.DeletesVolumes))
+            hits.Add((RuleEffect.TwoKeys, ContainerRules.VolumeDeletion));
         if (question.Destructive)
             hits.Add((RuleEffect.TwoKeys, new RuleHit(DeclaredDestructiveRule, "A destructive step needs two approvals.")));
         var hasUnknownProgram = hits.Exists(h => h.Rule.Id == UnknownProgramRule.RuleId);

@@ -31,7 +31,10 @@ internal static class UnknownProgramRule
             return null;
         if (FindDeniedHost(command, data) is { } host)
             return [(RuleEffect.Deny, new RuleHit(DeniedHostChecker.RuleId, $"Steps are not allowed to connect to {host}."))];
-        var unknown = (RuleEffect.Approval, new RuleHit(RuleId, $"Cavra does not know what this does, because it is not on the allow-list: {description}."));
+        var reason = question.IsOnHosts && ContainerRules.IsKnown(command)
+            ? "A change with Docker needs approval."
+            : $"Cavra does not know what this does, because it is not on the allow-list: {description}.";
+        var unknown = (RuleEffect.Approval, new RuleHit(RuleId, reason));
         if (SourceAndSocatRule.HasNoCode(question, command, data) || FindHiddenCode(question, command) is not { } cause)
             return [unknown];
         var hidden = new RuleHit(PolicyPresetBinder.UnanalyzableRule, $"{PolicyPresetBinder.UnanalyzableReason}: {cause}.");

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.Policy.Rules;
 
 namespace Cavra.Actors.Policy.SensitiveReads;
 
@@ -22,8 +23,13 @@ internal static partial class ContainerSecretDetector
             words = rest;
         else if (command.Program is not ("docker-compose" or "podman-compose"))
             return false;
+        var all = words;
         while (words is [['-', ..] option, _, ..])
             words = words[(ComposeValueOptions.Contains(option) ? 2 : 1)..];
+        if (command.AppearsReadOnly && ReadsOtherFiles(all[..^words.Length]))
+            return true;
+        if (ContainerRules.IsNewRead(command) && command.Arguments.SkipLast(words.Length).Any(word => word.Dynamic))
+            return true;
         return words is ["config" or "convert", ..]
             && !words.Any(word => word is "-q" or "--quiet" or "--services" or "--images" or "--volumes" or "--profiles" or "-o" or "--output");
     }
@@ -42,6 +48,21 @@ internal static partial class ContainerSecretDetector
             index += option is "-c" or "--context" or "-H" or "--host" or "--config" or "--log-level" ? 2 : 1;
         return [.. words.Skip(index)];
     }
+
+    /// <summary>A project from the requester can print any variable in an error, and so can the first line of a file that has no variables.</summary>
+    private static bool ReadsOtherFiles(string[] options)
+    {
+        var words = options.SelectMany(word => word is ['-', 'f', not '=', ..] ? ["-f", word[2..]] : word.Split('=', 2)).ToList();
+        return words.Zip(words.Skip(1)).Any(pair => pair switch
+        {
+            ("-f" or "--file", var path) => path == "-" || ForeignProjectRegex().IsMatch(path),
+            ("--env-file", var path) => !Path.GetFileName(path).Split('.').Contains("env"),
+            _ => false,
+        });
+    }
+
+    [GeneratedRegex(@":|^github\.com/|(^|/)(stdin|environ|cmdline|[0-9]+)$", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ForeignProjectRegex();
 
     private static bool IsEnvironmentPrinter(AnalyzedCommand inner, AnalyzedCommand client) =>
         inner.Program is "env" or "printenv" && client.Arguments.Any(word => word.Text == inner.Path);

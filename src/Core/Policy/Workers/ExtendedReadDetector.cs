@@ -29,8 +29,11 @@ internal static class ExtendedReadDetector
         if (distinct.Exists(step => HasExtendedRead(step, profile, data)))
             yield return Capability;
         var questions = distinct.SelectMany(step => new[] { PolicyQuestion.ForStep(step, profile), PolicyQuestion.ForRollback(step, profile) });
-        if (questions.SelectMany(question => question?.AnalyzeCommand(data).Commands ?? []).Any(ReadOnlyCommandCatalog.IsCheck))
+        var commands = questions.SelectMany(question => question?.AnalyzeCommand(data).Commands ?? []).ToList();
+        if (commands.Exists(ReadOnlyCommandCatalog.IsCheck))
             yield return ChecksCapability;
+        if (commands.Exists(ContainerRules.IsNewRead))
+            yield return PlannedHostChange.ContainerCapability;
     }
 
     private static bool HasExtendedRead(PlannedStep step, EnvironmentProfile profile, PolicyData data)

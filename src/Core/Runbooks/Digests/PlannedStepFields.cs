@@ -26,6 +26,7 @@ public static class PlannedStepFields
         .. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability, CredentialUse.PathCapability, FileCopy.Capability,
         PlannedProbe.Capability,
         PlannedHostChange.TreeCapability,
+        PlannedHostChange.ContainerCapability,
         PlannedHostChange.TrailingReadCapability,
         PlannedInspection.Capability,
         PlannedLine.Capability,
@@ -112,6 +113,8 @@ public static class PlannedStepFields
         {
             digest.WriteString("probe").WriteStrings(probe.Command.Argv).WriteBoolean(probe.Command.Shell).WriteString(probe.Become);
             digest.WriteBoolean(probe.IsPrivileged).WriteNumber(probe.PreviewStep).WriteString(string.Join(',', probe.EstimatedCalls));
+            if (probe.ListsContainers)
+                digest.WriteString("containers");
         }
 
         if (step.Inspection is { } inspection)

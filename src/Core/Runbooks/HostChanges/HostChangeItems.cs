@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Runbooks.HostChanges.HostOperationKind;
 
@@ -32,7 +33,7 @@ public static class HostChangeItems
             Touch or ChangeMode => [new("chmod", target)],
             ChangeOwner => [new(operation.Has("h") ? "replace" : "write", target)],
             EnterDirectory => [new("cd", target)],
-            _ => [new(HostChangeItem.Service, target, operation.Name)],
+            _ => [new(HostChangeItem.Service, target, operation.Name, operation.Source)],
         };
     }
 
@@ -65,11 +66,14 @@ public static class HostChangeItems
         return
         [
             .. change.Items.Where(item => item.IsChangedPath).SelectMany(ExpandedChangeItems.Describe).Distinct(StringComparer.Ordinal),
-            .. ListServices(change).Select(item => $"the state of the service {item.Target}").Distinct(StringComparer.Ordinal),
+            .. ListServices(change).Select(DescribeService).Distinct(StringComparer.Ordinal),
             .. change.IsPartial ? ["Only these are restored. Any other effect of the step remains."] : Array.Empty<string>(),
             .. IsUndoUnchecked(step) ? ["If a host cannot save these, the command runs there without an undo."] : Array.Empty<string>(),
         ];
     }
+
+    private static string DescribeService(HostChangeItem item) =>
+        item.IsContainer ? ContainerItems.Describe(item) : $"the state of the service {item.Target}";
 
     internal static ImmutableArray<string> FormatForDigest(PlannedStep step) =>
     [

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -121,6 +122,9 @@ public static class HostChangeScript
         if (SavesNothing(step))
             return new() { Argv = [$"{version.Observe}main 2>/dev/null\nsay end"], Shell = true };
         var (requests, functions) = SelectFunctions(step, isRollback, version);
+        // A restore also takes the entries of other steps, which may have containers.
+        if (version.IsCurrent && (isRollback || step.Undo is not null) && !step.HostChange!.HasContainers)
+            functions += ContainerItems.LoadSave() + ContainerItems.LoadRestore();
         if (step is { Guard: not null, Rollback.Automatic: true })
             functions += version.GuardedProtection;
         if (step is { Guard: not null, Undo: not null })
@@ -153,7 +157,9 @@ public static class HostChangeScript
     {
         var function = change.IsExpandedOnHost ? "expand_item" : "item";
         var login = change.IsExpandedOnHost ? $"login={ShellQuoting.QuoteAlways(host.User)}\n" : "";
-        return $"{login}list_items() {{\n{string.Concat(change.Items.Select(item => $"{function} {FormatItem(item)}\n"))}:\n}}";
+        var library = change.HasContainers ? ContainerItems.LoadSave() : "";
+        var calls = change.Items.Select(item => item.IsContainer ? ContainerItems.FormatCall(item) : $"{function} {FormatItem(item)}");
+        return $"{library}{login}list_items() {{\n{string.Concat(calls.Select(call => call + '\n'))}:\n}}";
     }
 
     /// <summary>Sets the lists that <c>restore.sh</c> describes. They are in the text, so that a login certificate covers them.</summary>
@@ -161,9 +167,11 @@ public static class HostChangeScript
     {
         if (undo is not { IsExtended: true })
             return "";
+        var restarts = undo.Restarts.IsDefault ? [] : undo.Restarts;
         return FormatList("older_runs", undo.Older, FormatRun)
             + FormatList("assumed_runs", undo.Assumed, FormatRun)
-            + FormatList("restarts", undo.Restarts, item => $"{item.Target}\t{item.Name}");
+            + FormatList("redeployments", restarts.RemoveAll(item => !item.IsContainer), item => item.Target)
+            + FormatList("restarts", restarts.RemoveAll(item => item.IsContainer), item => $"{item.Target}\t{item.Name}");
 
         string FormatRun(UndoneSteps run) => $"{run.RunKey}-{host.Name}\t{string.Join(',', run.Steps)}\t{string.Join(',', run.ConfirmedSteps)}";
     }
@@ -176,16 +184,17 @@ public static class HostChangeScript
     {
         if (step is { IsDryRun: true, Undo: null })
             return ("inspect", version.Inspect);
+        var restore = step.HostChange!.HasContainers ? version.Restore + ContainerItems.LoadRestore() : version.Restore;
         if (isRollback || step.Undo is not null)
-            return (step.IsDryRun ? "survey" : "restore", version.Journal + version.Services + version.Restore);
+            return (step.IsDryRun ? "survey" : "restore", version.Journal + version.Services + restore);
         var saving = (version.IsCurrent ? FormatSaveOptions(step) : "") + version.Journal + version.Save;
         if (step.HostChange!.IsExpandedOnHost || step.HostChange.Items.Any(item => item.Source.Length > 0))
             saving += version.Trees;
         // A step is restored at once if it cannot start after its services have stopped, or if it differs from its preview.
         if (version.CanQuiesce && step.HostChange!.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "stop" }))
-            return ("save quiesce record restore", saving + version.Services + version.Restore);
+            return ("save quiesce record restore", saving + version.Services + restore);
         if (step is { Preview.IsAuto: true } or { Inspection.IsBinding: true })
-            return ("save record restore", saving + version.Services + version.Restore);
+            return ("save record restore", saving + version.Services + restore);
         return ("save record", saving + (step.HostChange!.HasServices ? version.Services : ""));
     }
 }

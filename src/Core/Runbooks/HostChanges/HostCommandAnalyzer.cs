@@ -2,6 +2,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Network;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -49,7 +50,10 @@ public sealed class HostCommandAnalyzer
         ? AnalyzeTrees(command, CreateTreeContext(step, []))
         : Analyze(step, command);
 
-    /// <summary>Also accepts the patterns and trees that a host can save. No diff can be calculated for them.</summary>
+    /// <inheritdoc cref="AnalyzeForUndo"/>
+    public static HostCommandEffects AnalyzeWithTrees(PlannedStep step) => AnalyzeForUndo(step, step.Command, []);
+
+    /// <summary>Also accepts the patterns, trees and containers that a host can save. No diff can be calculated for them.</summary>
     internal static HostCommandEffects AnalyzeForUndo(PlannedStep step, StepCommand command, ImmutableArray<DeclaredTool> tools)
     {
         var effects = Analyze(step, command, tools);
@@ -203,11 +207,21 @@ public sealed class HostCommandAnalyzer
         var operations = FileCommandReader.Create(program, arguments, ToPath, _context.ReadsTrees)?.ReadOperations(input)
             ?? (_context.ReadsTrees ? TreeCommandReader.Read(program, arguments, ToPath) : null)
             ?? ServiceCommandReader.Read(program, arguments)
+            ?? (_context.ReadsTrees && program == "docker" ? ReadContainers(statement, arguments) : null)
             ?? throw new UnsupportedShellException($"a call of {program} whose changes Cavra does not know");
         foreach (var operation in operations.ToList())
             Add(operation, account);
         if (arguments.Any(word => word.IsPattern && !_pathPatterns.Contains(word.Text)))
             throw new UnsupportedShellException($"a wildcard or ~ in an argument of {program} that is not a path");
+    }
+
+    private List<HostOperation>? ReadContainers(ShellStatement statement, IReadOnlyList<ShellWord> arguments)
+    {
+        var variables = ComposeVariables.Find(_script, _expander);
+        // Only the host knows which variables sudo passes on.
+        if (variables is not [] && GetProgram(ExpandWord(statement.Command!.Words[0])) != "docker")
+            return null;
+        return ContainerCommandReader.Read(arguments, _context.Directory, variables);
     }
 
     private void RefuseWildcard(string path)
@@ -231,7 +245,7 @@ public sealed class HostCommandAnalyzer
             || (HostPaths.IsStepFile(operation.Source) && PathPatternReader.HasWildcard(operation.Source));
         if (_context.ReadsTrees && usesStepFiles)
             throw new UnsupportedShellException("a wildcard or a directory among the step's own files");
-        var isStop = operation is { Kind: HostOperationKind.Service, Name: "stop" };
+        var isStop = operation is { Kind: HostOperationKind.Service, Name: "stop", IsContainer: false };
         _isAtStart &= isStop || operation is { Kind: HostOperationKind.EnterDirectory } or { Kind: HostOperationKind.Service, Name: "disable" };
         _operations.Add(operation with { Account = account, IsLeadingStop = isStop && _isAtStart, IsExpandedOnHost = _context.ReadsTrees });
     }

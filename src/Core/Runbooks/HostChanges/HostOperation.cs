@@ -29,7 +29,7 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
     /// <summary>The user that sudo or <c>become</c> runs the operation as, or null for the login user.</summary>
     public string? Account { get; init; }
 
-    /// <summary>The path to copy, move or link, or the text of a symbolic link.</summary>
+    /// <summary>The path to copy, move or link, the text of a symbolic link, or Docker's verb for a container.</summary>
     public string Source { get; init; } = "";
 
     /// <summary>The file name to use if the target is a directory, sed's backup suffix, or the verb for a service.</summary>
@@ -65,6 +65,8 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
 
     /// <summary>Whether a target that links to a directory is replaced instead of entered.</summary>
     public bool KeepsTargetLink => Kind is HostOperationKind.HardLink or HostOperationKind.Symlink && Has("n");
+
+    public bool IsContainer => Kind == HostOperationKind.Service && Source.Length > 0;
 
     /// <summary>Returns whether any of the switches is set.</summary>
     public bool Has(string switches) => Switches.AsSpan().ContainsAny(switches);

@@ -50,7 +50,7 @@ public static class HostPaths
     }
 
     public static bool IsProtected(HostChangeItem item) => item.Action == HostChangeItem.Service
-        ? ProtectedServices.Contains(Path.GetFileNameWithoutExtension(item.Target))
+        ? !item.IsContainer && ProtectedServices.Contains(Path.GetFileNameWithoutExtension(item.Target))
         : item.IsChangedPath && ProtectedPaths.Any(
             pattern => FileSystemName.MatchesSimpleExpression(pattern + "/*", item.Target + "/", ignoreCase: false));
 }

@@ -1,9 +1,11 @@
 using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.HostChanges.Inspections;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.HostChanges.Compose;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -32,7 +34,8 @@ internal sealed class HostInspector(
 
     internal async Task<StepExecutionResult> InspectAsync(CancellationToken cancellationToken)
     {
-        if (_step.IsPreview && _change.HostChange?.Probe is not null)
+        var readsOwnEdits = _change.HostChange?.Probe is { ListsContainers: true } && !DiffOperations.List(_change).IsEmpty;
+        if (_step.IsPreview && _change.HostChange?.Probe is not null && !readsOwnEdits)
             return await new HostProbeRunner(commands, invocation).PreviewAsync(cancellationToken);
         var report = await AskHostAsync(cancellationToken);
         if (!_change.Inspection!.Searches.IsDefault)
@@ -95,6 +98,8 @@ internal sealed class HostInspector(
             await invocation.WriteOutputAsync($"Warning: {denial}\n");
         }
 
+        foreach (var warning in FileMountWarning.Format(report, diff?.Preview))
+            await invocation.WriteOutputAsync(warning);
         var obstacle = verdict.FindUndoObstacle(diff?.Preview?.Obstacle ?? diff?.Problem);
         if (verdict.FindRefusal(obstacle) is { } refusal)
             throw new StepStartException(StepReason.ExpectationFailed, refusal);
@@ -110,10 +115,14 @@ internal sealed class HostInspector(
         var result = new StepExecutionResult { Outcome = StepOutcome.Succeeded, ExitCode = 0, ReusedLogin = report.Result.ReusedLogin };
         if (_change.HostChange?.Probe is not { } probe)
             return diff is null ? result : await new DiffReporter(invocation, _change).ReportAsync(result, diff, token);
+        var edits = probe.ListsContainers ? QueuedEdits.Find(report, diff, probe.IsPrivileged) : null;
+        if (!_change.Inspection!.ShowsDiff)
+            diff = null;
         var runner = new HostProbeRunner(commands, invocation)
         {
             Failure = report.Result.Reason is StepReason.Timeout or StepReason.Unreachable ? report.Result : null,
             IsUnsaved = obstacle is not null,
+            Edits = edits,
             Diff = diff is null || (diff.IsPrivate && !probe.IsPrivileged) ? "" : _step.Redactor.MaskText(diff.Text),
         };
         result = await runner.PreviewAsync(token);

@@ -4,6 +4,7 @@ using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.HostChanges.Compose;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
@@ -13,14 +14,14 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;
 internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocation invocation)
 {
     private const int MaxOutputBytes = 32 * 1024 * 1024;
-    private const string PrivateText = "Listed as another user, so only approvers see the matches before the approval (cavra run matches).\n";
+    private const string PrivateText = "Listed as another user or from private files, so only approvers see the matches before the approval (cavra run matches).\n";
     private const string SpaceText = "The host keeps deleted files for the undo, so their space stays in use. To free it, use --no-rollback.\n";
     private static readonly TimeSpan ListTimeout = TimeSpan.FromMinutes(2);
     private static readonly HostMatches Unstored = new([], ["no list is available, because the server could not store it"]);
     private static readonly StepExecutionResult Success = new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
     private readonly StepExecution _step = invocation.Step;
     private readonly PlannedProbe _probe = invocation.Step.Planned!.HostChange!.Probe!;
-    private readonly ProbedCommand _command = ProbeAnalyzer.Analyze(invocation.Step.Planned!.HostChange!.Probe!.Command);
+    private readonly ProbedCommand _command = ProbeAnalyzer.Analyze(invocation.Step.Planned!.HostChange!.Probe!);
     private readonly MatchListClient _store = new(invocation.Step, invocation.Host!.Name);
 
     /// <summary>How the inspection failed to get an answer. The list would take as long to fail.</summary>
@@ -31,6 +32,8 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
 
     /// <inheritdoc cref="MatchPage.Diff"/>
     internal string Diff { get; init; } = "";
+
+    internal QueuedEdits? Edits { get; init; }
 
     internal async Task<StepExecutionResult> PreviewAsync(CancellationToken cancellationToken)
     {
@@ -112,22 +115,18 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
     /// <exception cref="StepStartException">The probe found that the command must not run.</exception>
     private async Task<StepExecutionResult> ListAsync(CancellationToken cancellationToken)
     {
-        using var output = new MemoryStream();
-        var call = invocation with
+        var projects = _probe.ListsContainers ? ComposePreviewer.Create(_command, new(_step, invocation.Host!.Name, Edits), _step.IsPreview) : [];
+        var (result, outputs) = await AskHostAsync(ListChecks().Concat(projects.SelectMany(each => each.ListFirstRequests())), cancellationToken);
+        projects.ForEach(project => project.AddAnswer(outputs));
+        if (projects.SelectMany(project => project.ListSecondRequests()).ToList() is [_, ..] requests)
         {
-            Step = HostScriptClient.ReplaceStep(_step, ProbeScript.CreateListStep(_step.Planned!)) with
-            {
-                Files = _step.Files,
-                SecretEnvironment = [new SecretVariable(ProbeScript.ApprovedVariable, FormatListRequest())],
-                Timeout = _step.Timeout < ListTimeout ? _step.Timeout : ListTimeout,
-            },
-            CaptureOutput = source => source.CopyWithLimitAsync(output, MaxOutputBytes),
-            KeepsConnection = true,
-        };
-        var result = await commands.RunAsync(call, cancellationToken);
+            (result, var answers) = await AskHostAsync(requests, cancellationToken);
+            projects.ForEach(project => project.AddAnswer(answers));
+        }
+
         if (result.Outcome != StepOutcome.Succeeded)
             return result;
-        var outputs = ProbeOutputReader.Read(output.GetBuffer().AsSpan(0, (int)output.Length), _command.Calls.Length);
+        projects.ForEach(project => project.Complete(outputs));
         if (outputs.SelectMany(found => found.GetMessages("refuse")).FirstOrDefault() is { } refusal)
             throw new StepStartException(StepReason.ExpectationFailed, refusal);
         var builder = new MatchListBuilder(_probe, _command, _step.Redactor)
@@ -138,12 +137,28 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         return result with { Preview = builder.Build(outputs) };
     }
 
-    /// <summary>The check before the step does not search the directories that are changed whole.</summary>
-    private byte[] FormatListRequest()
+    /// <param name="requests">The lines for <c>$approved</c>, each after the position of its call.</param>
+    private async Task<(StepExecutionResult, List<ProbeOutput>)> AskHostAsync(IEnumerable<string> requests, CancellationToken cancellationToken)
     {
-        var checks = Enumerable.Range(0, _command.Calls.Length).Select(call => FormattableString.Invariant($"\n{call} check"));
-        return Encoding.UTF8.GetBytes(_step.IsPreview ? "-" + string.Concat(checks) : "-");
+        using var output = new MemoryStream();
+        var call = invocation with
+        {
+            Step = HostScriptClient.ReplaceStep(_step, ProbeScript.CreateListStep(_step.Planned!)) with
+            {
+                Files = _step.Files,
+                SecretEnvironment = [new SecretVariable(ProbeScript.ApprovedVariable, Encoding.UTF8.GetBytes(string.Join('\n', requests.Prepend("-"))))],
+                Timeout = _step.Timeout < ListTimeout ? _step.Timeout : ListTimeout,
+            },
+            CaptureOutput = source => source.CopyWithLimitAsync(output, MaxOutputBytes),
+            KeepsConnection = true,
+        };
+        var result = await commands.RunAsync(call, cancellationToken);
+        return (result, ProbeOutputReader.Read(output.GetBuffer().AsSpan(0, (int)output.Length), _command.Calls.Length));
     }
+
+    /// <summary>The check before the step does not search the directories that are changed whole.</summary>
+    private IEnumerable<string> ListChecks() =>
+        Enumerable.Range(0, _step.IsPreview ? _command.Calls.Length : 0).Select(call => FormattableString.Invariant($"{call} check"));
 
     /// <summary>A rolling update has the command once for each wave.</summary>
     private IEnumerable<PlannedStep> ListStepsAfterCommand()

@@ -59,7 +59,7 @@ internal static class ProbeOutputReader
                 call.OmittedCount = count;
                 call.OmittedBytes = size;
                 return true;
-            case "note" or "state" or "estimate" or "unavailable" or "refuse" when call.Messages.Count < MatchList.MaxEntries:
+            case "fact" or "note" or "state" or "estimate" or "unavailable" or "refuse" when call.Messages.Count < MatchList.MaxEntries:
                 call.Messages.Add((tag, ToText(fields)));
                 return true;
             case "listed":

@@ -30,6 +30,9 @@ internal static class StepTimeoutCalculator
     {
         var seconds = isRollback ? step.Rollback!.TimeoutSeconds : step.TimeoutSeconds;
         var isRestore = isRollback ? step.Rollback!.Automatic : step.Undo is not null;
+        // Recording waits for the health of a release.
+        if (!isRestore && step.HostChange is { HasContainers: true })
+            return seconds + HostChangeScript.MinRestoreTimeoutSeconds;
         return isRestore && step.HostChange is not null ? Math.Max(seconds, HostChangeScript.MinRestoreTimeoutSeconds) : seconds;
     }
 }

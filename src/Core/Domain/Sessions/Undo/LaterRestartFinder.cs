@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
@@ -43,13 +44,18 @@ internal static class LaterRestartFinder
     private static IEnumerable<LaterRestart> ListRestarts(Session run) =>
         from step in run.Plan.Steps
         where !step.Hosts.IsDefaultOrEmpty && run.Steps[step.Number - 1].Dispatched && UndoableChangeFinder.IsChange(step)
-        from operation in HostCommandAnalyzer.Analyze(step, step.Command).Operations
+        from operation in HostCommandAnalyzer.Analyze(step, step.Command).Operations.Concat(ListDeployments(step))
         where operation is { Kind: HostOperationKind.Service, Name: "start" or "restart" or "reload" }
         from host in run.Steps[step.Number - 1].Hosts.Values
         where host.MayHaveActed || host.State == StepState.RolledBack
         let restart = new LaterRestart(new(run, step, [host.Host]), host.Host, operation)
         where !HostPaths.IsProtected(restart.Item)
         select restart;
+
+    private static IEnumerable<HostOperation> ListDeployments(PlannedStep step) =>
+        from item in step.HostChange?.Items ?? []
+        where ContainerItems.IsDeployment(item)
+        select new HostOperation(HostOperationKind.Service, item.Target) { Name = item.Name, Source = "up", Account = step.HostChange!.Account };
 }
 
 /// <summary>A start, restart or reload on one host.</summary>
@@ -59,5 +65,6 @@ internal sealed record LaterRestart(RunChange Source, string Host, HostOperation
     public HostChangeItem Item => new(
         HostChangeItem.Service,
         Operation.Target.EndsWith(".service", StringComparison.Ordinal) ? Path.GetFileNameWithoutExtension(Operation.Target) : Operation.Target,
-        Operation.Name == "reload" ? "reload" : "restart");
+        Operation.Name == "reload" ? "reload" : "restart",
+        Operation.Source);
 }

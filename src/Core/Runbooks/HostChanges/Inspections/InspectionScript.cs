@@ -64,7 +64,7 @@ public static class InspectionScript
             return "";
         var items = inspection.Items.Select(
             item => item.Action == DiffOperations.MatchAction ? $"match_item {Quote(item.Target)}\n" : $"item {HostChangeScript.FormatItem(item)}\n");
-        var program = $"{Scripts.Load("patterns", "inspect", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
+        var program = $"{Scripts.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
         var reader = Quote(inspection.Accounts.FirstOrDefault(host.User));
         return $"diff_program={Quote(program)}\nrun_as {reader} \"$diff_program\" || run_as \"$login\" \"$diff_program\"\n";
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -29,26 +30,31 @@ public sealed class ProbeAnalyzer
     private readonly StepCommand _command;
     private readonly string _text;
     private readonly bool _isInner;
+    private readonly bool _readsDocker;
     private string? _enterDirectory = "";
     private bool _isDirectoryConditional;
     private bool _hasOtherChanges;
 
-    private ProbeAnalyzer(StepCommand command, bool isInner)
+    private ProbeAnalyzer(StepCommand command, bool isInner, bool readsDocker)
     {
         _command = command;
         _isInner = isInner;
+        _readsDocker = readsDocker;
         _text = command.Shell ? AdHocScript.ToAnalyzedText(command.Argv[0]) : string.Join(' ', command.Argv.Select(ShellQuoting.QuoteAlways));
         _script = ReadOnlyCommandVerifier.ParseCommand(command, allowsBracesInHereDocuments: true);
         _expander = new(_script, DeclaredCredentials.None);
     }
 
-    public static ProbedCommand Analyze(StepCommand command)
+    public static ProbedCommand Analyze(PlannedProbe probe) => Analyze(probe.Command, probe.ListsContainers);
+
+    /// <param name="readsDocker">False for a plan that release 1.0.0 can run, because it numbers the calls without those of Docker.</param>
+    public static ProbedCommand Analyze(StepCommand command, bool readsDocker = true)
     {
         if (command.Edit is not null)
             return Unknown with { Impacts = [.. ListImpacts(command)] };
         try
         {
-            return new ProbeAnalyzer(command, isInner: false).ReadScript();
+            return new ProbeAnalyzer(command, isInner: false, readsDocker).ReadScript();
         }
         catch (UnsupportedShellException)
         {
@@ -131,6 +137,8 @@ public sealed class ProbeAnalyzer
         if (!_isInner && typed is { Program: "sh" or "bash", Variables: [], Arguments: [{ Literal: "-c" }, { Literal: { } code }] })
             return TryAddInnerCalls(new() { Argv = [$"#!/bin/{typed.Program}\n{code}"], Shell = true }, CreateSite(command, typed));
         var call = Readers.Select(read => read(typed)).FirstOrDefault(found => found is not null);
+        if (_readsDocker && typed.Program == "docker")
+            call = ContainerCallReader.Read(typed, ComposeVariables.Find(_script, _expander));
         if (typed.Program == "xargs" && command.Producer is { } producer && ToTypedCall(producer) is { } source)
         {
             call = FindCallReader.ReadPipedSource(source);
@@ -147,7 +155,7 @@ public sealed class ProbeAnalyzer
     /// <summary>An inner shell can be replaced only as a whole, so its call is limited only if the shell does nothing else.</summary>
     private bool TryAddInnerCalls(StepCommand code, ProbeSite site)
     {
-        var analyzer = new ProbeAnalyzer(code, isInner: true);
+        var analyzer = new ProbeAnalyzer(code, isInner: true, _readsDocker);
         var inner = analyzer.ReadScript();
         if (inner.SwitchesUser)
             return false;
@@ -163,6 +171,7 @@ public sealed class ProbeAnalyzer
     private void Add(ProbeCall call)
     {
         var isEstimate = _impacts.Exists(call.IsDisturbedBy) || call is { Enforcement: MatchEnforcement.Limited, Site.Start: null };
+        call = call with { FollowsChanges = call.FollowsChanges || _impacts.Exists(impact => impact.Kind != HostImpacts.Service) };
         _calls.Add(isEstimate ? call with { Enforcement = MatchEnforcement.Estimate } : call);
     }
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.HostChanges.Probes;
@@ -46,6 +47,17 @@ public sealed record ProbeCall(
 
     /// <summary>Whether the call changes nothing but such trees.</summary>
     public bool HasOnlyTrees { get; init; }
+
+    /// <summary>Set if the worker makes the list from the facts about a Compose project.</summary>
+    public ComposeCall? Compose { get; init; }
+
+    /// <summary>Whether an earlier part of the command may change more than the state of a service.</summary>
+    public bool FollowsChanges { get; init; }
+
+    /// <summary>The code that enters the call's directory from that of its step.</summary>
+    public string Directory => Site.EnterDirectory + Site.EnterInnerDirectory;
+
+    internal bool UsesDocker { get; init; }
 
     public bool IsSignal => Impacts is [{ Kind: HostImpacts.Signal }];
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Sessions;
@@ -20,8 +21,8 @@ public static class ProbeScript
     {
         version ??= HostScriptVersion.Current;
         var probe = step.HostChange!.Probe!;
-        var calls = ProbeAnalyzer.Analyze(probe.Command).Calls;
-        var script = new StringBuilder("set +eux\nexec 2>/dev/null\n").Append(FormatLibrary(calls, version));
+        var calls = ProbeAnalyzer.Analyze(probe).Calls;
+        var script = new StringBuilder("set +eux\nexec 2>/dev/null\n").Append(FormatLibrary(calls, step, version));
         foreach (var (index, call) in calls.Index())
         {
             // Asking first keeps a refused shell out of the host's security log.
@@ -38,9 +39,9 @@ public static class ProbeScript
     public static PlannedStep CreateLimitedStep(PlannedStep step, HostScriptVersion? version = null)
     {
         version ??= HostScriptVersion.Current;
-        var command = ProbeAnalyzer.Analyze(step.HostChange!.Probe!.Command);
+        var command = ProbeAnalyzer.Analyze(step.HostChange!.Probe!);
         var limited = command.Calls.Index().Where(entry => entry.Item.Enforcement == MatchEnforcement.Limited).ToList();
-        var functions = new StringBuilder(FormatLibrary(limited.Select(entry => entry.Item), version));
+        var functions = new StringBuilder(FormatLibrary(limited.Select(entry => entry.Item), step, version));
         var text = command.Text;
         foreach (var (index, call) in limited.OrderByDescending(entry => entry.Item.Site.Start))
         {
@@ -52,10 +53,12 @@ public static class ProbeScript
         return ReplaceCommand(step, functions.Append(PromptHooks.AddCalls(step, ProgressMarkScript.AddMarks(step, text))).ToString());
     }
 
-    private static string FormatLibrary(IEnumerable<ProbeCall> calls, HostScriptVersion version)
+    private static string FormatLibrary(IEnumerable<ProbeCall> calls, PlannedStep step, HostScriptVersion version)
     {
         var names = calls.Select(call => call.Script).Prepend("probe").Distinct(StringComparer.Ordinal);
         var library = FormattableString.Invariant($"max_entries={MatchList.MaxEntries}\n") + version.Load(names);
+        if (calls.Any(call => call.UsesDocker))
+            library += ContainerItems.LoadLibrary(step.TimeoutSeconds);
         return $"cavra_library={ShellQuoting.QuoteAlways(library)}\n{version.Load("probe-send")}";
     }
 

@@ -156,6 +156,7 @@ find_conflicts() {
     if [ -e "$entry/uncertain" ] && read -r name <"$entry/uncertain"; then doubts=$doubts${newline}uncertain$tab$name; fi
     if is_assumed; then conflicts='' conflict_paths='' conflict_keys='' doubts=''; fi
   done
+  with_containers find_container_conflicts
   conflicts=$doubts$conflicts
   token=-
   [ -z "$conflicts" ] || token=$(printf %s "$doubts$conflict_keys" | sha256sum)
@@ -221,6 +222,7 @@ say_changes() {
   done
   [ -z "$superseded_notes" ] || printf '%s\n' "${superseded_notes#?}"
   say_services
+  with_containers say_containers
   printf '%s\n' "$conflicts"
   say token "$token"
 }

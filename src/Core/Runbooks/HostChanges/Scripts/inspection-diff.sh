@@ -25,6 +25,10 @@ match_item() {
   for match do visit_match "$match"; done
 }
 
+say_if_mounted() {
+  if is_mounted "$1"; then say mounted "$1"; fi
+}
+
 describe_files() {
   local tools=gnu match_count=0
   cp --version >/dev/null 2>&1 || tools=busybox
@@ -37,6 +41,7 @@ describe_files() {
   (anchor '~' && say home "$(readlink -f -- "$anchored")") | grep '^home'
   visit ''
   list_items
+  if [ -r /proc/1/mountinfo ] && { has docker || has podman; }; then for_each say_if_mounted "$files"; fi
   say_acls
   say_file_systems
 }

@@ -63,7 +63,11 @@ read_record() {
 
 # An entry that lacks a file's content has another name for `step`. Level 8 scripts would delete the only copy, and so cannot find the entry.
 read_step() {
-  { read -r entry_step count <"$entry/step" || read -r entry_step count <"$entry/step.uncopied"; } 2>/dev/null
+  local name
+  for name in step step.uncopied step.containers; do
+    if read -r entry_step count 2>/dev/null <"$entry/$name"; then return 0; fi
+  done
+  return 1
 }
 
 is_private_copy() {
@@ -97,10 +101,14 @@ has_same_metadata() {
   [ "$1" = "$metadata" ]
 }
 
+# Removes the run directory $1, and the tags that have kept its images.
+# shellcheck disable=SC2016
+remove_run='[ ! -e "$1/images" ] || xargs docker rmi <"$1/images" >/dev/null 2>&1; rm -rf -- "$1"'
+
 set_expiry() {
   write_lines "$1/expires" $((now + lifetime))
   if [ "$me" = 0 ] && [ -d /run/systemd/system ]; then
-    systemd-run -q --unit="cavra-saved-${1##*/}" --on-active="$lifetime" rm -rf -- "$1" >/dev/null 2>&1
+    systemd-run -q --unit="cavra-saved-${1##*/}" --on-active="$lifetime" sh -c "$remove_run" sh "$1" >/dev/null 2>&1
   fi
 }
 

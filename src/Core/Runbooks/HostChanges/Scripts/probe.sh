@@ -7,6 +7,7 @@
 #   more COUNT BYTES              The matches beyond the limit.
 #   note TEXT                     Information for approvers.
 #   state TEXT                    Like a note, but compared along with the entries.
+#   fact TEXT                     Input for a list that the worker makes.
 #   estimate REASON               The list cannot be enforced.
 #   unavailable REASON            There is no list.
 #   refuse REASON                 The command must not run. Everyone sees this reason.

@@ -104,6 +104,7 @@ record_entry() {
   [ ! -e "$entry/trees" ] || record_trees
   [ ! -e "$entry/units" ] || record_services
   [ ! -e "$entry/enabled" ] || record_enablement
+  [ ! -e "$entry/targets" ] || record_containers
   if [ -n "$is_intact" ]; then mark intact; fi
   mark ended
 }
@@ -113,9 +114,11 @@ record() {
   local number=0
   open_entry "$1"
   record_entry "$2"
+  [ "$2" != failed ] || health_timeout=0
+  [ ! -e "$entry/released" ] || for_each check_release "$(cat -- "$entry/released")"
   while entry=$run/$((number += 1)) && [ -d "$entry" ]; do
     if ! read_step || [ "$entry_step" != "$step" ] || [ -e "$entry/done" ]; then continue; fi
-    if [ ! -e "$entry/intact" ] || [ -e "$entry/services" ] || [ -e "$entry/enabled" ]; then return; fi
+    if [ ! -e "$entry/intact" ] || [ -e "$entry/services" ] || [ -e "$entry/enabled" ] || [ -e "$entry/targets" ]; then return; fi
     if [ "$me" = 0 ] && [ -e "$entry/reload" ]; then return; fi
   done
   say unchanged

@@ -3,7 +3,13 @@
 
 # An undo can set these lists. Each line of the first two is "DIRECTORY STEPS REQUIRED_STEPS", for the runs to restore after this one and for
 # those that earlier calls restore. Each line of the third is "SERVICE VERB", for a later restart or reload to repeat.
-older_runs='' assumed_runs='' restarts=''
+# The fourth has the Compose projects that were deployed later.
+older_runs='' assumed_runs='' restarts='' redeployments=''
+
+# with_containers FUNCTION: containers-restore.sh replaces this wherever the entries can have containers.
+with_containers() {
+  :
+}
 
 # select_entries STEP|all|alone STEPS: sets `entries`, newest first. A step that used a service takes all STEPS with it, so that the service is
 # activated once, with all files restored. `alone` is like `all`, in an undo whose other steps restore nothing for the services here.
@@ -22,7 +28,7 @@ select_entries() {
     esac
     [ "$entry_step" = "$1" ] || continue
     own="$entry $own"
-    if [ -e "$entry/services" ] || [ -e "$entry/enabled" ] || [ -e "$entry/reload" ]; then takes_all=yes; fi
+    if [ -e "$entry/services" ] || [ -e "$entry/enabled" ] || [ -e "$entry/reload" ] || [ -e "$entry/targets" ]; then takes_all=yes; fi
   done
   if [ -n "$takes_all" ]; then entries=$all; else entries=$own; fi
   if [ -n "$entries" ] && [ "$entries" = "$all" ]; then say last; fi
@@ -58,6 +64,7 @@ select_runs() {
   entries=$selected
   [ "$scope" != undo ] || find_superseded_records
   plan_services
+  with_containers plan_containers
 }
 
 # Activating a service writes to the run's directory, which a user who only repeats a restart does not have.
@@ -100,6 +107,7 @@ prepare_restore() {
       problem=$(record_entry unknown)
       [ -e "$entry/ended" ] || fail "${problem##*"$tab"}"
       plan_services
+      with_containers plan_containers
     fi
     for_each_record prepare_record
     for_each_tree prepare_tree
@@ -121,6 +129,7 @@ end_failed_restore() {
   exec 7<&- 8<&-
   [ -z "$staged" ] || rm -rf -- "$staged"
   [ -z "$services" ] || recover_services
+  with_containers recover_containers
 }
 
 # survey STEP STEPS REQUIRED_STEPS SCOPE: reports what `restore` would do, assuming that the newer entries are restored before then.
@@ -144,6 +153,7 @@ restore() {
   trap end_failed_restore EXIT
   [ -z "$services" ] || printf '%s\n' "$healthy" 2>/dev/null >>"$run/running"
   for_each list_first_stop "$services"
+  with_containers halt_containers
   for_each stop_service "$stops"
   if [ -n "$stops" ] && [ "$token" = - ]; then stop_at_conflicts "$5"; fi
   for entry in $entries; do
@@ -154,6 +164,7 @@ restore() {
   done
   reload_systemd
   [ -z "$services" ] || activate_services
+  with_containers restore_containers
   trap - EXIT
   for entry in $entries; do close_entry; done
   [ -z "$entries$services" ] || rm -f -- "$run/running"

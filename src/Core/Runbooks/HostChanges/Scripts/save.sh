@@ -146,7 +146,9 @@ remove_expired_runs() {
   set -- "$base"/*
   set -f
   for other do
-    if [ "$other" != "$run" ] && read -r expires 2>/dev/null <"$other/expires" && [ "$expires" -lt "$now" ]; then rm -rf -- "$other"; fi
+    if [ "$other" != "$run" ] && read -r expires 2>/dev/null <"$other/expires" && [ "$expires" -lt "$now" ]; then
+      sh -c "$remove_run" sh "$other"
+    fi
   done
 }
 
@@ -182,7 +184,7 @@ save() {
   # Recording needs space even if the step fills the disk.
   printf "%$((32768 + count * 12288))s" '' 2>/dev/null >"$entry/reserve" || mark reserve
   [ "$automatic" = yes ] || mark manual
-  write_lines "$entry/$step_file" "$step $count"
+  write_lines "$entry/${step_name:-$step_file}" "$step $count"
   trap - EXIT
   say entry "${entry##*/}"
   [ "${2-}" = wait ] || return 0

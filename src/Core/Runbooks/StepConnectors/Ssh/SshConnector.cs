@@ -2,6 +2,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Copying;
 using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.Guards;
+using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
@@ -80,6 +81,8 @@ public sealed class SshConnector : StepConnector
         if (step.HostChange?.Probe is not null)
             capabilities = capabilities.Add(PlannedProbe.Capability);
         capabilities = capabilities.AddRange(ListOptionCapabilities(step));
+        if (ContainerItems.AreUsedBy(step))
+            capabilities = capabilities.Add(PlannedHostChange.ContainerCapability);
         if (step.HostChange is { IsExpandedOnHost: true } or { IsUndoOptional: true })
             capabilities = capabilities.Add(PlannedHostChange.TreeCapability);
         if (step.Inspection is not null || (!step.Hosts.IsDefault && step.Hosts.Any(host => host.SudoCredential is not null)))

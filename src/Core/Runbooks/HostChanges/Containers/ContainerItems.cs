@@ -1,0 +1,32 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Runbooks.HostChanges.Containers;
+
+/// <summary>Turns the containers and Compose projects of a planned step into script code and text.</summary>
+public static class ContainerItems
+{
+    /// <summary>How long a host waits for the health of a release. It leaves time for recording within the timeout of a restore.</summary>
+    private const int HealthTimeoutSeconds = HostChangeScript.MinRestoreTimeoutSeconds - 60;
+
+    public static bool AreUsedBy(PlannedStep step) => step.HostChange is { HasContainers: true } or { Probe.ListsContainers: true }
+        || (step.Undo is { Restarts: { IsDefault: false } restarts } && restarts.Any(item => item.IsContainer));
+
+    /// <summary>Returns whether the item is a <c>docker compose up</c>.</summary>
+    public static bool IsDeployment(HostChangeItem item) => item.IsContainer && item.Source.Split(' ')[0] == "up";
+
+    internal static string Describe(HostChangeItem item) => item.Target.Split(" in ", 2) is [_, var directory]
+        ? $"the images and containers of the Compose project in {directory}, but not its volumes"
+        : $"the state of the {item.Target}";
+
+    internal static string FormatCall(HostChangeItem item) => $"container_item {ShellQuoting.QuoteAlways(item.Target)} {item.Source}";
+
+    /// <summary>Returns the functions that read Docker's state. The wait for health must end before the call that waits.</summary>
+    internal static string LoadLibrary(int timeoutSeconds = int.MaxValue) =>
+        FormattableString.Invariant($"health_timeout={Math.Min(timeoutSeconds / 2, HealthTimeoutSeconds)}\n")
+        + HostScriptVersion.Current.Load("containers");
+
+    internal static string LoadSave() => LoadLibrary() + HostScriptVersion.Current.Load("containers-save");
+
+    internal static string LoadRestore() => HostScriptVersion.Current.Load("containers-restore");
+}

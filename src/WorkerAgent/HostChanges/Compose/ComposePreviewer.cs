@@ -1,0 +1,130 @@
+using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.WorkerAgent.HostChanges.Probes;
+
+namespace Cavra.Actors.WorkerAgent.HostChanges.Compose;
+
+/// <summary>
+/// Makes the lists for the calls that use one Compose project (ADR 49). It asks the host about the project, and then about the images and
+/// containers that turn out to matter.
+/// </summary>
+/// <param name="calls">The calls and their positions in the command. The host answers under the first one.</param>
+/// <param name="isRepeated">Whether the step is about to start, so that nobody reads the notes.</param>
+internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, ComposeQueue queue, bool isRepeated)
+{
+    private const int MaxServices = 500;
+    private const int MaxDiffs = 15;
+    private const string PrivateName = "a queued edit builds an image's name from values that may be private";
+
+    private readonly List<string> _facts = [];
+    private string? _obstacle;
+    private bool _isHidden;
+
+    private int Position => calls[0].Index;
+
+    internal static List<ComposePreviewer> Create(ProbedCommand command, ComposeQueue queue, bool isRepeated) =>
+    [
+        .. command.Calls.Index()
+            .Where(call => call.Item.Compose is not null)
+            .GroupBy(call => (call.Item.Directory, call.Item.Compose!.Project))
+            .Select(same => new ComposePreviewer([.. same], queue, isRepeated)),
+    ];
+
+    internal IEnumerable<string> ListFirstRequests()
+    {
+        var services = queue.ListEarlierCalls(calls[0].Item).Concat(calls.Select(call => call.Item.Compose!)).SelectMany(call => call.Services);
+        return (queue.Edits?.FormatRequests() ?? []).Append($"project {string.Join(' ', services)}").Select(Address);
+    }
+
+    internal void AddAnswer(List<ProbeOutput> outputs)
+    {
+        var output = outputs[Position];
+        _facts.AddRange(output.GetMessages("fact"));
+        _obstacle ??= output.GetMessages("unavailable").FirstOrDefault();
+        var project = new ComposeProject(_facts);
+        if (!output.IsComplete || project.Services.Any(service => !project.Has("hash", service)))
+            _obstacle ??= "the directory is missing, or the host cannot run Compose in a shell as this user";
+        if (project.Services.Count() > MaxServices)
+            _obstacle ??= $"the project has more than {MaxServices} services";
+        _isHidden = queue.Edits?.MayRevealValues(project, queue.TypedText) == true;
+    }
+
+    internal IEnumerable<string> ListSecondRequests()
+    {
+        var (effects, images) = Simulate(new(_facts));
+        if (images.Count > 0)
+            yield return Address($"resolve {string.Join(' ', images)}");
+        var discarded = effects.SelectMany(effect => effect.Discarded).Select(container => container.Id).OfType<string>();
+        foreach (var id in discarded.Take(isRepeated ? 0 : MaxDiffs))
+            yield return Address($"diff {id}");
+    }
+
+    /// <summary>Replaces the host's answers with the lists.</summary>
+    internal void Complete(List<ProbeOutput> outputs)
+    {
+        var project = new ComposeProject(_facts);
+        var (effects, unresolved) = Simulate(project);
+        foreach (var (call, effect) in calls.Zip(effects))
+        {
+            if (unresolved.Count > 0)
+                effect.Failure ??= $"the registry's digest of {unresolved.First()} is unknown";
+            AddLosses(effect, project);
+            outputs[call.Index] = ToOutput(call.Item, effect);
+        }
+    }
+
+    private static void AddLosses(ComposeEffect effect, ComposeProject project)
+    {
+        foreach (var container in effect.Discarded)
+        {
+            if (project.Find("written", container.Id ?? "") is { } files)
+                effect.Notes.Add($"{container.Service} loses its files outside volumes: {files}");
+        }
+
+        if (effect.Discarded.Count > MaxDiffs)
+            effect.Notes.Add($"Only {MaxDiffs} containers were checked for files outside volumes.");
+    }
+
+    private string Address(string request) => FormattableString.Invariant($"{Position} {request}");
+
+    private (List<ComposeEffect> Effects, HashSet<string> Unresolved) Simulate(ComposeProject project)
+    {
+        if (_obstacle is not null || _isHidden)
+            return (calls.ConvertAll(_ => new ComposeEffect { Obstacle = _obstacle ?? PrivateName }), []);
+        var simulator = new ComposeSimulator(project);
+        foreach (var earlier in queue.ListEarlierCalls(calls[0].Item))
+            simulator.Apply(earlier);
+        return (calls.ConvertAll(call => simulator.Apply(call.Item.Compose!)), simulator.Images.Unresolved);
+    }
+
+    private ProbeOutput ToOutput(ProbeCall call, ComposeEffect effect)
+    {
+        var output = new ProbeOutput { IsComplete = true };
+        var isEstimate = call.FollowsChanges && (_isHidden || !queue.AreOwnChangesKnown);
+        if ((effect.Obstacle ?? effect.Failure) is { } problem)
+        {
+            output.Messages.Add(Report(problem, isFailure: effect.Obstacle is null, isEstimate));
+            return output;
+        }
+
+        output.Entries.AddRange(effect.Entries.OrderBy(entry => (entry.Detail != ComposeEffect.Delete, entry.Detail == ComposeEffect.Unchanged)));
+        output.Messages.AddRange(effect.Notes.Select(note => ("note", note)));
+        if (isEstimate)
+            output.Messages.Add(("estimate", "an earlier part of the command may change the project. Run that first for an exact list"));
+        else if (queue.HasUnknownSteps)
+            output.Messages.Add(("note", "An earlier command may change the project. Cavra then asks again."));
+        return output;
+    }
+
+    /// <summary>A <c>state</c> is compared before the step, so the run asks again once there is a list.</summary>
+    private (string Tag, string Text) Report(string problem, bool isFailure, bool isEstimate)
+    {
+        if (isEstimate)
+            return ("unavailable", problem);
+        // Everyone sees a refusal, so it must not depend on a private edit before that is approved.
+        var isPrivate = queue.Edits is { IsPrivate: true } && !isRepeated;
+        var mayChange = isFailure ? queue.HasUnknownSteps || isPrivate : _isHidden;
+        if (mayChange)
+            return ("state", $"There is no list yet, so Cavra checks again before this command and then asks: {problem}");
+        return (isFailure ? "refuse" : "unavailable", problem);
+    }
+}
