@@ -25,7 +25,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     [
         nameof(HostRollbackSystemTests), ClusterCollection.Name, DefaultInstallationCollection.Name, FaultCollection.Name,
         nameof(ClusterServerLossTests), DatabaseInstallationFixture.Name, nameof(RoutineRunbookTests), nameof(TutorialTests),
-        nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
+        nameof(Compose.ComposeSystemTests), nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
     ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)

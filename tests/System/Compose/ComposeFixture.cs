@@ -1,0 +1,115 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.SystemTests.Sessions;
+using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Docker;
+using Cavra.Actors.Testing.Ssh;
+
+namespace Cavra.Actors.SystemTests.Compose;
+
+/// <summary>A server under <c>team</c>, and a prod host with Docker, which is also in the inventory as <c>signed</c> with certificates.</summary>
+public sealed class ComposeFixture : IAsyncLifetime
+{
+    internal const string Folder = "/home/deploy/shop";
+    internal static readonly Poller RunPoller = new(TimeSpan.FromMinutes(3), TimeSpan.FromMilliseconds(200));
+
+    private readonly List<long> _runs = [];
+    private DockerHost? _host;
+    private string _ticket = "";
+
+    internal static string? SkipReason { get; } =
+        new SshHostsFactAttribute().Skip ?? (DockerHost.IsInstalled ? null : "needs Docker, which ./cavra test --slow unpacks");
+
+    internal RunningInstallation Installation { get; private set; } = null!;
+
+    internal RetryingSessionClient Client { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        if (SkipReason is not null)
+            return;
+        var settings = new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
+        Installation = await RunningInstallation.StartAsync(workerCount: 1, settings, "--policy", "team");
+        Client = new(Installation);
+        var authority = (await RunCliAsync("host", "ca")).Split('\n').First(line => line.Contains(" AAAA", StringComparison.Ordinal));
+        _host = await DockerHost.StartAsync(authority.Trim());
+        await _host.AddToAsync(Installation);
+        await RunCliAsync("host", "add", $"signed={_host.Address}", "--user", "deploy", "--env", "prod", "--yes", "--port", "2222", "--certificate");
+        await _host.RunAsync($"mkdir {Folder}; /opt/release shop:1 1; /opt/release shop:2 2; /opt/release shop:3 3 unhealthy");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Client?.Dispose();
+        await (Installation?.DisposeAsync() ?? default);
+        await (_host?.DisposeAsync() ?? default);
+    }
+
+    /// <summary>Removes what earlier tests have left, and writes the project's file.</summary>
+    internal async Task ResetAsync(string project)
+    {
+        foreach (var run in _runs)
+            await Client.CancelSessionAsync(run);
+        _runs.Clear();
+        _ticket = $"T-{Guid.NewGuid():N}";
+        await RunAsync($"""
+            sudo kill -CONT $(cat /run/registry.pid)
+            docker ps -aq | xargs -r docker rm -f; docker system prune -af --volumes; sudo find . -mindepth 1 -delete
+            cat >compose.yaml <<'PROJECT'
+            {project}
+            PROJECT
+            """);
+    }
+
+    /// <summary>Runs a script in the project's folder, without Cavra.</summary>
+    internal Task<string> RunAsync(string script) => _host!.RunAsync($"cd {Folder}\n{script}");
+
+    internal Task<string> RunCliAsync(params string[] arguments) =>
+        SystemTestCliRunner.RunSuccessfulCommandAsync(Installation, Installation.Data.Root, arguments);
+
+    /// <summary>Submits each line as a command of one queue.</summary>
+    internal async Task<long> SubmitAsync(string lines, string host = DockerHost.Name)
+    {
+        var commands = lines.Split('\n').Select(line => new JsonObject { ["command"] = line, ["hosts"] = new JsonArray(host), ["cwd"] = Folder });
+        var body = commands.First();
+        body["then"] = new JsonArray([.. commands.Skip(1)]);
+        body["ticket_id"] = _ticket;
+        using var response = await Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
+        return Track(await response.Content.ReadAsStringAsync());
+    }
+
+    internal async Task<long> UndoAsync(long run) => Track(await RunCliAsync("run", "undo", $"{run}", "-o", "json"));
+
+    /// <summary>Waits until the run ends or needs a person, checks its state, and returns all that its requester can read.</summary>
+    internal async Task<string> WaitForAsync(long run, string state)
+    {
+        var actual = "";
+        await RunPoller.UntilAsync(async () =>
+            (actual = (await Client.GetSessionAsync(run))["state"]!.ToString()) is "waiting_for_approval" or "paused" or "completed" or "failed");
+        var report = await RunCliAsync("run", "show", $"{run}") + await RunCliAsync("run", "logs", $"{run}");
+        TestContext.Current.TestOutputHelper!.WriteLine(report);
+        actual.ShouldBe(state);
+        return report;
+    }
+
+    /// <summary>Approves one request, after which the run must reach the state.</summary>
+    internal async Task<string> ApproveAsync(long run, string state)
+    {
+        await ApproveWithoutWaitingAsync(run);
+        return await WaitForAsync(run, state);
+    }
+
+    internal async Task ApproveWithoutWaitingAsync(long run)
+    {
+        var needsTwo = (await WaitForAsync(run, "waiting_for_approval")).Contains("pending, requires 2", StringComparison.Ordinal);
+        var step = (await Client.GetSessionAsync(run))["current_step"]!.GetValue<int>();
+        await Client.ApproveStepAsync(run, step);
+        if (needsTwo)
+            await Client.ApproveStepAsync(run, step, voter: "approver2");
+    }
+
+    private long Track(string response)
+    {
+        _runs.Add(JsonNode.Parse(response)!["session_id"].ShouldNotBeNull(response).GetValue<long>());
+        return _runs[^1];
+    }
+}
