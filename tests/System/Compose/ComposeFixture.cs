@@ -67,12 +67,15 @@ public sealed class ComposeFixture : IAsyncLifetime
         SystemTestCliRunner.RunSuccessfulCommandAsync(Installation, Installation.Data.Root, arguments);
 
     /// <summary>Submits each line as a command of one queue.</summary>
-    internal async Task<long> SubmitAsync(string lines, string host = DockerHost.Name)
+    internal async Task<long> SubmitAsync(string lines, bool asksForDiff = false)
     {
-        var commands = lines.Split('\n').Select(line => new JsonObject { ["command"] = line, ["hosts"] = new JsonArray(host), ["cwd"] = Folder });
+        var commands = lines.Split('\n')
+            .Select(line => new JsonObject { ["command"] = line, ["hosts"] = new JsonArray(DockerHost.Name), ["cwd"] = Folder });
         var body = commands.First();
         body["then"] = new JsonArray([.. commands.Skip(1)]);
         body["ticket_id"] = _ticket;
+        if (asksForDiff)
+            body["diff"] = true;
         using var response = await Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
         return Track(await response.Content.ReadAsStringAsync());
     }

@@ -186,7 +186,8 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     public async Task EarlierImage_WarnsAfterARedeployment_IsRequired_AndExpiresWithTheSavedCopies()
     {
         await StartShopAsync("echo TAG=2 >>.env");
-        var run = await _site.SubmitAsync($"{Upgrade}\n{Up}");
+        var run = await _site.SubmitAsync($"{Upgrade}\n{Up}", asksForDiff: true);
+        (await _site.Client.GetSessionAsync(run))["steps"]!.AsArray().Count.ShouldBe(3, "only the edit has a preview step, as in release 1.0.0");
         await _site.ApproveAsync(run, "completed");
         await _site.RunAsync($"echo OTHER=1 >>.env; {Up}");
         var undo = await _site.UndoAsync(run);

@@ -58,7 +58,8 @@ public static class CommandDiffPlanner
         // The command of an edit is its diff.
         { Action: StepAction.Edit } => false,
         { Copy: { Upload: not null } copy } => step.Guard is not null || !HostPaths.IsProtected(new("copy", copy.Path)),
-        { Hosts.IsDefaultOrEmpty: false } => HostChangePlanner.HasStableDiff(step, policy) || HostProbePlanner.CanList(step),
+        // The list of a Docker command comes from its inspection, so its step keeps the number that it has in release 1.0.0.
+        { Hosts.IsDefaultOrEmpty: false } => HostChangePlanner.HasStableDiff(step, policy) || HostProbePlanner.CanList(step, readsDocker: false),
         // The dry run of an edit to named objects fails only if the edit would. Other commands can wait for their effect, or enter a pod.
         { Cluster: not null, Command: { Shell: false, Argv: ["kubectl", ..] } } =>
             CommandAnalyzer.Analyze(step.Command, isOnHosts: false).Commands is [var command]

@@ -14,7 +14,8 @@ internal static class HostProbePlanner
     /// <summary>What policy and approvers see as the command of such a preview.</summary>
     private static readonly StepCommand DisplayedCommand = new() { Argv = ["ls"] };
 
-    public static bool CanList(PlannedStep step) => CanProbe(step) && ProbeAnalyzer.Analyze(step.Command).NeedsList;
+    public static bool CanList(PlannedStep step, bool readsDocker = true) =>
+        CanProbe(step) && ProbeAnalyzer.Analyze(step.Command, readsDocker).NeedsList;
 
     /// <summary>Returns whether a list takes the place of a diff. The diff of an ad hoc command must also look the same after the approval.</summary>
     public static bool PrefersList(HostCommandEffects effects, Runbook runbook) => effects.PreviewProblem is not null
