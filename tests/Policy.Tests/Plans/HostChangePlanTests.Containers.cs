@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Sessions;
 

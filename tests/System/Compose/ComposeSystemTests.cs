@@ -1,5 +1,4 @@
 using Cavra.Actors.SystemTests.Hosts;
-using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Docker;
 
 namespace Cavra.Actors.SystemTests.Compose;

@@ -24,6 +24,7 @@ public sealed class DockerHost : IAsyncDisposable
         var script = Path.Combine(WorkingCopy.Root, "tests/Testing/Docker/docker-host.sh");
         _process = Process.Start(new ProcessStartInfo("bash", [script, hosts[Name].Root, hosts.GetNetworkNamespace(Name), Programs, authority])
         {
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         })!;

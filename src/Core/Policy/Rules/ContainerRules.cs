@@ -1,7 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.HostChanges.Containers;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Cavra.Actors.WorkerAgent.HostChanges.Compose;
 
 /// <summary>What a host reports about a Compose project. <c>containers.sh</c> and <c>compose-probe.sh</c> define the facts.</summary>

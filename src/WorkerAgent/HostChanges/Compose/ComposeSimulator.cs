@@ -1,4 +1,3 @@
-using System.Globalization;
 using Cavra.Actors.Runbooks.HostChanges.Containers;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Compose;

@@ -1,4 +1,3 @@
-using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 
 namespace Cavra.Actors.Runbooks.HostChanges.Containers;
