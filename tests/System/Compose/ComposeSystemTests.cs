@@ -150,6 +150,30 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     }
 
     [Fact]
+    public async Task SettingsFromAnExtraFile_UndoDoesNotClaimSuccess()
+    {
+        await StartShopAsync("echo 'services: {db: {environment: {PORT: 8083}}}' >extra.yaml");
+        var run = await _site.SubmitAsync("docker compose -f compose.yaml -f extra.yaml up -d");
+        await _site.ApproveAsync(run, "completed");
+
+        (await _site.ApproveAsync(await _site.UndoAsync(run), "paused")).ShouldMention("shop-db-1 keeps its new settings");
+    }
+
+    [Fact]
+    public async Task ProjectBreaksDuringAFailedRelease_RunDoesNotClaimThatNothingChanged()
+    {
+        await StartShopAsync("sed -i 's/shop:1/shop:2/; s/interval: 1s/interval: 1h/' compose.yaml");
+        await _site.RunAsync("sed -i s/shop:2/shop:3/ compose.yaml");
+        var run = await _site.SubmitAsync(Up);
+        await _site.ApproveWithoutWaitingAsync(run);
+        await ComposeFixture.RunPoller.UntilAsync(async () => await ReadVersionsAsync() == "3 1");
+
+        await _site.RunAsync("echo 'X=\"open' >>.env; docker kill shop-api-1");
+
+        (await _site.WaitForAsync(run, "paused")).ShouldNotContain("changed nothing");
+    }
+
+    [Fact]
     public async Task ReleaseCrashes_QueueIsRolledBack()
     {
         await StartShopAsync("/opt/release shop:4 4 crashing");

@@ -71,7 +71,7 @@ say_config_error() {
   if [ "$message" != "$(read_config_error)" ] || find "${mirror:-/dev/null}" -type f -exec grep -lE 'include|\\([xuU]|$)' {} + | grep -q .; then
     message=$(read_config_error --no-interpolate)
   fi
-  say fact "invalid - ${message:-Compose rejects the project, with a message that may show a private value}"
+  say fact "invalid - ${message:-Compose rejects the project, with a message that may show a private value. To read it, submit any edits alone and run docker compose config -q}"
 }
 
 # Compose hashes a service after it has read its environment files, and replaced the services that it shares with by their containers.

@@ -91,7 +91,7 @@ say_containers() {
   [ -n "$container_plan" ] || return 0
   printf '%s\n' "$container_plan" | awk -F "$tab" -v has_files="$has_files" '
     { split($7, old, " "); split($8, now, " ") }
-    $1 == "recreate" { print "container\trecreate container " $3 " from its earlier image " old[9] ($5 == "up" ? "" : ", and leave it stopped") }
+    $1 == "recreate" { print "container\trecreate container " $3 " from its earlier image " old[9] " (ID " substr(old[8], 8, 12) ")" ($5 == "up" ? "" : ", and leave it stopped") }
     $1 == "recreate" && !has_files && $8 != "-" && old[10] != now[10] { print "warning\tno file is restored, so " $3 " keeps its other settings" }
     $1 ~ /^(remove|start|stop|restart)$/ { print "container\t" $1 " container " $3 }
     $1 == "leave" { print "container\tleave container " $3 " as it is" }
@@ -195,7 +195,7 @@ redeploy() {
 
 # Prints a line of the report for each container, from its present state.
 verify_containers() {
-  { read_containers; printf '%s\n' "$container_plan"; } | awk -F "$tab" "$awk_is_up"'
+  { read_containers; printf '%s\n' "$container_plan"; } | awk -F "$tab" -v has_files="$has_files" "$awk_is_up"'
     NF == 1 { split($0, now, " "); present[now[1]] = present[now[3], now[4]] = $0; next }
     $1 == "remove" { print "note\t" $3 ": removed" }
     $1 ~ /^(remove|conflict)$/ { next }
@@ -203,8 +203,9 @@ verify_containers() {
     line == "" { print "note\t" $3 ": NOT restored, because it is gone and no file defines it"; next }
     $1 == "recreate" && now[8] != old[8] { print "error\t" $3 " does not use its earlier image"; next }
     $5 == "up" && !is_up(now[5]) { print "error\t" $3 " does not stay up, but was running before the run"; next }
-    { print "note\t" $3 ": state restored (" (is_up(now[5]) ? (now[6] == "-" ? "running" : now[6]) : "stopped") ", " now[9] ")" }
-    $1 == "recreate" && now[10] != old[10] { print "note\t" $3 ": its other settings come from the present files, and may not be the earlier ones" }
+    { split($8, found, " "); differs = $1 == "recreate" && now[10] != old[10]; state = now[6] == "-" ? "running" : now[6] }
+    differs && !has_files && now[2] == found[2] { print "error\t" $3 " keeps its new settings, which come from no file that the run changed"; next }
+    { print "note\t" $3 ": " (differs ? "image restored, but NOT its other settings" : "state restored") " (" (is_up(now[5]) ? state : "stopped") ", " now[9] ")" }
     $1 == "recreate" { has_recreated = 1 }
     END { if (has_recreated) print "note\tvolumes were not touched, so data and migrations stay" }'
 }

@@ -104,16 +104,21 @@ record_tags() {
 }
 
 record_project() {
-  load_project --profile '*' || load_project || { [ "$outcome" = failed ]; return; }
+  load_project --profile '*' || load_project || return
   record_changes "$1" 3 "$project" >>"$entry/containers" && record_tags >>"$entry/tags" || return
   if grep -qxF "$1${tab}up" "$entry/targets"; then echo "$project" >>"$entry/released"; fi
+}
+
+# Without a readable project, any changed container may be the step's.
+is_engine_unchanged() {
+  [ "$(cut -d ' ' -f 2,5,7 "$entry/containers.before")" = "$(cut -d ' ' -f 2,5,7 "$entry/containers.after")" ]
 }
 
 record_target() {
   case $1 in
     compose*) in_project "$1" record_project "$1" ;;
     *) record_changes "$1" 2 "$(docker container inspect -f '{{.Id}}' -- "${1#* }" 2>/dev/null)" >>"$entry/containers" ;;
-  esac || [ "$outcome" = failed ] || fail "cannot read the state of $1"
+  esac || is_engine_unchanged || fail "cannot read the state of $1"
 }
 
 # A tag protects an image from `docker image prune`. The run's file `images` lists the tags, which expire with it.
