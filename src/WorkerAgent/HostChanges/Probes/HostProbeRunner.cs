@@ -146,7 +146,7 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
             Step = HostScriptClient.ReplaceStep(_step, ProbeScript.CreateListStep(_step.Planned!)) with
             {
                 Files = _step.Files,
-                SecretEnvironment = [new SecretVariable(ProbeScript.ApprovedVariable, Encoding.UTF8.GetBytes(string.Join('\n', requests.Prepend("-"))))],
+                SecretEnvironment = [new(ProbeScript.ApprovedVariable, Encoding.UTF8.GetBytes(string.Join('\n', requests.Prepend("-"))))],
                 Timeout = _step.Timeout < ListTimeout ? _step.Timeout : ListTimeout,
             },
             CaptureOutput = source => source.CopyWithLimitAsync(output, MaxOutputBytes),
