@@ -6,7 +6,6 @@ using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Compose;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
-using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;
 
