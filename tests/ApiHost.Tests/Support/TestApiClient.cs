@@ -66,15 +66,22 @@ internal sealed class TestApiClient(HttpClient http)
         {
             var response = await GetAsync($"/api/v1/executions/{sessionId}");
             response.Status.ShouldBe(200, response.Text);
-            if (states.Contains(response["state"].GetString()))
+            var state = response["state"].GetString();
+            if (states.Contains(state) && (state != "waiting_for_approval" || await IsInInboxAsync(sessionId)))
                 return response.Json;
             if (DateTime.UtcNow > deadline)
                 throw new TimeoutException($"session {sessionId} is {response["state"]}, not {string.Join(" or ", states)}: {response.Text}");
+            if (states.Contains(state))
+                continue;
             // Long-poll for the session's next event instead of sleeping.
             since = Math.Max(since, response["last_event_seq"].GetInt64());
             await GetAsync($"/api/v1/executions/{sessionId}/events?since={since}&wait=5&limit=1");
         }
     }
+
+    /// <summary>A run commits its state before it opens the request.</summary>
+    private async Task<bool> IsInInboxAsync(long sessionId) =>
+        (await GetAsync($"/api/v1/approvals?session_id={sessionId}&steps=false"))["items"].GetArrayLength() > 0;
 }
 
 /// <summary>A buffered HTTP response from the API.</summary>
