@@ -29,6 +29,8 @@ public sealed class SettingRedactionTests
     [InlineData("$cfg['Servers'][$i]['controlpass'] = '§';")]
     [InlineData("{default_pass, <<\"§\">>},")]
     [InlineData("  stats auth admin:§")]
+    [InlineData("failed to read /srv/.env: line 2: unterminated quoted value §")]
+    [InlineData("failed to read /srv/.env: line 2: unexpected character \"!\" in variable name §")]
     [InlineData("  user admin insecure-password § groups ops")]
     [InlineData("    auth_pass §")]
     [InlineData("bindpw §")]

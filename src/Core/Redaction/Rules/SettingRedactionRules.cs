@@ -54,6 +54,8 @@ internal static class SettingRedactionRules
         // Logins in other settings
         $@"(?:= static:| login=){User}([^\s\[]+)",
         $@"(?i)(?:dsn|data_source_name|datasource)[""' \t:=]{{1,64}}{User}([^\s/@]{{1,128}})@",
+        // Docker Compose quotes a malformed line of an environment file.
+        @"(?:: unterminated quoted value |"" in variable name |: Invalid template: )([^\r\n]+)",
         // Hashes in htpasswd, LDAP and PgBouncer files
         @"(?:\$apr1\$|\{SHA\}|\{SSHA\}|\{SSHA256\}|\{SSHA512\}|\{PLAIN\})([^\s""':]{4,})",
         @"(?:"" ""md5)([0-9a-f]{32})",
