@@ -197,7 +197,7 @@ public sealed partial class HostChangePlanTests
 
     private static string FormatStep(string command, string fields = "") => $"{{command: {JsonSerializer.Serialize(command)}, {fields}}}";
 
-    private static CompiledPlan Compile(string steps, bool infers = false)
+    private static CompiledPlan Compile(string steps, bool infers = false, string? password = null, bool isUpgraded = true)
     {
         var loaded = RunbookLoader.Load($"runbook_id: rb-t\nhosts: web\ninputs: [{{name: name, default: shop}}]\nsteps: [{steps}]", RunbookFormat.Yaml);
         loaded.Problems.ShouldBeEmpty();
@@ -207,6 +207,7 @@ public sealed partial class HostChangePlanTests
             Address = "10.0.0.1",
             User = "deploy",
             KeyCredential = "cred-key",
+            BecomeCredential = password,
             HostKeys = ["ssh-ed25519 AAAA"],
             Environment = TargetEnvironment.Prod,
         };
@@ -215,6 +216,7 @@ public sealed partial class HostChangePlanTests
             Runbook = loaded.Runbook!,
             Policy = Team,
             InfersRollbacks = infers,
+            HasTenthFormat = isUpgraded,
             Hosts = new Dictionary<string, InventoryHost> { ["web"] = host },
         });
     }

@@ -48,6 +48,8 @@ public static class GrantBinding
         var approved = runs.Variants.FirstOrDefault(variant => variant.InputsDigest == planned.InputsDigest);
         if (approved is null) return OtherInputs;
         var current = CreateVariant(approved.Inputs, planned);
+        if (current.TargetsDigest != approved.TargetsDigest)
+            current = CreateVariant(approved.Inputs, planned with { Plan = RemoveHomeGuards(planned.Plan) });
         if (current.TargetsDigest != approved.TargetsDigest) return "The targets, or their addresses or logins, have changed.";
         return current.CommandsDigest == approved.CommandsDigest ? null : "The commands have changed.";
     }
@@ -117,6 +119,18 @@ public static class GrantBinding
         using var digest = new DigestWriter("cavra.grant-target.v1");
         return digest.WriteString(JsonSerializer.Serialize(target, WireJson.Options)).ComputeDigest();
     }
+
+    /// <summary>Release 1.0.0 did not guard the login's home, so such a step had no means to become root.</summary>
+    private static SessionPlan RemoveHomeGuards(SessionPlan plan) => plan with
+    {
+        Steps = [.. plan.Steps.Select(step => step is { Guard.IsOptional: true, HostChange.Account: null } ? RemoveEscalation(step) : step)],
+    };
+
+    private static PlannedStep RemoveEscalation(PlannedStep step) => step with
+    {
+        Hosts = [.. step.Hosts.Select(host => host with { BecomeMethod = default, BecomeCredential = null })],
+        Credentials = step.Credentials.RemoveAll(use => use.Env is null && step.Hosts.Any(host => host.BecomeCredential == use.Id)),
+    };
 
     private static IEnumerable<string> ListCredentials(PlannedStep step) => step.Credentials
         .Where(use => use.Env is not null || step.Hosts.IsDefault || !step.Hosts.Any(host => IsOnlyForTypedSudo(use, host)))
