@@ -141,6 +141,9 @@ public sealed class CommandBoxTests(ConsoleFixture fixture)
 
         await person.Page.GotoAsync("/executions?text=undo.conf");
         await person.Page.GetByRole(AriaRole.Main).GetByText("Undone", new() { Exact = true }).WaitForAsync();
+        await using var auditor = await fixture.SignInAsync("auditor");
+        await auditor.Page.GotoAsync("/audit?tab=report");
+        await auditor.Page.GetByText("Undone", new() { Exact = true }).WaitForAsync();
     }
 
     [SshHostsFact]

@@ -5,6 +5,7 @@ import { stepNumbers } from '../approvals/steps'
 import { Notes, Voter } from '../approvals/Votes'
 import { Command } from '../design/Command'
 import { Environment, Mark } from '../design/Mark'
+import { outcomeLook } from '../design/outcomes'
 import { approvalLooks, hostResultLook, lookOf, notRun, plain, sessionLooks, stepLook } from '../design/states'
 import { duration, short } from '../design/text'
 import { formatProfile } from '../executions/profiles'
@@ -28,7 +29,7 @@ export function ReportRun({ run: { session, chain } }: { run: Run }) {
           #{session.session_id} <UserText>{session.ticket_id}</UserText>: <UserText>{session.title ?? session.runbook_id}</UserText>
         </h3>
         <Environment name={session.environment} profile={formatProfile(session.environment_profile)} />
-        <Mark look={lookOf(sessionLooks, session.state)} chip />
+        <Mark look={outcomeLook(session) ?? lookOf(sessionLooks, session.state)} chip />
       </div>
       <dl className="facts">
         <dt>Requested</dt>

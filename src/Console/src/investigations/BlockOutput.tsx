@@ -1,7 +1,9 @@
 import { Link } from '@tanstack/react-router'
 import { Command } from '../design/Command'
 import { Mark } from '../design/Mark'
+import { outcomeLook } from '../design/outcomes'
 import { lookOf, sessionLooks } from '../design/states'
+import { formatCause } from '../workspace/failure'
 import { TakeOverButton } from '../workspace/TakeOver'
 import { UserText } from '../workspace/UserText'
 import { CancelButton } from './CancelButton'
@@ -14,11 +16,11 @@ export function BlockOutput({ id, canCancel, showsCommand }: { id: number; canCa
   const run = useRun(id)
   if (!run) return null
   const step = run.steps.findLast((candidate) => candidate.started_at) ?? run.steps[0]
-  const detail = step?.exit_code ? `Exit code ${step.exit_code}` : run.state !== 'completed' && (step?.detail ?? run.detail)
+  const detail = run.state === 'completed' ? step?.exit_code && `Exit code ${step.exit_code}` : formatCause(run)
   return (
     <div className="block-output stack tight">
       <div className="row wrap small">
-        <Mark look={lookOf(sessionLooks, run.state)} />
+        <Mark look={outcomeLook(run) ?? lookOf(sessionLooks, run.state)} />
         {showsCommand && <Command command={run.title ?? ''} inline />}
         <span className="grow muted">
           <UserText>{[detail, step?.is_unchanged && 'Nothing was changed', `Started by ${run.requested_by}`].filter(Boolean).join(' · ')}</UserText>

@@ -3,6 +3,7 @@ import { useMe } from '../api/session'
 import type { Session } from '../api/shapes'
 import { Command, Visible } from '../design/Command'
 import { Mark } from '../design/Mark'
+import { outcomeLook } from '../design/outcomes'
 import { sessionLooks } from '../design/states'
 import { timeOfDay } from '../design/Time'
 import { PersonName } from '../people/names'
@@ -74,7 +75,7 @@ function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
   const hasSeveralHosts = run?.steps.some((s) => (s.hosts?.length ?? 0) > 1)
   const showsHosts = hasSeveralHosts && showsRows
   const lines = run && !showsHosts ? shownOf(run) : []
-  const look = sessionLooks[(run ?? listed).state]
+  const look = outcomeLook(listed) ?? (listed.state === 'completed' ? undefined : sessionLooks[(run ?? listed).state])
   return (
     <div className="stack tight">
       <div className="row wrap">
@@ -86,7 +87,7 @@ function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
         <span className="grow">{listed.runbook_id === 'command' ? <Command command={listed.title ?? ''} inline /> : <span className="mono">{listed.runbook_id}</span>}</span>
         {canCancel && run && <CancelButton run={run} />}
         <Link to="/executions/$id" params={{ id: String(id) }} className="small" title={`Open run ${id}`}>
-          {look && listed.state !== 'completed' ? <Mark look={look} /> : <span className="tone-ok">ok</span>}
+          {look ? <Mark look={look} /> : <span className="tone-ok">ok</span>}
         </Link>
         <span className="small muted">
           <PersonName subject={listed.requested_by} />

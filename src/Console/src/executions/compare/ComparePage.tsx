@@ -5,6 +5,7 @@ import { countSteps } from '../../api/brief'
 import { useRunbook, useSessions } from '../../api/queries'
 import type { Session } from '../../api/shapes'
 import { Empty, Mark } from '../../design/Mark'
+import { outcomeLook } from '../../design/outcomes'
 import { lookOf, sessionLooks } from '../../design/states'
 import { count } from '../../design/text'
 import { Ago } from '../../design/Time'
@@ -72,7 +73,7 @@ function Run({ which, id, run, like }: { which: 'a' | 'b'; id: number | undefine
       </select>
       {run && (
         <div className="row wrap">
-          <Mark look={lookOf(sessionLooks, run.state)} />
+          <Mark look={outcomeLook(run) ?? lookOf(sessionLooks, run.state)} />
           <Link to="/executions/$id" params={{ id: String(run.session_id) }}>
             <UserText>{formatRunName(run)}</UserText>
           </Link>
