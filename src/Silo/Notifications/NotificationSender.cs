@@ -77,6 +77,8 @@ internal sealed partial class NotificationSender(
     {
         try
         {
+            await Task.WhenAny(address.UrlTask, Task.Delay(TimeSpan.FromMinutes(1), time, stoppingToken)).Unwrap();
+            if (!address.UrlTask.IsCompleted) LogPublicUrlMissing();
             var baseUrl = await address.UrlTask.WaitAsync(stoppingToken);
             var installation = await WaitForInstallationIdAsync(stoppingToken);
             await DeadLetterOrphansAsync();
@@ -342,6 +344,9 @@ internal sealed partial class NotificationSender(
 
     [LoggerMessage(2305, LogLevel.Warning, "Notification {Id} to {Connector} was delivered, but {Remark}")]
     private partial void LogPartiallyDelivered(long id, string connector, string remark);
+
+    [LoggerMessage(2307, LogLevel.Warning, "This server sends no notifications, because their links need CAVRA_PUBLIC_URL")]
+    private partial void LogPublicUrlMissing();
 
     [LoggerMessage(2306, LogLevel.Warning, "Delivery to the channel {Channel} stopped unexpectedly, and will start again")]
     private partial void LogChannelLoopFailed(Exception error, string channel);
