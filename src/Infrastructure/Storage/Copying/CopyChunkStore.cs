@@ -47,9 +47,11 @@ internal sealed class CopyChunkStore(DatabaseExecutor database, TimeProvider tim
 
     public async Task<bool> TryExpireAsync(StoredCopyId id, CancellationToken cancellationToken)
     {
-        if (await database.ExecuteBatchAsync(cancellationToken, CreateCommand(ExpireSql, id)) == 0) return false;
-        // The CLI does not wait for the deletion of a large file.
-        await DeleteExpiredAsync(CancellationToken.None);
+        var chunks = await database.ExecuteBatchAsync(cancellationToken, CreateCommand(ExpireSql, id));
+        if (chunks == 0) return false;
+        // The caller does not wait for the deletion of a large file. If that fails, the periodic cleanup repeats it.
+        var deletion = DeleteExpiredAsync(CancellationToken.None);
+        if (chunks <= DeleteBatchSize) await deletion;
         return true;
     }
 
