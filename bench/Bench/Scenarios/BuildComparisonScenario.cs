@@ -11,7 +11,10 @@ namespace Cavra.Actors.Bench.Scenarios;
 /// </summary>
 internal sealed class BuildComparisonScenario(string checkout) : IScenario
 {
-    private const int ThroughputRounds = 10;
+    // Autovacuum runs every 30 seconds. Rounds are short and do not divide that, so that it disturbs both builds equally.
+    private const double RoundLength = 0.23;
+    private const int ThroughputRounds = 44;
+    private const int LatencyRounds = 200;
     private const int RestartRounds = 4;
 
     // The current output directory, then the one used by older builds that had two runtimes.
@@ -26,6 +29,8 @@ internal sealed class BuildComparisonScenario(string checkout) : IScenario
             .Select(folder => Path.GetFullPath(folder, Path.GetFullPath(checkout)))
             .FirstOrDefault(Directory.Exists)
             ?? throw new DirectoryNotFoundException($"no build in {checkout}: run ./cavra bench --help there first");
+        if (BenchPrerequisites.MissingForSshHosts is null)
+            context.AddMeasurement(Name, "upload: this over the other", await FileUploadScenario.CompareAsync(programs, cancellationToken), "x");
         await CompareSessionThroughputAsync(context, programs, cancellationToken);
         await CompareLiveEventsAsync(context, programs, cancellationToken);
     }
@@ -47,12 +52,15 @@ internal sealed class BuildComparisonScenario(string checkout) : IScenario
                 await NoopSessionLoadGenerator.MeasureThroughputAsync(side.Installation, 64, context.Duration, cancellationToken);
         for (var n = 0; n < ThroughputRounds; n++)
             foreach (var side in n % 2 == 0 ? sides : sides.Reverse())
-                await side.MeasureThroughputAsync(context.Duration, cancellationToken);
+                await side.MeasureThroughputAsync(context.Duration * RoundLength, cancellationToken);
         RecordComparison(context, "sessions/s at 64", sides, s => s.Sessions / s.Seconds, "1/s", ">= 0.93", ratio => ratio >= 0.93);
         RecordComparison(context, "CPU per session at 64", sides, s => s.Cpu.Total / s.Sessions, "us", "<= 1.2", ratio => ratio <= 1.2);
         RecordComparison(context, "of it API host", sides, s => s.Cpu.Api / s.Sessions, "us");
         RecordComparison(context, "of it worker", sides, s => s.Cpu.Workers / s.Sessions, "us");
         RecordComparison(context, "of it PostgreSQL", sides, s => s.Cpu.Postgres / s.Sessions, "us");
+        for (var n = 0; n < LatencyRounds; n++)
+            foreach (var side in n % 2 == 0 ? sides : sides.Reverse())
+                await side.MeasureLatencyAsync(context.Duration / 40, cancellationToken);
         RecordComparison(context, "p50 at 1", sides, s => s.SingleClientLatencies.GetPercentile(50), "ms");
 
         for (var n = 0; n < RestartRounds; n++)
@@ -142,9 +150,10 @@ internal sealed class BuildComparisonScenario(string checkout) : IScenario
             Sessions += latencies.Count;
             var used = CpuTime.FromInstallation(Installation) - before;
             Cpu = new CpuTime(Cpu.Api + used.Api, Cpu.Workers + used.Workers, Cpu.Postgres + used.Postgres);
-            SingleClientLatencies.Add(
-                (await NoopSessionLoadGenerator.MeasureThroughputAsync(Installation, 1, duration / 2, cancellationToken)).Latencies);
         }
+
+        internal async Task MeasureLatencyAsync(TimeSpan duration, CancellationToken cancellationToken) =>
+            SingleClientLatencies.Add((await NoopSessionLoadGenerator.MeasureThroughputAsync(Installation, 1, duration, cancellationToken)).Latencies);
 
         internal async Task MeasureRestartAsync(CancellationToken cancellationToken)
         {

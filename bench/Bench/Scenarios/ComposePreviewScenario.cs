@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
+using Cavra.Actors.Bench.Load;
 using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Docker;
@@ -20,8 +20,6 @@ internal sealed class ComposePreviewScenario : IScenario
         docker compose up -d
         /opt/release s1:1 2
         """;
-
-    private static readonly Poller RunPoller = new(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(20));
 
     public string Name => "compose";
 
@@ -51,22 +49,10 @@ internal sealed class ComposePreviewScenario : IScenario
         context.AddMeasurement(Name, "previewing ten services, against that", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
     }
 
-    private static async Task<double> MeasureRequestAsync(HttpClient client, CancellationToken cancellationToken)
+    private static Task<double> MeasureRequestAsync(HttpClient client, CancellationToken cancellationToken)
     {
         string[] hosts = [DockerHost.Name];
         var request = new { command = "docker compose pull && docker compose up -d", hosts, ticket_id = "DEPLOY-1" };
-        var clock = Stopwatch.StartNew();
-        using var started = await client.PostAsJsonAsync("/api/v1/commands", request, cancellationToken);
-        var run = await started.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(cancellationToken);
-        var path = $"/api/v1/executions/{run.GetProperty("session_id")}";
-        await RunPoller.UntilAsync(async () => (await GetAsync("?view=brief")).GetProperty("state").ValueEquals("waiting_for_approval"));
-        var elapsed = clock.Elapsed.TotalMilliseconds;
-        if ((await GetAsync("/steps/1/matches")).GetProperty("hosts")[0].GetProperty("lists")[1].GetProperty("count").GetInt32() != 10)
-            throw new InvalidOperationException("the preview did not list ten services");
-        using var cancelled = await client.PostAsJsonAsync($"{path}/cancel", new { reason = "measured" }, cancellationToken);
-        cancelled.EnsureSuccessStatusCode();
-        return elapsed;
-
-        Task<JsonElement> GetAsync(string suffix) => client.GetFromJsonAsync<JsonElement>(path + suffix, cancellationToken);
+        return PreviewTimer.MeasureAsync(client, request, count: 10, cancellationToken);
     }
 }

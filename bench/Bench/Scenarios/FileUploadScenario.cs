@@ -58,6 +58,37 @@ internal sealed class FileUploadScenario : IScenario
         context.AddMeasurement(Name, "cavra cp, time over scp", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
     }
 
+    /// <summary>Returns this build's median time over that of other programs, which it alternates with. Each uses its own CLI.</summary>
+    internal static async Task<double> CompareAsync(string otherPrograms, CancellationToken cancellationToken)
+    {
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(RepeatedCommandScenario.HostName));
+        await using var other = await BenchInstallation.StartAsync(noop: false, samples: false, programs: otherPrograms);
+        await using var current = await BenchInstallation.StartAsync(noop: false, samples: false);
+        var cli = $"Cli/{RunningCluster.BuildConfiguration}/Cavra.Actors.Cli";
+        (RunningInstallation Installation, string Cli, LatencySamples Times)[] sides =
+            [(other, Path.Combine(otherPrograms, cli), new()), (current, Path.Combine(RunningCluster.BinariesRoot, cli), new())];
+        var source = Path.Combine(current.Data.Root, "upload.bin");
+        await File.WriteAllBytesAsync(source, RandomNumberGenerator.GetBytes(200_000_000), cancellationToken);
+        foreach (var side in sides)
+        {
+            await BenchInstallation.WaitForWorkersAsync(side.Installation, 1);
+            await RepeatedCommandScenario.AddHostAsync(side.Cli, side.Installation, hosts, cancellationToken);
+        }
+
+        for (var round = 0; round <= Iterations; round++)
+        {
+            foreach (var side in round % 2 == 0 ? sides : sides.Reverse())
+            {
+                var (_, total) = await MeasureCavraAsync(side.Cli, side.Installation, source, cancellationToken);
+                await VerifyAndRemoveAsync(source, hosts[RepeatedCommandScenario.HostName].Root + RemotePath, cancellationToken);
+                if (round > 0)
+                    side.Times.Add([total.TotalMilliseconds]);
+            }
+        }
+
+        return sides[1].Times.GetPercentile(50) / sides[0].Times.GetPercentile(50);
+    }
+
     private static async Task VerifyAndRemoveAsync(string source, string copy, CancellationToken cancellationToken)
     {
         await RepeatedCommandScenario.RunProgramAsync(new("cmp", [source, copy]), cancellationToken);

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Net.Http.Json;
+using Cavra.Actors.Bench.Load;
 using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
@@ -16,7 +16,6 @@ internal sealed class MatchPreviewScenario : IScenario
     private const int Growth = 10;
     private const double MaxSshCalls = 5;
     private const string Host = RepeatedCommandScenario.HostName;
-    private static readonly Poller RunPoller = new(TimeSpan.FromMinutes(3), TimeSpan.FromMilliseconds(20));
 
     public string Name => "matches";
 
@@ -82,23 +81,10 @@ internal sealed class MatchPreviewScenario : IScenario
     }
 
     /// <param name="count">The number of entries that the preview must list, or null for no preview.</param>
-    private static async Task<double> MeasureRequestAsync(HttpClient client, int? count, CancellationToken cancellationToken)
+    private static Task<double> MeasureRequestAsync(HttpClient client, int? count, CancellationToken cancellationToken)
     {
         string[] hosts = [Host];
         var request = new { command = "find ~/logs -name '*.gz' -delete", hosts, diff = count is not null, ticket_id = $"B-{Guid.NewGuid():N}" };
-        var clock = Stopwatch.StartNew();
-        using var started = await client.PostAsJsonAsync("/api/v1/commands", request, cancellationToken);
-        var run = await started.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(cancellationToken);
-        var path = $"/api/v1/executions/{run.GetProperty("session_id")}";
-        await RunPoller.UntilAsync(async () => (await GetAsync("?view=brief")).GetProperty("state").ValueEquals("waiting_for_approval"));
-        var elapsed = clock.Elapsed.TotalMilliseconds;
-        var lists = count is null ? default : (await GetAsync("/steps/1/matches")).GetProperty("hosts")[0].GetProperty("lists");
-        if (count is not null && lists[0].GetProperty("count").GetInt32() != count)
-            throw new InvalidOperationException($"the preview did not list {count} entries");
-        using var cancelled = await client.PostAsJsonAsync($"{path}/cancel", new { reason = "measured" }, cancellationToken);
-        cancelled.EnsureSuccessStatusCode();
-        return elapsed;
-
-        Task<JsonElement> GetAsync(string suffix) => client.GetFromJsonAsync<JsonElement>(path + suffix, cancellationToken);
+        return PreviewTimer.MeasureAsync(client, request, count, cancellationToken);
     }
 }
