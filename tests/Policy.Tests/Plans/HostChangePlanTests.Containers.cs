@@ -10,6 +10,8 @@ public sealed partial class HostChangePlanTests
     [InlineData("cd /srv/network && docker compose pull && docker compose up -d api")]
     [InlineData("sudo docker compose -f /srv/a.yml --env-file=/srv/.env -p shop down --remove-orphans")]
     [InlineData("TAG=1.5 docker compose up --wait")]
+    [InlineData("GIT_SHA=3f9a docker compose up -d")]
+    [InlineData("docker compose up -d && docker image prune -f")]
     [InlineData("docker container restart -t 5 ssh")]
     public void Compile_KnownDockerCommand_IsUndoneByUpgradedWorkers(string command)
     {
@@ -36,6 +38,13 @@ public sealed partial class HostChangePlanTests
         step.Decision.Verdict.ShouldBe(Verdict.Deny);
         ProbeAnalyzer.Analyze(step.Command).Calls.ShouldBeEmpty();
     }
+
+    [Theory]
+    [InlineData("docker image prune -f")]
+    [InlineData("docker compose up -d && docker image prune -af")]
+    [InlineData("GIT_SHA=3f9a touch /srv/a")]
+    public void Compile_CleanupOrVersionOutsideADeployment_HasNoUndo(string command) =>
+        Compile(FormatStep(command, "rollback: auto")).Plan!.Steps[0].Decision.Verdict.ShouldBe(Verdict.Deny);
 
     [Fact]
     public void Compile_DockerCommandWithListedFiles_RestoresOnlyThoseAsInRelease1() =>

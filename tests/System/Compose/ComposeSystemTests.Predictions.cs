@@ -25,6 +25,19 @@ public sealed partial class ComposeSystemTests
             "docker compose down");
     }
 
+    [Fact]
+    public async Task Preview_PullReplacesOneOfManyContainers_NamesItsLostFiles()
+    {
+        await _site.ResetAsync("""
+            services:
+              api: {image: "127.0.0.1:5000/shop:2", network_mode: host, scale: 15}
+              web: {image: "127.0.0.1:5000/shop:1", network_mode: host, depends_on: [api]}
+            """);
+        await _site.RunAsync($"{Up}; docker exec shop-web-1 sh -c 'echo x >/tmp/upload'; {Upgrade}");
+
+        (await _site.WaitForAsync(await _site.SubmitAsync($"{Up} --pull always"), Waiting)).ShouldMention("web loses ... /tmp/upload");
+    }
+
     /// <summary>Each folder has a <c>compose.yaml</c> for the host's network, in which some services use the image <c>shop:1</c>.</summary>
     [Fact]
     public async Task Preview_ProjectsInAFolder_EqualsWhatComposeDoes()

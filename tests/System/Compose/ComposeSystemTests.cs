@@ -117,6 +117,34 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
         (await _site.RunAsync(ListState)).ShouldBe(start);
     }
 
+    [Theory]
+    [InlineData(" && ")]
+    [NightlyData("\n")]
+    public async Task PruneAfterTheRelease_KeepsTheUndo(string separator)
+    {
+        await StartShopAsync("/opt/release shop:latest old; echo TAG=latest >>.env");
+        await _site.RunAsync("/opt/release shop:latest new");
+        var run = await _site.SubmitAsync($"{Up} --pull always{separator}docker image prune -f");
+        await _site.ApproveAsync(run, "completed");
+        (await ReadVersionsAsync()).ShouldBe("1 new");
+
+        await _site.ApproveAsync(await _site.UndoAsync(run), "completed");
+
+        (await ReadVersionsAsync()).ShouldBe("1 old");
+    }
+
+    [Theory]
+    [InlineData("echo new >db.conf\ndocker compose restart db")]
+    [NightlyData("echo new >db.conf && docker restart shop-db-1")]
+    public async Task EditBreaksARestartedContainer_IsRolledBack(string lines)
+    {
+        await StartShopAsync("echo 'services: {db: {healthcheck: {test: busybox grep old /etc/db.conf, interval: 1s}}}' >compose.override.yaml");
+
+        (await _site.ApproveAsync(await _site.SubmitAsync(lines), "failed")).ShouldMention("shop-db-1 is unhealthy");
+
+        (await _site.RunAsync("docker inspect -f '{{.State.Health.Status}}' shop-db-1")).ShouldBe("healthy");
+    }
+
     [Fact]
     public async Task UndoOfOnlyTheEdit_AppliesItToTheRunningServices()
     {
@@ -154,6 +182,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     {
         await StartShopAsync("echo 'services: {db: {environment: {PORT: 8083}}}' >extra.yaml");
         var run = await _site.SubmitAsync("docker compose -f compose.yaml -f extra.yaml up -d");
+        (await _site.Client.GetSessionAsync(run)).ToString().ShouldMention("not its volumes or the settings");
         await _site.ApproveAsync(run, "completed");
 
         (await _site.ApproveAsync(await _site.UndoAsync(run), "paused")).ShouldMention("shop-db-1 keeps its new settings");
@@ -232,6 +261,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     {
         const string ListState = "docker ps -aq; docker images -q; docker volume ls; ls -A . /dev/shm; cat compose.yaml";
         await StartShopAsync("docker volume create spare; echo 'services: {job: {build: .}}' >build.yaml");
+        await _site.RunAsync($"echo 'A=\"{Secret}' >.env.quote; echo 'A!={Secret}' >.env.name; echo 'A=${{{Secret}' >.env.brace");
         var start = await _site.RunAsync(ListState);
         (string Lines, string State, string Mention)[] cases =
         [
@@ -246,6 +276,9 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
             ("docker system prune -f --volumes", Waiting, "volume  spare"),
             ("sed -i s/old/new/ db.conf", Waiting, "a container mounts ... db.conf"),
             ("docker compose config -q && docker compose --env-file .env --project-directory . config --services", "completed", "api"),
+            ("docker compose --env-file .env.quote ps", "failed", "unterminated"),
+            ("docker compose --env-file .env.name ps", "failed", "variable name"),
+            ("docker compose --env-file .env.brace config -q", "failed", "template"),
         ];
 
         foreach (var (lines, state, mention) in cases)

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Recognizes the steps that only make services use their current files. It never decides what needs approval.</summary>
+/// <summary>Recognizes the steps that only apply a change or clean up after it. It never decides what needs approval.</summary>
 public static class ReloadDetector
 {
     private const int MaxNestedShells = 3;
@@ -19,6 +19,17 @@ public static class ReloadDetector
 
     /// <summary>Returns whether the step only restarts or reloads, and would do so again if it were repeated.</summary>
     public static bool IsRepeatable(PlannedStep step) => ListReloads(step).Exists(ReloadCommandCatalog.IsRepeatable);
+
+    /// <summary>Returns whether the step only prunes images, which often ends a deployment. An undo checks for the images that it needs.</summary>
+    public static bool IsImageCleanup(PlannedStep step)
+    {
+        if (step is not { Ask: null, Undo: null, Copy: null } || StepConnectorRegistry.FindForStep(step) is not { } connector)
+            return false;
+        if (!step.Command.Argv.Any(word => word.Contains("prune", StringComparison.Ordinal)))
+            return false;
+        var analysis = CommandAnalyzer.Analyze(connector.ToPolicyCommand(step, step.Command), isOnHosts: true);
+        return analysis.Opaque.Count == 0 && ListChanges(analysis) is [{ Program: "docker", Arguments: [{ Text: "image" }, { Text: "prune" }, ..] }];
+    }
 
     /// <summary>Returns none if the step may also change something else.</summary>
     private static List<AnalyzedCommand> ListReloads(PlannedStep step)
@@ -33,7 +44,7 @@ public static class ReloadDetector
         var analysis = CommandAnalyzer.Analyze(command, isOnHosts: true);
         if (analysis.Opaque.Count > 0 || depth > MaxNestedShells)
             return [];
-        var changes = analysis.Commands.Where(call => !call.IsVariant && !IsWrapper(call) && !IsRead(call, analysis)).ToList();
+        var changes = ListChanges(analysis);
         var reloads = new List<AnalyzedCommand>();
         foreach (var (index, call) in changes.Index())
         {
@@ -47,6 +58,9 @@ public static class ReloadDetector
 
         return reloads;
     }
+
+    private static List<AnalyzedCommand> ListChanges(CommandAnalysisResult analysis) =>
+        [.. analysis.Commands.Where(call => !call.IsVariant && !IsWrapper(call) && !IsRead(call, analysis))];
 
     private static bool IsRead(AnalyzedCommand call, CommandAnalysisResult analysis) =>
         ReadOnlyStepAnalyzer.IsReadOnlyInvocation(call, analysis, PolicyData.Default) && !SqlActionFinder.HasAction(call);

@@ -114,13 +114,7 @@ public sealed class HostCommandAnalyzer
 
     private HostCommandEffects ReadScript()
     {
-        foreach (var name in _script.Assignments.Select(assignment => assignment.Name).Distinct(StringComparer.Ordinal))
-        {
-            var values = _expander.GetAssignedValues(name);
-            if (!ReadOnlyVariableRules.IsAssignmentAllowed(name, _script.Exported.Contains(name), values, DeclaredCredentials.None))
-                throw new UnsupportedShellException($"the variable {name}, which may change what a program does");
-        }
-
+        CheckVariables(allowsVersions: _context.ReadsTrees);
         if (!_script.ArithmeticOperands.TrueForAll(_expander.IsNumber))
             throw new UnsupportedShellException("arithmetic on a value that may not be an integer");
         foreach (var statement in _script.Statements)
@@ -142,9 +136,24 @@ public sealed class HostCommandAnalyzer
                 CheckPosition(statement);
         }
 
+        // Release 1.0.0 can run a step without containers, and must get the same result.
+        if (_context.ReadsTrees && !_operations.Exists(operation => operation.IsContainer))
+            CheckVariables(allowsVersions: false);
         if (_operations.Find(operation => operation is { Kind: HostOperationKind.Write, Content: null }) is { } write)
             _previewProblem ??= $"the new content of {write.Target} is known only at run time";
         return new([.. _operations], _problem, _problem ?? _previewProblem) { CanSkipOperations = _canSkipOperations };
+    }
+
+    private void CheckVariables(bool allowsVersions)
+    {
+        foreach (var name in _script.Assignments.Select(assignment => assignment.Name).Distinct(StringComparer.Ordinal))
+        {
+            if (allowsVersions && ComposeVariables.NamesVersion(name))
+                continue;
+            var values = _expander.GetAssignedValues(name);
+            if (!ReadOnlyVariableRules.IsAssignmentAllowed(name, _script.Exported.Contains(name), values, DeclaredCredentials.None))
+                throw new UnsupportedShellException($"the variable {name}, which may change what a program does");
+        }
     }
 
     private void CheckPosition(ShellStatement statement)
@@ -221,6 +230,9 @@ public sealed class HostCommandAnalyzer
         // Only the host knows which variables sudo passes on.
         if (variables is not [] && GetProgram(ExpandWord(statement.Command!.Words[0])) != "docker")
             return null;
+        // On its own, a cleanup has nothing to undo.
+        if (ContainerCommandReader.IsCleanup(arguments) && _operations.Exists(operation => operation.IsContainer))
+            return [ContainerCommandReader.CreateCleanup()];
         return ContainerCommandReader.Read(arguments, _context.Directory, variables);
     }
 

@@ -32,7 +32,11 @@ internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, 
     internal IEnumerable<string> ListFirstRequests()
     {
         var services = queue.ListEarlierCalls(calls[0].Item).Concat(calls.Select(call => call.Item.Compose!)).SelectMany(call => call.Services);
-        return (queue.Edits?.FormatRequests() ?? []).Append($"project {string.Join(' ', services)}").Select(Address);
+        var requests = (queue.Edits?.FormatRequests() ?? []).ToList();
+        // After an edit, the names must be checked before a registry gets them.
+        if (requests.Count == 0 && calls.Exists(call => call.Item.Compose!.PullsEverything))
+            requests.Add("pulls");
+        return requests.Append($"project {string.Join(' ', services)}").Select(Address);
     }
 
     internal void AddAnswer(List<ProbeOutput> outputs)
@@ -48,15 +52,13 @@ internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, 
         _isHidden = queue.Edits?.MayRevealValues(project, queue.TypedText) == true;
     }
 
-    internal IEnumerable<string> ListSecondRequests()
-    {
-        var (effects, images) = Simulate(new(_facts));
-        if (images.Count > 0)
-            yield return Address($"resolve {string.Join(' ', images)}");
-        var discarded = effects.SelectMany(effect => effect.Discarded).Select(container => container.Id).OfType<string>();
-        foreach (var id in discarded.Take(isRepeated ? 0 : MaxDiffs))
-            yield return Address($"diff {id}");
-    }
+    internal IEnumerable<string> ListDigestRequests() =>
+        Simulate(new(_facts)).Unresolved is { Count: > 0 } images ? [Address($"resolve {string.Join(' ', images)}")] : [];
+
+    /// <summary>Only the digests tell which containers are replaced, so this comes last.</summary>
+    internal IEnumerable<string> ListDiffRequests() => Simulate(new(_facts)).Effects
+        .SelectMany(effect => effect.Discarded).Select(container => container.Id).OfType<string>()
+        .Take(isRepeated ? 0 : MaxDiffs).Select(id => Address($"diff {id}"));
 
     /// <summary>Replaces the host's answers with the lists.</summary>
     internal void Complete(List<ProbeOutput> outputs)

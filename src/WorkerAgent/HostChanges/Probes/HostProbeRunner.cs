@@ -117,12 +117,8 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         var projects = _probe.ListsContainers ? ComposePreviewer.Create(_command, new(_step, invocation.Host!.Name, Edits), _step.IsPreview) : [];
         var (result, outputs) = await AskHostAsync(ListChecks().Concat(projects.SelectMany(each => each.ListFirstRequests())), cancellationToken);
         projects.ForEach(project => project.AddAnswer(outputs));
-        if (projects.SelectMany(project => project.ListSecondRequests()).ToList() is [_, ..] requests)
-        {
-            (result, var answers) = await AskHostAsync(requests, cancellationToken);
-            projects.ForEach(project => project.AddAnswer(answers));
-        }
-
+        await AskAgainAsync([.. projects.SelectMany(project => project.ListDigestRequests())]);
+        await AskAgainAsync([.. projects.SelectMany(project => project.ListDiffRequests())]);
         if (result.Outcome != StepOutcome.Succeeded)
             return result;
         projects.ForEach(project => project.Complete(outputs));
@@ -134,6 +130,14 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
             IsAskingAgain = !_step.CopyChunks!.IsFirstAttempt,
         };
         return result with { Preview = builder.Build(outputs) };
+
+        async Task AskAgainAsync(List<string> requests)
+        {
+            if (requests.Count == 0 || result.Outcome != StepOutcome.Succeeded)
+                return;
+            (result, var answers) = await AskHostAsync(requests, cancellationToken);
+            projects.ForEach(project => project.AddAnswer(answers));
+        }
     }
 
     /// <param name="requests">The lines for <c>$approved</c>, each after the position of its call.</param>

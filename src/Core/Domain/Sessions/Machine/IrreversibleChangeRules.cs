@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Identifies the changes that no rollback can reverse. Reads, checks, restarts and reloads do not count.</summary>
+/// <summary>Identifies the changes that no rollback can reverse. Reads, checks, restarts, reloads and pruned images do not count.</summary>
 internal static class IrreversibleChangeRules
 {
     /// <summary>Returns whether the step is such a change and has run, even partly.</summary>
@@ -22,7 +22,7 @@ internal static class IrreversibleChangeRules
         if (step is not { IsProvenReadOnly: false, EnforceReadOnly: false, IsDryRun: false, Omitted: null })
             return false;
         var lacksRollback = step.Rollback is null ? IsChange(session.Plan, step) : HasIneffectiveRollback(session, step);
-        return lacksRollback && !ReloadDetector.IsRestartOrReload(step);
+        return lacksRollback && !ReloadDetector.IsRestartOrReload(step) && !ReloadDetector.IsImageCleanup(step);
     }
 
     private static bool HasIneffectiveRollback(Session session, PlannedStep step)

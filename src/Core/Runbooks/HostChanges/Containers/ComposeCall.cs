@@ -16,6 +16,8 @@ public sealed record ComposeCall(string Project, string Verb, ImmutableArray<str
 
     public bool DeletesVolumes => Has("v") || Has("--volumes");
 
+    public bool PullsEverything => Services.IsEmpty && (Verb == "pull" ? !Has("--policy") : GetValues("--pull").LastOrDefault() == "always");
+
     /// <summary>Whether the call names a project, but no file.</summary>
     public bool SelectsByName =>
         Project.Contains("--project-name=", StringComparison.Ordinal) && !Project.Contains("--file=", StringComparison.Ordinal);

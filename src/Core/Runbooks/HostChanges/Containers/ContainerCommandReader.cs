@@ -8,6 +8,13 @@ namespace Cavra.Actors.Runbooks.HostChanges.Containers;
 internal static class ContainerCommandReader
 {
     private static readonly ReadOnlyCommandSyntax ContainerSyntax = new("=t --time= --timeout=", "* ...");
+    private static readonly ReadOnlyCommandSyntax CleanupSyntax = new("f --force --filter=", "");
+
+    /// <summary>Returns whether the call deletes only untagged images, which spares those that are kept for an undo.</summary>
+    public static bool IsCleanup(IReadOnlyList<ShellWord> arguments) => arguments is [{ Text: "image" }, { Text: "prune" }, ..]
+        && CleanupSyntax.MatchArguments([.. arguments.Skip(2)], out _) == ReadOnlyMatchResult.ReadOnly;
+
+    public static HostOperation CreateCleanup() => CreateOperation(ContainerItems.CleanupTarget, "prune");
 
     /// <summary>Returns the operations, or null for a call whose effect is unknown.</summary>
     /// <param name="directory">The working directory, or null if it is unknown.</param>

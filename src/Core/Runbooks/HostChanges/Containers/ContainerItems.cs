@@ -6,6 +6,8 @@ namespace Cavra.Actors.Runbooks.HostChanges.Containers;
 /// <summary>Turns the containers and Compose projects of a planned step into script code and text.</summary>
 public static class ContainerItems
 {
+    internal const string CleanupTarget = "images";
+
     /// <summary>How long a host waits for the health of a release. It leaves time for recording within the timeout of a restore.</summary>
     private const int HealthTimeoutSeconds = HostChangeScript.MinRestoreTimeoutSeconds - 60;
 
@@ -15,9 +17,13 @@ public static class ContainerItems
     /// <summary>Returns whether the item is a <c>docker compose up</c>.</summary>
     public static bool IsDeployment(HostChangeItem item) => item.IsContainer && item.Source.Split(' ')[0] == "up";
 
-    internal static string Describe(HostChangeItem item) => item.Target.Split(" in ", 2) is [_, var directory]
-        ? $"the images and containers of the Compose project in {directory}, but not its volumes"
-        : $"the state of the {item.Target}";
+    internal static string Describe(HostChangeItem item) => item.Target.Split(" in ", 2) switch
+    {
+        [CleanupTarget] => "Pruned images do not come back. Those that the undo needs are kept.",
+        [var project, var directory] => $"the images and containers of the Compose project in {directory}, but not its volumes"
+            + (AddsSettings(project.Split(' ')) ? " or the settings that this command's variables and extra files add" : ""),
+        _ => $"the state of the {item.Target}",
+    };
 
     internal static string FormatCall(HostChangeItem item) => $"container_item {ShellQuoting.QuoteAlways(item.Target)} {item.Source}";
 
@@ -29,4 +35,7 @@ public static class ContainerItems
     internal static string LoadSave() => LoadLibrary() + HostScriptVersion.Current.Load("containers-save");
 
     internal static string LoadRestore() => HostScriptVersion.Current.Load("containers-restore");
+
+    private static bool AddsSettings(string[] project) =>
+        project.Skip(1).Any(word => !word.StartsWith('-')) || project.Count(word => word.StartsWith("--file=", StringComparison.Ordinal)) > 1;
 }

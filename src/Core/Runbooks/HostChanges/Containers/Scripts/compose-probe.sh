@@ -3,6 +3,7 @@
 #
 # list_compose prints "fact" lines, from which ComposePreviewer makes the list. $approved has its requests, one on each line:
 #   file PATH CONTENT   A queued edit, in Base64. A dash as the content removes the file.
+#   pulls               The command pulls every image, so `project` resolves them while it reads the rest.
 #   project SERVICE...  The project with these services, its containers, and the host's images
 #   resolve IMAGE...    The digests that the registries have
 #   diff ID             The files that a container has written outside its mounts
@@ -82,38 +83,59 @@ list_hashes() {
     depth == 2 && key ~ /^(network_mode|pid|ipc)$/ && parts[1] == "service" && (parts[2] in id) { $0 = "    " key ": container:" id[parts[2]] }
     depth == 3 && field == "volumes_from" && parts[1] == "container" { $0 = "      - " parts[2] }
     depth == 3 && field == "volumes_from" && (parts[1] in id) { $0 = "      - " id[parts[1]] }
-    { print }' | compose_rendered config --no-consistency --no-normalize --hash '*'
+    { print }' | call_directly compose_rendered config --no-consistency --no-normalize --hash '*'
+}
+
+# in_parallel FUNCTION COMMAND...: the pipe keeps their outputs apart.
+in_parallel() {
+  "$1" | { shift; "$@" </dev/null && cat; }
 }
 
 say_project() {
-  local containers hashes
   check_engine || { say unavailable "$docker_problem"; return; }
+  in_parallel say_images say_services "$@"
+}
+
+say_images() {
+  docker images -a --digests --no-trunc --format '{{.ID}} {{.Repository}} {{.Tag}} {{.Digest}}' | say_facts local
+}
+
+say_services() {
   cd -- "$compose_root$PWD" || return
   select_project "$words"
   if ! load_project; then
     if is_project_opaque "$verb"; then say unavailable "$docker_problem"; else say_config_error; fi
     return
   fi
-  containers=$(read_containers "$project") || { say unavailable 'Docker does not answer this user'; return; }
   printf '%s\n' "$facts" | awk '$1 == "service" { print "fact\tactive", $2, "-" }'
+  in_parallel say_pulled_digests say_state "$@"
+}
+
+say_pulled_digests() {
+  [ -n "$pulls" ] || return 0
+  # shellcheck disable=SC2046
+  set -- $(printf '%s\n' "$facts" | awk '
+    $1 == "build" || $1 == "pull_policy" { skipped[$2] = 1 }
+    $1 == "image" && !($2 in skipped) && $3 ~ /^[A-Za-z0-9._:\/@-]+$/ && !seen[$3]++ { print $3 }')
+  [ $# = 0 ] || say_digests "$@"
+}
+
+say_state() {
+  local containers
+  containers=$(read_containers "$project") || { say unavailable 'Docker does not answer this user'; return; }
   # shellcheck disable=SC2046
   load_services "$@" $(printf '%s\n' "$containers" | cut -d ' ' -f 4)
   printf '%s\n' "$facts" | say_facts
   printf '%s\n' "$containers" | say_facts container
-  {
-    docker images -a --digests --no-trunc --format '{{.ID}} {{.Repository}} {{.Tag}} {{.Digest}}' | say_facts local
-    ! has_fact volumes.name || docker volume ls -q | say_facts 'stored -'
-  } &
-  hashes=$(list_hashes)
-  wait
-  printf '%s\n' "$hashes" | say_facts hash
+  ! has_fact volumes.name || docker volume ls -q | say_facts 'stored -'
+  list_hashes | say_facts hash
 }
 
 # One missing image makes Compose fail for all of them.
 say_digests() {
   local answer image
   if answer=$(printf '%s\n' "$@" | awk 'BEGIN { print "name: images\nservices:" } { print "  s" NR ": {image: \"" $0 "\"}" }' |
-    compose_rendered config --resolve-image-digests 2>&1); then
+    call_directly compose_rendered config --resolve-image-digests 2>&1); then
     printf '%s\n' "$answer" | awk -v names="$*" "$awk_follow_keys"'
       key == "image" { split(names, images, " "); sub(/.*@/, "", value); print "fact\tdigest", images[substr(name, 2) + 0], value }'
   elif [ $# = 1 ]; then
@@ -139,18 +161,18 @@ say_written_files() {
 
 list_compose() {
   set -f
-  words=$1 verb=$2
+  words=$1 verb=$2 pulls=''
   printf '%s\n' "$approved" | {
     while read -r request operands; do
       # shellcheck disable=SC2086
       case $request in
         file) mirror_file $operands || exit ;;
+        pulls) pulls=yes ;;
         project) say_project $operands || exit ;;
-        resolve) case $operands in *[!A-Za-z0-9\ ._:/@-]*) exit 1 ;; esac; say_digests $operands & ;;
+        resolve) case $operands in *[!A-Za-z0-9\ ._:/@-]*) exit 1 ;; esac; say_digests $operands ;;
         diff) say_written_files "$operands" ;;
       esac </dev/null
     done
-    wait
   }
 }
 

@@ -1,5 +1,6 @@
 # shellcheck shell=dash disable=SC2016,SC2034,SC2154
-# Saves and records the containers of a step (ADR 49). A target is "container NAME" or "compose WORD... in DIRECTORY".
+# Saves and records the containers of a step (ADR 49). A target is "container NAME", "compose WORD... in DIRECTORY",
+# or "images" for a prune after those.
 
 # in_project TARGET COMMAND...: the project must not see the variables that files.sh sets.
 in_project() (
@@ -59,7 +60,7 @@ container_item() {
       target="${target%% in *} in $anchored"
       [ "$1" = pull ] || obstacle=$(in_project "$target" find_project_obstacle "$@" | head -n 1)
       ;;
-    *)
+    container*)
       case $1/$(docker container inspect -f "$container_format" -- "${target#* }" 2>/dev/null) in
         stop/*' transient '* | stop/*' oneoff '*) obstacle="${target#* } may be removed when it stops" ;;
       esac
@@ -73,6 +74,10 @@ container_item() {
   # Earlier releases must not find an entry that they would restore only in part.
   step_name=step.containers
   [ -e "$entry/targets" ] || write_engine_state before
+  if [ "$target" = images ]; then
+    awk '$3 != "-" { print $8 }' "$entry/containers.before" | keep_images
+    return 0
+  fi
   say "$target" "$1" >>"$entry/targets" || fail "too little space in $base"
 }
 
@@ -103,10 +108,28 @@ record_tags() {
   ' - "$entry/tags.before" "$entry/tags.after"
 }
 
+# is_release TARGET: succeeds for an `up`, and for a start or restart that applies files which the run has changed.
+is_release() {
+  local number=0
+  if grep -qxF "$1${tab}up" "$entry/targets"; then return; fi
+  grep -qxF -e "$1${tab}start" -e "$1${tab}restart" "$entry/targets" || return
+  while [ $((number += 1)) -lt "${entry##*/}" ]; do
+    [ -e "${entry%/*}/$number/intact" ] || return 0
+  done
+  [ -z "$is_intact" ]
+}
+
 record_project() {
   load_project --profile '*' || load_project || return
   record_changes "$1" 3 "$project" >>"$entry/containers" && record_tags >>"$entry/tags" || return
-  if grep -qxF "$1${tab}up" "$entry/targets"; then echo "$project" >>"$entry/released"; fi
+  if is_release "$1"; then echo "$project" >>"$entry/released"; fi
+}
+
+record_container() {
+  local found
+  found=$(docker container inspect -f '{{.Id}}{{.Name}}' -- "${1#* }" 2>/dev/null)
+  record_changes "$1" 2 "${found%%/*}" >>"$entry/containers" || return
+  if [ -n "$found" ] && is_release "$1"; then say - "${found#*/}" >>"$entry/released"; fi
 }
 
 # Without a readable project, any changed container may be the step's.
@@ -117,14 +140,14 @@ is_engine_unchanged() {
 record_target() {
   case $1 in
     compose*) in_project "$1" record_project "$1" ;;
-    *) record_changes "$1" 2 "$(docker container inspect -f '{{.Id}}' -- "${1#* }" 2>/dev/null)" >>"$entry/containers" ;;
+    *) record_container "$1" ;;
   esac || is_engine_unchanged || fail "cannot read the state of $1"
 }
 
-# A tag protects an image from `docker image prune`. The run's file `images` lists the tags, which expire with it.
+# Reads image IDs. A tag protects an image from `docker image prune`. The run's file `images` lists the tags, which expire with it.
 keep_images() {
   local id tag
-  for id in $({ cut -f 3 "$entry/containers" | cut -s -d ' ' -f 8; cut -d ' ' -f 2 "$entry/tags"; } | sort -u); do
+  for id in $(sort -u); do
     tag=cavra-saved:$(printf '%.12s-%.100s' "${id#*:}" "${entry#"${entry%/*/*}"/}" | tr -c 'A-Za-z0-9.-' -)
     echo "$tag" >>"${entry%/*}/images" && docker tag "$id" "$tag" 2>/dev/null
   done
@@ -138,11 +161,12 @@ record_containers() {
   if [ ! -s "$entry/containers" ] && [ ! -s "$entry/tags" ]; then
     rm -f -- "$entry/targets"
   elif grep -qE "$tab(up|pull|down)\$" "$entry/targets"; then
-    keep_images
+    { cut -f 3 "$entry/containers" | cut -s -d ' ' -f 8; cut -d ' ' -f 2 "$entry/tags"; } | keep_images
   fi
 }
 
+# check_release PROJECT, or check_release - CONTAINER
 check_release() {
-  await_health "$(cat -- "$entry/containers.before")" "$1" '' "$health_timeout"
+  await_health "$(cat -- "$entry/containers.before")" "${1#-}" "${2-}" "$health_timeout"
   [ $? != 1 ] || say unhealthy "$health"
 }

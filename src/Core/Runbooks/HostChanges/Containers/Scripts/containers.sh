@@ -1,6 +1,6 @@
 # shellcheck shell=dash disable=SC2016,SC2034,SC2154
 # Reads the state of Docker and of a Compose project. It changes nothing, and prints no environment value.
-compose_options='' compose_variables='' compose_root='' docker_problem=''
+compose_program='docker compose' compose_options='' compose_variables='' compose_root='' docker_problem=''
 
 # The fields of a container's line, with a dash for no value:
 #   1 name, 2 ID, 3 project, 4 service, 5 status, 6 health, 7 start time, 8 image ID, 9 image name, 10 configuration hash, 11 exit code,
@@ -72,18 +72,35 @@ select_project() {
 # A remote `include` would make Compose fetch from wherever the project's files say.
 compose() {
   # shellcheck disable=SC2086
-  env $compose_variables COMPOSE_EXPERIMENTAL_GIT_REMOTE=false COMPOSE_EXPERIMENTAL_OCI_REMOTE=false docker compose $compose_options "$@"
+  env $compose_variables COMPOSE_EXPERIMENTAL_GIT_REMOTE=false COMPOSE_EXPERIMENTAL_OCI_REMOTE=false $compose_program $compose_options "$@"
 }
 
 # compose_rendered ARGUMENT...: takes the output of `config` as its input.
 compose_rendered() {
-  docker compose --env-file /dev/null --profile '*' -f - "$@"
+  $compose_program --env-file /dev/null --profile '*' -f - "$@"
+}
+
+# call_directly COMMAND...: `docker compose` starts its plugin twice, which doubles the time of a read. This calls the plugin itself if docker
+# is no wrapper script, and can find only the packaged one.
+call_directly() {
+  local directory found='' settings="${DOCKER_CONFIG:-${HOME-}/.docker}" compose_program='docker compose'
+  for directory in "$settings" /usr/local/lib/docker /usr/local/libexec/docker /usr/lib/docker /usr/libexec/docker; do
+    [ ! -e "$directory/cli-plugins/docker-compose" ] || found=$found$directory
+  done
+  case $(command -v docker):$found in
+    /usr/*:/usr/lib/docker | /usr/*:/usr/libexec/docker)
+      if [ "$(head -c 2 "$(command -v docker)")" != '#!' ] && ! grep -qs cliPluginsExtraDirs "$settings/config.json"; then
+        compose_program=$found/cli-plugins/docker-compose
+      fi
+      ;;
+  esac
+  "$@"
 }
 
 # load_project [OPTION...]: sets `rendered`, which has secrets, and `facts` and `project`. If it fails, they stay as they are.
 load_project() {
   local text
-  text=$(compose "$@" config 2>/dev/null </dev/null) || return
+  text=$(call_directly compose "$@" config 2>/dev/null </dev/null) || return
   case $text in name:*) rendered=$text ;; *) return 1 ;; esac
   facts=$(printf '%s\n' "$rendered" | awk "$awk_follow_keys$awk_list_facts")
   project=${facts#project - }
