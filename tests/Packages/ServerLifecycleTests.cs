@@ -7,7 +7,7 @@ namespace Cavra.Actors.Packages;
 [Collection(BuiltPackagesFixture.Name)]
 public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
 {
-    private const string LatestRelease = "5cbca014";
+    private const string LatestRelease = "58c80ef89";
     private const int MaxCommands = 5;
     private const int MaxActions = 12;
     private static readonly string Scripts = Path.Combine(DeployFiles.RepositoryRoot, "tests/Packages");
@@ -65,7 +65,7 @@ public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
             cp -R "$bin"/Cli/release/. "$bin"/ApiHost/release/. programs/
             ln -s Cavra.Actors.Cli programs/cavra
             cp -R "$(dirname "$(readlink -f "$(command -v dotnet)")")"/{dotnet,host,shared} dotnet/
-            '{{Scripts}}/assemble' {{LatestRelease}} 0.1.0.1844 programs former.deb
+            '{{Scripts}}/assemble' {{LatestRelease}} 1.0.0 programs former.deb
             '{{Scripts}}/machine' . '. /mnt/upgrade'
             """);
 
