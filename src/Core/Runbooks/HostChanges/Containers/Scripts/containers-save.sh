@@ -147,7 +147,7 @@ record_target() {
 # Reads image IDs. A tag protects an image from `docker image prune`. The run's file `images` lists the tags, which expire with it.
 keep_images() {
   local id tag
-  for id in $(sort -u); do
+  sort -u | while read -r id; do
     tag=cavra-saved:$(printf '%.12s-%.100s' "${id#*:}" "${entry#"${entry%/*/*}"/}" | tr -c 'A-Za-z0-9.-' -)
     echo "$tag" >>"${entry%/*}/images" && docker tag "$id" "$tag" 2>/dev/null
   done
