@@ -152,8 +152,8 @@ internal sealed class BuildComparisonScenario(string checkout) : IScenario
             Cpu = new CpuTime(Cpu.Api + used.Api, Cpu.Workers + used.Workers, Cpu.Postgres + used.Postgres);
         }
 
-        internal async Task MeasureLatencyAsync(TimeSpan duration, CancellationToken cancellationToken) =>
-            SingleClientLatencies.Add((await NoopSessionLoadGenerator.MeasureThroughputAsync(Installation, 1, duration, cancellationToken)).Latencies);
+        internal async Task MeasureLatencyAsync(TimeSpan duration, CancellationToken cancellationToken) => SingleClientLatencies.Add(
+            (await NoopSessionLoadGenerator.MeasureThroughputAsync(Installation, 1, duration, cancellationToken)).Latencies);
 
         internal async Task MeasureRestartAsync(CancellationToken cancellationToken)
         {
