@@ -51,6 +51,8 @@ internal static class InvestigationTimelinePrinter
         var isCommand = session.RunbookId == AdHocCommand.RunbookId;
         var state = session.State switch
         {
+            _ when session.Recap.Outcome is not ("" or "applied") =>
+                session.Recap.Label.ToLowerInvariant() + (session.UndoneBy is { } undo ? $" by run {undo}" : ""),
             "completed" => "ok",
             var other =>
                 StateNameFormatter.FormatSessionState(other) + (step.ExitCode is { } code ? $", exit code {code}" : ""),

@@ -36,6 +36,9 @@ internal static class RunIdResolver
         var page = await call.Client.Executions.GetAsync(new() { Limit = 50, Steps = false, TicketId = text }, call.CancellationToken);
         var runs = page.Items.ToList();
         var active = runs.FindAll(run => run.State is not ("completed" or "failed" or "cancelled"));
+        // A rejected run stays paused beside the request that replaces it, but has nothing to approve or undo.
+        if (skipsReads || (active.Count > 1 && call.Parsed.CommandResult.Command.Name is "approve" or "reject" or "approvals"))
+            active.RemoveAll(run => run.Recap.Outcome == "rejected");
         if (active.Count > 1)
             throw new CliFailureException(
                 $"ticket {text} has several active runs ({string.Join(", ", active.Select(run => run.SessionId))}). Specify a run ID.",

@@ -161,7 +161,10 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
         }
         var failed = _entries.Zip(steps).LastOrDefault(pair => pair.Second.Outcome == "failed").First;
         if (call.IsInteractive && _kept.Count > 1 && _kept.Contains(failed))
-            call.Printer.PrintStatus($"to run the queue without the failed line: :drop {_kept.IndexOf(failed) + 1}, then :submit");
+        {
+            var advice = failed == _kept[0] ? "to run the queue without the failed line" : "an earlier line may be the cause. To apply it anyway";
+            call.Printer.PrintStatus($"{advice}: :drop {_kept.IndexOf(failed) + 1}, then :submit");
+        }
         if (run.State != "completed" || steps.TrueForAll(step => step.Effect.Action == "read"))
             return;
         foreach (var (entry, _) in _entries.Zip(steps).Where(pair => pair.Second.Outcome == "succeeded"))
