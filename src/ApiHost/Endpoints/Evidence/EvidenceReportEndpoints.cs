@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Evidence;
+using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -13,7 +14,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 /// Handles <c>GET /api/v1/evidence</c>. Lists the sessions in a time range with their hash chain status, and exports their evidence bundles
 /// as one archive.
 /// </summary>
-internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, TimeProvider time)
+internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, UndoHistoryReader undos, TimeProvider time)
 {
     internal static readonly ImmutableArray<QueryParameterDoc> FilterParameters =
     [
@@ -47,8 +48,14 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Tim
         var query = new QueryParameterReader(context);
         var filter = ReadFilter(query) with { Limit = query.Limit, Cursor = query.Cursor };
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        await PaginationHelper.WritePageAsync(
-            context, () => builder.ListSessionsAsync(AuthenticatedCaller.FromContext(context).Actor, filter, context.RequestAborted));
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            var page = await builder.ListSessionsAsync(AuthenticatedCaller.FromContext(context).Actor, filter, context.RequestAborted);
+            var runs = ImmutableArray.CreateBuilder<EvidenceRun>();
+            foreach (var run in page.Items)
+                runs.Add(run with { Session = await undos.MarkIfUndoneAsync(run.Session, context.RequestAborted) });
+            return page with { Items = runs.ToImmutable() };
+        });
     }
 
     private async Task ExportArchiveAsync(HttpContext context)
