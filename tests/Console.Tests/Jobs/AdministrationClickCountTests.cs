@@ -17,15 +17,24 @@ public sealed class AdministrationClickCountTests(ConsoleFixture fixture)
         await clicks.ClickLinkAsync("Workers");
         await clicks.ClickButtonAsync("Drain");
         await person.Page.Keyboard.TypeAsync("its disk is full");
-        await clicks.ConfirmDialogAsync("Drain");
+        try
+        {
+            await clicks.ConfirmDialogAsync("Drain");
 
-        var undrainButton = person.Page.GetByRole(AriaRole.Button, new() { Name = "Stop draining" });
-        await undrainButton.WaitForAsync();
-        (await clicks.GetCountAsync()).ShouldBe(3);
-        await undrainButton.ClickAsync();
-        await person.Page.Keyboard.TypeAsync("it has room again");
-        await clicks.ConfirmDialogAsync("Stop draining");
-        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Drain", Exact = true }).WaitForAsync();
+            var undrainButton = person.Page.GetByRole(AriaRole.Button, new() { Name = "Stop draining" });
+            await undrainButton.WaitForAsync();
+            (await clicks.GetCountAsync()).ShouldBe(3);
+            await undrainButton.ClickAsync();
+            await person.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Textbox).FillAsync("it has room again");
+            await clicks.ConfirmDialogAsync("Stop draining");
+            await person.Page.GetByRole(AriaRole.Button, new() { Name = "Drain", Exact = true }).WaitForAsync();
+        }
+        finally
+        {
+            // Without the shared worker, every later test would wait for its timeout.
+            using var admin = fixture.Installation.CreateClient("admin");
+            using var response = await admin.PostAsJsonAsync("/api/v1/workers/local-1/undrain", new { reason = "the test has ended" });
+        }
     }
 
     [Fact]
