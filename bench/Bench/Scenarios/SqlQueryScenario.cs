@@ -98,7 +98,17 @@ internal sealed class SqlQueryScenario : IScenario
         Process[] processes = [installation.ApiProcess, installation.WorkerProcesses.Values.Single()];
         var before = Array.ConvertAll(processes, ReadPeakMebibytes);
         foreach (var sql in new[] { Gigabyte, "SELECT repeat('x', 200000000)" })
-            await RepeatedCommandScenario.RunProgramAsync(createQuery(sql), cancellationToken);
+        {
+            try
+            {
+                await RepeatedCommandScenario.RunProgramAsync(createQuery(sql), cancellationToken);
+            }
+            catch (InvalidOperationException error) when (error.Message.Contains("incomplete", StringComparison.Ordinal))
+            {
+                // An export fails once it has reached the size limit.
+            }
+        }
+
         foreach (var (process, peak, label) in processes.Zip(before, ["server", "worker"]))
         {
             var ratio = ReadPeakMebibytes(process) / peak;
