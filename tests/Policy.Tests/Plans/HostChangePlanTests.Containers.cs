@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Sessions;
 
@@ -45,6 +46,14 @@ public sealed partial class HostChangePlanTests
     [InlineData("GIT_SHA=3f9a touch /srv/a")]
     public void Compile_CleanupOrVersionOutsideADeployment_HasNoUndo(string command) =>
         Compile(FormatStep(command, "rollback: auto")).Plan!.Steps[0].Decision.Verdict.ShouldBe(Verdict.Deny);
+
+    [Theory]
+    [InlineData("docker image prune -f", true)]
+    [InlineData("sudo docker image prune --force", true)]
+    [InlineData("docker image prune -af", false)]
+    [InlineData("docker image prune -f --all", false)]
+    public void IsImageCleanup_Prune_CoversOnlyUntaggedImages(string command, bool expected) =>
+        ReloadDetector.IsImageCleanup(Compile(FormatStep(command, "irreversible: true")).Plan!.Steps[0]).ShouldBe(expected);
 
     [Fact]
     public void Compile_DockerCommandWithListedFiles_RestoresOnlyThoseAsInRelease1() =>

@@ -20,7 +20,7 @@ public static class ReloadDetector
     /// <summary>Returns whether the step only restarts or reloads, and would do so again if it were repeated.</summary>
     public static bool IsRepeatable(PlannedStep step) => ListReloads(step).Exists(ReloadCommandCatalog.IsRepeatable);
 
-    /// <summary>Returns whether the step only prunes images, which often ends a deployment. An undo checks for the images that it needs.</summary>
+    /// <summary>Returns whether the step only prunes untagged images, which often ends a deployment.</summary>
     public static bool IsImageCleanup(PlannedStep step)
     {
         if (step is not { Ask: null, Undo: null, Copy: null } || StepConnectorRegistry.FindForStep(step) is not { } connector)
@@ -28,7 +28,8 @@ public static class ReloadDetector
         if (!step.Command.Argv.Any(word => word.Contains("prune", StringComparison.Ordinal)))
             return false;
         var analysis = CommandAnalyzer.Analyze(connector.ToPolicyCommand(step, step.Command), isOnHosts: true);
-        return analysis.Opaque.Count == 0 && ListChanges(analysis) is [{ Program: "docker", Arguments: [{ Text: "image" }, { Text: "prune" }, ..] }];
+        return analysis.Opaque.Count == 0
+            && ListChanges(analysis) is [{ Program: "docker", Arguments: [{ Text: "image" }, { Text: "prune" }, { Text: "-f" or "--force" }] }];
     }
 
     /// <summary>Returns none if the step may also change something else.</summary>

@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Identifies the changes that no rollback can reverse. Reads, checks, restarts, reloads and pruned images do not count.</summary>
+/// <summary>Identifies the changes that no rollback can reverse. Reads, checks, restarts, reloads and image cleanups do not count.</summary>
 internal static class IrreversibleChangeRules
 {
     /// <summary>Returns whether the step is such a change and has run, even partly.</summary>
