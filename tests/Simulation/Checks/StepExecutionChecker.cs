@@ -77,7 +77,8 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
             run.ReportViolation("I2", $"{key} runs though policy decided {decision.Verdict} on {decision.Digest}");
         if (key.IsRollback)
             return;
-        var covering = session.DecodedEvents.OfType<ApprovalResolved>().Where(e => e.Approved && CoversAttempt(e, key)).ToArray();
+        var approvals = GetUnspentApprovals(session, decision);
+        var covering = approvals.Where(e => CoversAttempt(e, key)).ToArray();
         foreach (var approval in step.Preview is null || session.State!.Steps[key.Step - 1].Attempt == key.Attempt ? covering : [])
         {
             if (approval.Digest != ApprovalGateEvaluator.ComputeApprovalDigest(
@@ -88,8 +89,7 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
         // An approval that was requested for another worker is no longer valid (C02).
         covering = [.. covering.Where(a => a.Automatic || a.AssignedWorker == worker)];
         var originalKey = key with { Attempt = GetOriginalAttempt(session, key) };
-        var isApproved = covering.Length > 0
-            || (originalKey != key && session.DecodedEvents.OfType<ApprovalResolved>().Any(e => e.Approved && CoversAttempt(e, originalKey)));
+        var isApproved = covering.Length > 0 || (originalKey != key && approvals.Any(e => CoversAttempt(e, originalKey)));
         var isFirst = !session.DecodedEvents.OfType<PolicyDecided>()
             .Any(e => e is { IsRollback: false, AssignmentId: not null } && e.Step == key.Step && e.Attempt < originalKey.Attempt);
         if (RequiresApproval(session.Plan, step, isFirst) && !isApproved) run.ReportViolation("I2", $"{key} runs without an approval");
@@ -97,6 +97,14 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
         var token = ApprovalBinding.ComputeToken(
             session.State!.Tenant, session.Id, new(worker), key.Step, key.Attempt, digest!, step.Decision.Revision);
         if (command.ApprovalToken != token) run.ReportViolation("I2", $"{key} carries another token than its own");
+    }
+
+    /// <summary>Leaves out the approvals that a loss of commits had invalidated by the time of the dispatch.</summary>
+    private static ApprovalResolved[] GetUnspentApprovals(SimulatedSessionRecord session, PolicyDecided? dispatch)
+    {
+        var earlier = session.DecodedEvents.TakeWhile(e => !ReferenceEquals(e, dispatch)).ToList();
+        var lastLoss = earlier.FindLastIndex(e => e is SessionPaused { MayHaveContinued: true });
+        return [.. session.DecodedEvents.Skip(lastLoss + 1).OfType<ApprovalResolved>().Where(e => e.Approved)];
     }
 
     /// <summary>
