@@ -37,6 +37,8 @@ public class SeedSweepTests(ITestOutputHelper output)
     [InlineData(919315230)] // A run gets its locks during a rollback that needs none, and then loses its worker.
     [InlineData(1230907499)] // A run with an unsent frame loses its worker, and cannot store that.
     [InlineData(1230913773)] // A preflight times out, but that is not stored, so the offer is repeated.
+    [InlineData(27015961)] // A second failover loses the record of the first.
+    [InlineData(27018414)] // A failover invalidates an approval that the step no longer needs.
     public void Seed_RareFault_HoldsInvariants(int seed) => SimulatedCluster.RunSeed(seed).Violations.ShouldBeEmpty();
 
     [Fact]

@@ -26,6 +26,19 @@ public class LostCommitTests
     }
 
     [Fact]
+    public void RecordOfLoss_IsLostToo_DoesNotReuseAssignment()
+    {
+        GetFenceAfterLoss(seconds: 8).ShouldBeGreaterThan(GetFenceAfterLoss(seconds: 3));
+
+        static int GetFenceAfterLoss(int seconds)
+        {
+            var scenario = new SessionScenario(Steps(1, step => step with { EnforceReadOnly = true }));
+            scenario.Now += TimeSpan.FromSeconds(seconds);
+            return scenario.LoseLaterCommits().AssignWorker().Current.Placement.Fence;
+        }
+    }
+
+    [Fact]
     public void RunningLastStep_LosesOutput_Completes()
     {
         var scenario = new SessionScenario(Steps(1)).AssignWorker().LoseLaterCommits();

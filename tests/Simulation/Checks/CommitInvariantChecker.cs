@@ -179,7 +179,8 @@ internal sealed class CommitInvariantChecker(SimulationContext run)
         var fence = 0;
         foreach (var sessionEvent in session.DecodedEvents)
         {
-            if (sessionEvent is SessionDirective { Directive: SessionDirective.Reconcile }) fence += LostCommitRules.SkippedFences;
+            if (sessionEvent is SessionDirective { Directive: SessionDirective.Reconcile })
+                fence = LostCommitRules.SkipLostFences(fence, sessionEvent.OccurredAt - session.State!.CreatedAt);
             if (sessionEvent is SessionAssigned assigned && assigned.Attempt != ++fence)
                 run.ReportViolation("I6", $"session {session.Id}: fence {assigned.Attempt} follows {fence - 1}");
         }

@@ -5,8 +5,8 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Determines what a run may have done in commits that the database lost (docs/adr/0046).</summary>
 internal static class LostCommitRules
 {
-    /// <summary>Workers remember the assignments of the lost period, so their IDs are not used again.</summary>
-    public const int SkippedFences = 100;
+    private const int SkippedFences = 100;
+    private const int FencesPerSecond = 10;
 
     /// <summary>Returns whether the run has a change or rollback that it could have run by now.</summary>
     public static bool CanRepeatChange(SessionTurn turn)
@@ -28,10 +28,17 @@ internal static class LostCommitRules
         return $"the database may have lost this run's latest events, so {work} may already have run. Check its targets before you continue";
     }
 
+    /// <summary>
+    /// Workers remember the assignments of the lost period, so their IDs are not used again. That period can contain an earlier skip from the
+    /// same fence, so the result also grows with the run's age.
+    /// </summary>
+    public static int SkipLostFences(int fence, TimeSpan age) =>
+        Math.Max(fence, (int)Math.Min(age.TotalSeconds * FencesPerSecond, int.MaxValue / 2)) + SkippedFences;
+
     public static Session ApplyNoticed(Session session, SessionDirective e) => session with
     {
         RestoreId = e.RestoreId ?? session.RestoreId,
-        Fence = session.Fence + SkippedFences,
+        Fence = SkipLostFences(session.Fence, e.OccurredAt - session.CreatedAt),
         IsReconciling = session.Run is not null,
         Run = session.Run is { } run ? run with { MustNotStart = e.AfterStep } : null,
     };
