@@ -9,7 +9,9 @@ public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
 {
     private const string LatestRelease = "58c80ef89";
     private const int MaxCommands = 5;
-    private const int MaxActions = 12;
+
+    // One of these is the consent to work as a team of two. It loosens the policy, so it cannot be a default.
+    private const int MaxActions = 13;
     private static readonly string Scripts = Path.Combine(DeployFiles.RepositoryRoot, "tests/Packages");
 
     [ProgramsFact("debootstrap", "python3", "npm")]
@@ -26,7 +28,7 @@ public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
     }
 
     [ProgramsFact("debootstrap", "python3", "npm")]
-    public async Task NewServer_WithoutProvider_MakesApprovedProdChangeInTwelveActionsAndRestores()
+    public async Task NewServer_WithoutProvider_MakesApprovedProdChangeInThirteenActionsAndRestores()
     {
         var output = await RunAsync("built-in-accounts", $"'{Scripts}/lifecycle/two-machines' . built-in-accounts target");
 
