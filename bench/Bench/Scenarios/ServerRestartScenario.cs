@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Scenarios;
@@ -13,6 +14,7 @@ internal sealed class ServerRestartScenario : IScenario
     private const int WaitingSessionCount = 10_000;
     private const int RunningSessionCount = 8;
     private const int ClientCount = 32;
+    private const int RestartCount = 7;
 
     public string Name => "restart";
 
@@ -34,20 +36,35 @@ internal sealed class ServerRestartScenario : IScenario
             new ParallelOptions { MaxDegreeOfParallelism = ClientCount, CancellationToken = cancellationToken },
             async (_, token) => await BenchSessionClient.StartSessionAsync(installation, "rb-bench-waits", cancellationToken: token));
 
-        RunningInstallation.SendSignal(installation.ApiProcess, "KILL");
-        await installation.ApiProcess.WaitForExitAsync(cancellationToken);
-        var clock = Stopwatch.StartNew();
-        var workerPortOpened = MeasureTimeUntilListeningAsync(new Uri(installation.Dev.Agent), clock, cancellationToken);
-        await installation.StartApiAsync();
-        var readySeconds = clock.Elapsed.TotalSeconds;
-        var portOpenSeconds = (await workerPortOpened).TotalSeconds;
-        context.AddMeasurement(Name, $"worker port open, {WaitingSessionCount + RunningSessionCount} live sessions", portOpenSeconds, "s", "<= 5", portOpenSeconds <= 5);
-        context.AddMeasurement(Name, "API ready", readySeconds, "s");
+        await MeasureRestartsAsync(context, installation, cancellationToken);
 
         var finalEvents = await Task.WhenAll(
             running.Select(session => BenchSessionClient.WaitForSessionEndAsync(installation, session, cancellationToken)));
         var lost = finalEvents.Count(end => end != "session.completed");
         context.AddMeasurement(Name, $"running steps lost, of {RunningSessionCount}", lost, "", "0", lost == 0);
+    }
+
+    /// <summary>Reports medians, because the readiness check competes with the recovery of the runs, so its time varies widely.</summary>
+    private async Task MeasureRestartsAsync(BenchContext context, RunningInstallation installation, CancellationToken cancellationToken)
+    {
+        var readyTimes = new LatencySamples();
+        var portTimes = new LatencySamples();
+        for (var n = 0; n < RestartCount; n++)
+        {
+            RunningInstallation.SendSignal(installation.ApiProcess, "KILL");
+            await installation.ApiProcess.WaitForExitAsync(cancellationToken);
+            var clock = Stopwatch.StartNew();
+            var workerPortOpened = MeasureTimeUntilListeningAsync(new Uri(installation.Dev.Agent), clock, cancellationToken);
+            await installation.StartApiAsync();
+            readyTimes.Add([clock.Elapsed.TotalSeconds]);
+            portTimes.Add([(await workerPortOpened).TotalSeconds]);
+            await BenchInstallation.WaitForWorkersAsync(installation, 1);
+        }
+
+        var portSeconds = portTimes.GetPercentile(50);
+        var label = $"worker port open, {WaitingSessionCount + RunningSessionCount} live sessions";
+        context.AddMeasurement(Name, label, portSeconds, "s", "<= 5", portSeconds <= 5);
+        context.AddMeasurement(Name, "API ready", readyTimes.GetPercentile(50), "s");
     }
 
     private static async Task<TimeSpan> MeasureTimeUntilListeningAsync(Uri address, Stopwatch clock, CancellationToken cancellationToken)
