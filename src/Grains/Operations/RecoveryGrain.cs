@@ -19,7 +19,8 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
         IRecovery,
         IRemindable
 {
-    private const int PageSize = 500;
+    // The runs of a page load at once. Readiness checks and workers wait behind them for a database connection.
+    private const int PageSize = 100;
 
     // An active session handles its own deadline with a timer. A session that is this late has no activation.
     private static readonly TimeSpan OverdueThreshold = TimeSpan.FromSeconds(30);
