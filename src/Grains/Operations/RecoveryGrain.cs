@@ -19,7 +19,7 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
         IRecovery,
         IRemindable
 {
-    // The runs of a page load at once. Readiness checks and workers wait behind them for a database connection.
+    // The runs of a page load concurrently, so a larger page makes readiness checks wait longer for a database connection.
     private const int PageSize = 100;
 
     // An active session handles its own deadline with a timer. A session that is this late has no activation.
