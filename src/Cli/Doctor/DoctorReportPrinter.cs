@@ -27,7 +27,7 @@ internal static class DoctorReportPrinter
         PrintSection(printer, "Installation", installation);
         var warningText = FormatCount(warnings, "warning");
         printer.PrintLine(failed > 0 ? $"{FormatCount(failed, "check")} failed{(warnings > 0 ? $", with {warningText}" : "")}."
-            : warnings > 0 ? $"No check failed, but see the {warningText} above."
+            : warnings > 0 ? $"No check failed, but see the {(warnings == 1 ? "warning" : warningText)} above."
             : "No problems found.");
         return failed == 0;
     }
