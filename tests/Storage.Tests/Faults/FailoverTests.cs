@@ -56,6 +56,26 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task I10_SecondFailover_LosesTheRecordOfTheFirst_MarksItsRunsAgainAndReusesNoRunId()
+    {
+        await using var storage = await OpenAsync("a");
+        var untouched = await StartRunAsync(storage);
+        var advanced = await StartRunAsync(storage);
+        await _server.CreateStandbyAsync("first");
+        await _server.CreateStandbyAsync("second");
+        await storage.Journal.AppendCommitAsync(CreateNextCommit(advanced));
+        await _server.FailOverAsync(standby: "first");
+        (await FindRestoreAsync(storage, untouched)).ShouldBeNull();
+        var vanished = await StartRunAsync(storage);
+
+        await _server.FailOverAsync(standby: "second");
+
+        (await FindRestoreAsync(storage, advanced)).ShouldNotBeNull();
+        await using var newcomer = await OpenAsync("b");
+        (await newcomer.SessionIds.GetNextIdAsync(default)).Value.ShouldBeGreaterThan(vanished.Session.Value);
+    }
+
+    [Fact]
     public async Task I10_Failover_WhileNoServerRuns_IsJudgedByTheirFiles()
     {
         var untouched = await FailOverWhileStoppedAsync(losesCommit: false);

@@ -79,17 +79,17 @@ public sealed class TargetPostgresServer : IAsyncDisposable
     public Task RecoverAsync() => RunToolAsync("pg_ctl", "start", "--log=log");
 
     /// <summary>Creates a standby that has every commit until now, and receives no later ones.</summary>
-    public Task CreateStandbyAsync() => RunToolAsync(
-        "pg_basebackup", "--pgdata=standby", "--checkpoint=fast", "--no-sync", $"--dbname=host=127.0.0.1 port={Port} user=owner password={Password}");
+    public Task CreateStandbyAsync(string name = "standby") => RunToolAsync(
+        "pg_basebackup", $"--pgdata={name}", "--checkpoint=fast", "--no-sync", $"--dbname=host=127.0.0.1 port={Port} user=owner password={Password}");
 
     /// <summary>Crashes the server, and promotes the standby at the same address.</summary>
     /// <param name="keepsTimeline">Starts the copy like a disk snapshot instead.</param>
-    public async Task FailOverAsync(bool keepsTimeline = false)
+    public async Task FailOverAsync(bool keepsTimeline = false, string standby = "standby")
     {
         await CrashAsync();
         var data = Path.Combine(_folder, "data");
         Directory.Delete(data, recursive: true);
-        Directory.Move(Path.Combine(_folder, "standby"), data);
+        Directory.Move(Path.Combine(_folder, standby), data);
         if (!keepsTimeline) await File.WriteAllTextAsync(Path.Combine(data, "standby.signal"), "");
         await RecoverAsync();
         if (!keepsTimeline) await RunToolAsync("pg_ctl", "promote");
