@@ -20,7 +20,9 @@ internal sealed class FrameReceiptChecker(SimulationContext run, SimulatedStore 
     public HashSet<SessionFrame> FindStaleFrames(WorkerId worker, IEnumerable<SessionFrame> frames) =>
         [.. frames.Where(f => store.FindSession(f.SessionId)?.State is { } state && !state.IsCurrentAssignment(worker, f.AssignmentId))];
 
-    public void CheckReceipts(WorkerId worker, SessionFrame[] frames, HashSet<SessionFrame> staleFrames, ImmutableArray<FrameReceipt> receipts)
+    /// <param name="wasKnown">Whether <see cref="IsCurrentOrPreviousWorker"/> held before the frames were sent.</param>
+    public void CheckReceipts(
+        WorkerId worker, SessionFrame[] frames, HashSet<SessionFrame> staleFrames, bool wasKnown, ImmutableArray<FrameReceipt> receipts)
     {
         for (var i = 0; i < frames.Length; i++)
         {
@@ -39,7 +41,8 @@ internal sealed class FrameReceiptChecker(SimulationContext run, SimulatedStore 
                 run.ReportViolation("I6", $"the result of {key.Item2} is taken though its assignment is over");
             if (receipt.Code is null && result.Status != StepOutcome.Unknown)
                 _acceptedResults.Add(key);
-            if (!IsSplitBrain && receipt.Code == "stale_assignment" && _acceptedResults.Contains(key) && IsCurrentOrPreviousWorker(worker, frame.SessionId))
+            var isKnown = wasKnown && IsCurrentOrPreviousWorker(worker, frame.SessionId);
+            if (!IsSplitBrain && receipt.Code == "stale_assignment" && _acceptedResults.Contains(key) && isKnown)
                 run.ReportViolation("A06", $"the result of {key.Item2}, which was taken, is not known any more");
         }
     }
@@ -76,6 +79,6 @@ internal sealed class FrameReceiptChecker(SimulationContext run, SimulatedStore 
     /// <summary>
     /// Returns whether the worker is the session's current or previous worker. A session recognizes resent results only from those workers.
     /// </summary>
-    private bool IsCurrentOrPreviousWorker(WorkerId worker, SessionId session) =>
+    public bool IsCurrentOrPreviousWorker(WorkerId worker, SessionId session) =>
         store.FindSession(session)?.State is { } state && (state.Placement.Worker == worker || state.Former?.Placement.Worker == worker);
 }

@@ -56,8 +56,9 @@ internal sealed partial class SimulatedWorker
             var grain = cavraServer.AnyServerGrains.GetGrain<IExecutionSession>(session.Value);
             if (run.ShouldInjectFault(run.Plan.Duplicate)) _ = SendDuplicateBatchAsync(grain, [.. frames]);
             var staleFrames = receiptChecker.FindStaleFrames(Id, frames);
+            var wasKnown = receiptChecker.IsCurrentOrPreviousWorker(Id, frames[0].SessionId);
             var receipts = await grain.ReportFramesAsync(Id, [.. frames]);
-            receiptChecker.CheckReceipts(Id, frames, staleFrames, receipts);
+            receiptChecker.CheckReceipts(Id, frames, staleFrames, wasKnown, receipts);
             if (IsCutOff || !IsGenerationAlive(generation) || ShouldDropMessage("down")) return false;
             return ApplyReceipts(frames, receipts);
         }
