@@ -39,6 +39,10 @@ public class SeedSweepTests(ITestOutputHelper output)
     [InlineData(1230913773)] // A preflight times out, but that is not stored, so the offer is repeated.
     [InlineData(27015961)] // A second failover loses the record of the first.
     [InlineData(27018414)] // A failover invalidates an approval that the step no longer needs.
+    [InlineData(29012208)] // An approval task is stored after a failover has lost its request.
+    [InlineData(29013392)] // A run stores a decision after a failover has lost it from the task.
+    [InlineData(29014991)] // A new request gets the ID of a task whose request was lost.
+    [InlineData(29015932)] // A worker is assigned again while the run refuses its old result.
     public void Seed_RareFault_HoldsInvariants(int seed) => SimulatedCluster.RunSeed(seed).Violations.ShouldBeEmpty();
 
     [Fact]

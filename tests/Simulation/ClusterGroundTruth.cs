@@ -1,3 +1,4 @@
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 
@@ -34,6 +35,9 @@ internal sealed class ClusterGroundTruth
 
     /// <summary>When the database last lost commits, or null if it never has.</summary>
     public DateTimeOffset? CommitsLostAt { get; private set; }
+
+    /// <summary>The last committed version of each approval that a failover then lost.</summary>
+    public List<Approval> LostApprovals { get; } = [];
 
     /// <summary>The event of every command that was ever committed, including those that the database has lost since.</summary>
     public Dictionary<RunKey, PolicyDecided> Dispatches { get; } = [];

@@ -11,7 +11,7 @@ namespace Cavra.Actors.Grains.Operations;
 /// <summary>
 /// Reactivates grains that have pending work. The first sweep after startup activates every active session and open approval, because no
 /// activations survive a restart. After that, a durable reminder runs each minute and activates sessions that missed a deadline, which
-/// happens only when their server died.
+/// happens only when their server died. It also voids approvals that no session waits for.
 /// </summary>
 [GrainType("recovery")]
 internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore workers, TimeProvider time, ILogger<RecoveryGrain> log)
@@ -43,6 +43,10 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
     {
         var activatedCount = await ActivateSessionsAsync(dueBefore: time.GetUtcNow() - OverdueThreshold);
         if (activatedCount > 0) LogOverdueSessionsActivated(activatedCount);
+
+        // A session and its approval commit separately, so a failover can lose one write and keep the other.
+        foreach (var approval in await reader.ListAbandonedApprovalsAsync(PageSize))
+            await GrainFactory.GetGrain<IApprovalTask>(approval.Value).VoidApprovalAsync("its run no longer needs this approval");
     }
 
     private async Task<int> ActivateSessionsAsync(DateTimeOffset? dueBefore)

@@ -1,3 +1,4 @@
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
@@ -36,6 +37,20 @@ public class LostCommitTests
             scenario.Now += TimeSpan.FromSeconds(seconds);
             return scenario.LoseLaterCommits().AssignWorker().Current.Placement.Fence;
         }
+    }
+
+    [Theory]
+    [InlineData(ApprovalState.Notified)]
+    [InlineData(ApprovalState.Approved)]
+    public void Request_HasTheIdOfALostOne_IsRepeatedUnderAnotherId(ApprovalState state)
+    {
+        var scenario = new SessionScenario(Steps(1).WithGatesAt(1)).AssignWorker();
+        var task = scenario.CreateApproval(state, null, []);
+
+        scenario.ApplyInput(new SessionInput.ApprovalUpdated(task with { Request = task.Request with { Digest = "lost" } }));
+
+        scenario.Current.OpenApproval.ShouldNotBeNull().Id.ShouldNotBe(task.Id);
+        scenario.CastVote(approved: true).SucceedStep().State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]

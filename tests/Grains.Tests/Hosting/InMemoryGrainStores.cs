@@ -73,6 +73,9 @@ internal sealed class InMemoryGrainStores : IWorkerStore, IApprovalStore, IFeatu
     public Task<IReadOnlyList<SessionId>> ListActiveSessionsAsync(SessionId after, int limit, DateTimeOffset? dueBefore) =>
         Task.FromResult<IReadOnlyList<SessionId>>([.. ActiveSessionIds.Where(s => s > after.Value).Take(limit).Select(s => new SessionId(s))]);
 
+    // These stores never lose a commit.
+    public Task<IReadOnlyList<ApprovalId>> ListAbandonedApprovalsAsync(int limit) => Task.FromResult<IReadOnlyList<ApprovalId>>([]);
+
     public Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit) =>
         Task.FromResult(RunUnderLock<IReadOnlyList<ApprovalId>>(() =>
         [.. _approvals.Where(a => ApprovalMachine.IsOpen(a.Value)).Select(a => a.Key)

@@ -24,6 +24,8 @@ internal sealed class EventConsistencyChecker(SimulationContext run, SimulatedSt
 
     public void CheckNewEvents(SimulatedSessionRecord session, int firstIndex)
     {
+        if (session.State is { OpenApproval: { } open, State: not SessionState.WaitingForApproval })
+            ReportViolation("approval", session, $"{open.Id} is open while the session is {session.State.State}");
         for (var index = firstIndex; index < session.DecodedEvents.Count; index++) CheckEvent(session, index, session.DecodedEvents[index]);
     }
 
@@ -205,7 +207,12 @@ internal sealed class EventConsistencyChecker(SimulationContext run, SimulatedSt
         if (votes.FirstOrDefault(v => v.VotedAt >= request.ExpiresAt) is { } lateVote)
             ReportViolation("C04", session, $"{lateVote.Voter}'s vote on {resolved.ApprovalId} counted after its SLA");
         var task = store.Approvals.FirstOrDefault(a => a.Request.ApprovalId == resolved.ApprovalId);
-        if (task?.State != (resolved.Approved ? ApprovalState.Approved : ApprovalState.Rejected))
+        var decision = resolved.Approved ? ApprovalState.Approved : ApprovalState.Rejected;
+
+        // The session can read a decision just before a failover loses it.
+        var wasLost = run.GroundTruth.LostApprovals.Exists(
+            a => (a.Id, a.Request.Digest, a.State) == (resolved.ApprovalId, resolved.Digest, decision));
+        if (task?.State != decision && !wasLost)
             ReportViolation("approval", session, $"{resolved.ApprovalId} is decided here, and {task?.State} in the store");
     }
 

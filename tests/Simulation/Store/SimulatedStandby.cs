@@ -29,7 +29,9 @@ internal sealed class SimulatedStandby(
 
         var witnessed = store.Sessions.ToDictionary(session => session.Id, session => session.LastSeq);
         run.AddTimelineEntry("standby", "promoted");
+        var approvals = store.Approvals.ToList();
         rewind();
+        run.GroundTruth.LostApprovals.AddRange(approvals.Except(store.Approvals));
         run.GroundTruth.RecordLostCommits(faults.Now);
 
         // If a server does not confirm its commits, any run may have lost some.

@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Simulation;
 
@@ -19,6 +20,7 @@ internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvar
     private readonly SortedDictionary<string, WorkerRecord> _workers = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, Approval> _approvals = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, (AssignmentRow Row, SessionId Session, TenantId Tenant)> _assignments = new(StringComparer.Ordinal);
+    private bool _hasLostCommits;
 
     public FeatureFlagRow? FindFlag(string name) => _flags.GetValueOrDefault(name);
 
@@ -40,6 +42,7 @@ internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvar
     {
         var rewind = SimulatedStandby.Capture(_sessions) + SimulatedStandby.Capture(_keys) + SimulatedStandby.Capture(_workers)
             + SimulatedStandby.Capture(_approvals) + SimulatedStandby.Capture(_assignments) + targets.Capture() + checker.Capture();
+        rewind += () => _hasLostCommits = true;
         return Sessions.Aggregate(rewind, (others, session) => others + session.Capture());
     }
 
@@ -111,6 +114,14 @@ internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvar
         storeFaults.ExecuteReadAsync<IReadOnlyList<ApprovalId>>(() =>
         [.. _approvals.Where(a => a.Value.State is ApprovalState.Pending or ApprovalState.Notified && string.CompareOrdinal(a.Key, after?.Value) > 0)
             .Take(limit).Select(a => new ApprovalId(a.Key))]);
+
+    public async Task<IReadOnlyList<ApprovalId>> ListAbandonedApprovalsAsync(int limit)
+    {
+        // Without a loss, sessions must void their own tasks, and recovery would hide a failure to do so.
+        if (!_hasLostCommits) return [];
+        var abandoned = Approvals.Where(a => a.State.IsOpen() && FindSession(a.Request.Session)?.Row.State != SessionState.WaitingForApproval);
+        return await storeFaults.ExecuteReadAsync(() => abandoned.Take(limit).Select(a => a.Id).ToList());
+    }
 
     public async Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken)
     {

@@ -255,6 +255,26 @@ public sealed class PostgresStorageTests(StorageFixture fixture) : IClassFixture
         (await Storage.Recovery.ListOpenApprovalsAsync(open.Request.ApprovalId, 1000)).ShouldNotContain(open.Request.ApprovalId);
     }
 
+    [Theory]
+    [InlineData(SessionState.WaitingForApproval, false)]
+    [InlineData(SessionState.Paused, true)]
+    [InlineData(SessionState.Completed, true)]
+    [InlineData(null, true)]
+    public async Task RecoveryReader_OpenApproval_IsAbandonedUnlessItsSessionWaits(SessionState? state, bool isAbandoned)
+    {
+        var create = CreateFirstCommit(NextSessionId());
+        if (state is not null)
+        {
+            await Storage.Journal.AppendCommitAsync(create);
+            await Storage.Journal.AppendCommitAsync(CreateNextCommit(create, state: state.Value));
+        }
+
+        var open = CreatePendingApproval(create.Session, 1);
+        await Storage.Approvals.SaveApprovalAsync(open, [], []);
+
+        (await Storage.Recovery.ListAbandonedApprovalsAsync(1000)).Contains(open.Id).ShouldBe(isAbandoned);
+    }
+
     [Fact]
     public async Task ListSeenSince_RecordedSubjects_ReturnsRecentWithLatestRoles()
     {

@@ -18,6 +18,9 @@ public interface IRecoveryReader
 
     /// <summary>Returns open approvals with IDs greater than <paramref name="after"/>, ordered by ID.</summary>
     Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit);
+
+    /// <summary>Returns open approvals whose session is missing, or is not waiting for approval.</summary>
+    Task<IReadOnlyList<ApprovalId>> ListAbandonedApprovalsAsync(int limit);
 }
 
 /// <summary>Stores approvals. A row version fences out stale writers.</summary>

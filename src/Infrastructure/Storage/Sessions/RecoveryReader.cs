@@ -17,6 +17,12 @@ internal sealed class RecoveryReader(DatabaseExecutor database) : IRecoveryReade
         SELECT approval_id FROM approval_tasks WHERE undecided AND ($1::text IS NULL OR approval_id > $1) ORDER BY approval_id LIMIT $2
         """;
 
+    private const string SelectAbandonedApprovalsSql = """
+        SELECT approval_id FROM approval_tasks a
+        WHERE undecided AND (SELECT state FROM execution_sessions s WHERE s.session_id = a.session_id) IS DISTINCT FROM 'waiting_for_approval'
+        LIMIT $1
+        """;
+
     public async Task<IReadOnlyList<SessionId>> ListActiveSessionsAsync(SessionId after, int limit, DateTimeOffset? dueBefore)
         => await database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(
@@ -28,11 +34,12 @@ internal sealed class RecoveryReader(DatabaseExecutor database) : IRecoveryReade
                 return sessions;
             });
 
-    public async Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit)
-        => await database.QueryAsSystemAsync(DatabaseExecutor.CreateCommand(SelectOpenApprovalsSql, after?.Value, limit), async (reader, token) =>
-        {
-            var approvals = new List<ApprovalId>();
-            while (await reader.ReadAsync(token)) approvals.Add(new(reader.GetString(0)));
-            return approvals;
-        });
+    public Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit)
+        => ListApprovalsAsync(DatabaseExecutor.CreateCommand(SelectOpenApprovalsSql, after?.Value, limit));
+
+    public Task<IReadOnlyList<ApprovalId>> ListAbandonedApprovalsAsync(int limit)
+        => ListApprovalsAsync(DatabaseExecutor.CreateCommand(SelectAbandonedApprovalsSql, limit));
+
+    private Task<IReadOnlyList<ApprovalId>> ListApprovalsAsync(NpgsqlBatchCommand command)
+        => database.QueryAsSystemAsync(command, DatabaseExecutor.CreateListReader(row => new ApprovalId(row.GetString(0))));
 }

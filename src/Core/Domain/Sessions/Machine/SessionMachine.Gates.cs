@@ -83,7 +83,14 @@ internal static partial class SessionMachine
     private static SessionDecision HandleApprovalUpdate(SessionTurn turn, Approval approval)
     {
         var open = turn.Session.OpenApproval!;
-        if (approval.Id != open.Id || approval.Request.Digest != open.Request.Digest) return SessionTurn.CreateNoOp("other_approval");
+        if (approval.Id != open.Id) return SessionTurn.CreateNoOp("other_approval");
+        if (approval.Request.Digest != open.Request.Digest)
+        {
+            // The task belongs to a request that a failover lost, so this request needs another ID.
+            EscalateApproval(turn, open, "voided");
+            return turn.ToAcceptedDecision();
+        }
+
         if (open.State == ApprovalState.Pending && approval.State != ApprovalState.Pending && approval.Reason != "voided")
             turn.EmitEvent(
                 new ApprovalNotified
@@ -120,7 +127,7 @@ internal static partial class SessionMachine
         return turn.ToAcceptedDecision();
     }
 
-    /// <summary>Expires an approval that breached its SLA and requests a replacement. The session keeps waiting.</summary>
+    /// <summary>Expires an approval and requests a replacement. The session keeps waiting.</summary>
     private static void EscalateApproval(SessionTurn turn, Approval open, string reason)
     {
         var request = open.Request;
