@@ -25,12 +25,18 @@ internal static class DoctorReportPrinter
 
         PrintSection(printer, "This machine", machine);
         PrintSection(printer, "Installation", installation);
-        var warningText = FormatCount(warnings, "warning");
-        printer.PrintLine(failed > 0 ? $"{FormatCount(failed, "check")} failed{(warnings > 0 ? $", with {warningText}" : "")}."
-            : warnings > 0 ? $"No check failed, but see the {(warnings == 1 ? "warning" : warningText)} above."
-            : "No problems found.");
+        printer.PrintLine(Summarize(failed, warnings));
         return failed == 0;
     }
+
+    private static string Summarize(int failed, int warnings) => (failed, warnings) switch
+    {
+        (0, 0) => "No problems found.",
+        (0, 1) => "No check failed, but see the warning above.",
+        (0, _) => $"No check failed, but see the {FormatCount(warnings, "warning")} above.",
+        (_, 0) => $"{FormatCount(failed, "check")} failed.",
+        _ => $"{FormatCount(failed, "check")} failed, with {FormatCount(warnings, "warning")}.",
+    };
 
     /// <summary>Returns the check's name and detail on one line.</summary>
     internal static string FormatCheck(DiagnosticCheck check) =>
