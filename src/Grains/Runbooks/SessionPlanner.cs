@@ -303,6 +303,7 @@ internal sealed class SessionPlanner(
             ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
             AllowsTreeUndo = format.Level >= FormatLevel.Ninth,
             HasTenthFormat = format.Level >= FormatLevel.Tenth,
+            HasEleventhFormat = format.Level >= FormatLevel.Eleventh,
             HasExternalPolicy = secondEvaluator.IsConfigured,
             OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },
             SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,

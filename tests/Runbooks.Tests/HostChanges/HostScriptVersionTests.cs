@@ -39,6 +39,30 @@ public sealed class HostScriptVersionTests
     public void Certificate_ScriptOfLevel9Worker_IsAllowed(string use, string hash) =>
         GetForcedCommand(use).ShouldContain(hash, customMessage: "keep the released text, as HostScriptVersion describes");
 
+    /// <summary>Writes the record of a release, and removes from the previous record what has not changed since.</summary>
+    [Fact]
+    public void RecordRelease_CurrentScripts_CanBeReadBack()
+    {
+        var names = typeof(HostScriptVersion).Assembly.GetManifestResourceNames()
+            .Where(name => name.StartsWith("changes/", StringComparison.Ordinal))
+            .Select(name => Path.GetFileNameWithoutExtension(name))
+            .Concat(["protection", "access-files"]);
+        var scripts = names.ToDictionary(name => name, name => HostScriptVersion.Current.Load(name));
+
+        var record = HostScriptRecord.Format(scripts);
+
+        HostScriptRecord.Parse(record).ShouldBe(scripts, ignoreOrder: true);
+        if (!int.TryParse(Environment.GetEnvironmentVariable("CAVRA_RECORD_FORMAT"), out var level) || File.Exists(GetRecordPath(level)))
+            return;
+        var previous = HostScriptRecord.Read(level - 1);
+        var added = scripts.Keys.Except(previous.Keys).Select(name => KeyValuePair.Create(name, ""));
+        File.WriteAllText(GetRecordPath(level), record);
+        File.WriteAllText(GetRecordPath(level - 1), HostScriptRecord.Format(previous.Except(scripts).Concat(added)));
+    }
+
+    private static string GetRecordPath(int level) =>
+        Path.Combine(Testing.RepositoryPaths.Root, $"src/Core/Runbooks/HostChanges/Released/{level}.txt");
+
     private static string GetForcedCommand(string use)
     {
         var (step, purpose) = CertifiedCallSamples.Get(use);

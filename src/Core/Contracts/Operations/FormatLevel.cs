@@ -36,8 +36,11 @@ public static class FormatLevel
     /// <summary>Plans and results carry the data that keeps a rollback, an undo or a failover from doing harm.</summary>
     public const int Tenth = 10;
 
+    /// <summary>Plans carry the order, privacy and failure rules that make a run do what its approval says.</summary>
+    public const int Eleventh = 11;
+
     /// <summary>The newest level that this release supports.</summary>
-    public const int Newest = Tenth;
+    public const int Newest = Eleventh;
 
     /// <summary>The label in which a worker reports its newest level. A label is used because every release accepts labels.</summary>
     public const string Label = "format";

@@ -89,6 +89,9 @@ public sealed record CompileRequest
     /// <summary>Whether every server and worker can read the plans of format level 10.</summary>
     public bool HasTenthFormat { get; init; } = true;
 
+    /// <summary>Whether every server and worker can read the plans of format level 11.</summary>
+    public bool HasEleventhFormat { get; init; } = true;
+
     /// <summary>Whether an external policy engine will decide on the plan.</summary>
     public bool HasExternalPolicy { get; init; }
 
@@ -151,7 +154,7 @@ public sealed record CompileRequest
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
         digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews).WriteBoolean(CanProbeHosts);
-        digest.WriteBoolean(AllowsTreeUndo).WriteBoolean(HasTenthFormat).WriteBoolean(PredatesV1);
+        digest.WriteBoolean(AllowsTreeUndo).WriteBoolean(HasTenthFormat).WriteBoolean(HasEleventhFormat).WriteBoolean(PredatesV1);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard).WriteBoolean(IsUnattended);
         return digest.WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();

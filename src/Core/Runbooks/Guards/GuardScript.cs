@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
@@ -72,7 +73,7 @@ public static class GuardScript
             ("activation", guard.Activation),
             ("uses_ssh", usesSsh ? "yes" : ""),
         ];
-        if (version.IsCurrent)
+        if (version.Level >= FormatLevel.Tenth)
             settings.AddRange([("hold_seconds", guard.Unit?.HoldSeconds ?? 0), ("is_undo", isUndo ? "yes" : "")]);
         return string.Concat(settings.Select(each => $"{each.Name}={ShellQuoting.QuoteAlways(FormattableString.Invariant($"{each.Value}"))}\n"));
     }

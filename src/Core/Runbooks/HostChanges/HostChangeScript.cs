@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -55,7 +56,7 @@ public static class HostChangeScript
     {
         version ??= HostScriptVersion.Current;
         var settings = $"run_key='' requests=check login={ShellQuoting.QuoteAlways(host.User)} max_bytes={HostPaths.MaxSavedBytes}\n";
-        var script = $"{settings}{version.Check}{FormatItems(step.HostChange!, host)}\nmain 2>/dev/null\nsay end";
+        var script = $"{settings}{version.Check}{FormatItems(step.HostChange!, host, version)}\nmain 2>/dev/null\nsay end";
         return CreateStep(step, "", host, isRollback: false) with
         {
             Become = step.HostChange!.Account,
@@ -89,8 +90,9 @@ public static class HostChangeScript
     {
         var (_, functions) = SelectFunctions(step, isRollback: true, version);
         var command = step.Undo is null
-            ? FormatCommand(step, runKey, host, "flush revert", functions + version.Load("guard-revert"))
-            : FormatCommand(step, runKey, host, "flush revert release", functions + FormatUndoLog(step, runKey, host) + version.Load("guard-redo"));
+            ? FormatCommand(step, runKey, host, "flush revert", functions + version.Load("guard-revert"), version)
+            : FormatCommand(
+                step, runKey, host, "flush revert release", functions + FormatUndoLog(step, runKey, host) + version.Load("guard-redo"), version);
         return $"{{\n{command.Argv[0]}\n}} </dev/null";
     }
 
@@ -123,16 +125,17 @@ public static class HostChangeScript
             return new() { Argv = [$"{version.Observe}main 2>/dev/null\nsay end"], Shell = true };
         var (requests, functions) = SelectFunctions(step, isRollback, version);
         // A restore also takes the entries of other steps, which may have containers.
-        if (version.IsCurrent && (isRollback || step.Undo is not null) && !step.HostChange!.HasContainers)
-            functions += ContainerItems.LoadSave() + ContainerItems.LoadRestore();
+        if (version.Level >= FormatLevel.Tenth && (isRollback || step.Undo is not null) && !step.HostChange!.HasContainers)
+            functions += ContainerItems.LoadSave(version) + ContainerItems.LoadRestore(version);
         if (step is { Guard: not null, Rollback.Automatic: true })
             functions += version.GuardedProtection;
         if (step is { Guard: not null, Undo: not null })
             functions += FormatUndoLog(step, runKey, host) + version.Load("guard-undo");
-        return FormatCommand(step, runKey, host, requests, functions);
+        return FormatCommand(step, runKey, host, requests, functions, version);
     }
 
-    private static StepCommand FormatCommand(PlannedStep step, string runKey, PlannedHost host, string requests, string functions)
+    private static StepCommand FormatCommand(
+        PlannedStep step, string runKey, PlannedHost host, string requests, string functions, HostScriptVersion version)
     {
         var change = step.HostChange!;
         // Two inventory hosts can be one machine.
@@ -140,7 +143,7 @@ public static class HostChangeScript
         var script = string.Create(CultureInfo.InvariantCulture, $$"""
             run_key={{ShellQuoting.QuoteAlways(directory)}} step={{step.Number}} requests='{{requests}}'
             lifetime={{change.LifetimeSeconds}} max_bytes={{HostPaths.MaxSavedBytes}} automatic={{(step.Rollback is { Automatic: true } ? "yes" : "no")}}
-            {{functions}}{{FormatOtherRuns(step.Undo, host)}}{{FormatItems(change, host)}}
+            {{functions}}{{FormatOtherRuns(step.Undo, host)}}{{FormatItems(change, host, version)}}
             main
             say end
             """);
@@ -153,11 +156,11 @@ public static class HostChangeScript
         return $"undo_log=$base/{ShellQuoting.QuoteAlways(name)} undone_steps={string.Join(',', step.Undo!.Steps)}\n";
     }
 
-    internal static string FormatItems(PlannedHostChange change, PlannedHost host)
+    internal static string FormatItems(PlannedHostChange change, PlannedHost host, HostScriptVersion version)
     {
         var function = change.IsExpandedOnHost ? "expand_item" : "item";
         var login = change.IsExpandedOnHost ? $"login={ShellQuoting.QuoteAlways(host.User)}\n" : "";
-        var library = change.HasContainers ? ContainerItems.LoadSave() : "";
+        var library = change.HasContainers ? ContainerItems.LoadSave(version) : "";
         var calls = change.Items.Select(item => item.IsContainer ? ContainerItems.FormatCall(item) : $"{function} {FormatItem(item)}");
         return $"{library}{login}list_items() {{\n{string.Concat(calls.Select(call => call + '\n'))}:\n}}";
     }
@@ -184,10 +187,10 @@ public static class HostChangeScript
     {
         if (step is { IsDryRun: true, Undo: null })
             return ("inspect", version.Inspect);
-        var restore = step.HostChange!.HasContainers ? version.Restore + ContainerItems.LoadRestore() : version.Restore;
+        var restore = step.HostChange!.HasContainers ? version.Restore + ContainerItems.LoadRestore(version) : version.Restore;
         if (isRollback || step.Undo is not null)
             return (step.IsDryRun ? "survey" : "restore", version.Journal + version.Services + restore);
-        var saving = (version.IsCurrent ? FormatSaveOptions(step) : "") + version.Journal + version.Save;
+        var saving = (version.Level >= FormatLevel.Tenth ? FormatSaveOptions(step) : "") + version.Journal + version.Save;
         if (step.HostChange!.IsExpandedOnHost || step.HostChange.Items.Any(item => item.Source.Length > 0))
             saving += version.Trees;
         // A step is restored at once if it cannot start after its services have stopped, or if it differs from its preview.

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Wire;
@@ -6,14 +7,14 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.HostChanges;
 
 /// <summary>
-/// The shell functions that one release sends to hosts. A login certificate allows only exact texts, so the server signs those of the previous
-/// release's workers too.
+/// The shell functions that one release sends to hosts. A login certificate allows only exact texts, so the server signs those of earlier
+/// releases' workers too.
 /// </summary>
 /// <remarks>
-/// <c>Level9/NAME.txt</c> has the released text of each script that has changed since, and is empty for a new script. Code that generates
-/// shell text keeps its released output unless <see cref="IsCurrent"/>. <c>HostScriptVersionTests</c> enforces both.
+/// Released scripts are recorded (<c>tests/Stored/README.md</c>), so you can edit the current ones. Code that generates shell text must keep its
+/// output for each earlier <see cref="Level"/>. <c>HostScriptVersionTests</c> and <c>RecordedPlanTests</c> check that.
 /// </remarks>
-public sealed record HostScriptVersion
+public sealed class HostScriptVersion
 {
     private static readonly string Protection = $$"""
         protected_reason={{ShellQuoting.QuoteAlways(HostPaths.ProtectedReason)}}
@@ -22,57 +23,52 @@ public sealed record HostScriptVersion
 
         """;
 
-    private readonly ConcurrentDictionary<string, string> _scripts = new(StringComparer.Ordinal);
-    private readonly string? _frozenFolder;
+    /// <summary>Only a server that signs certificates needs these.</summary>
+    private static readonly Lazy<ImmutableArray<HostScriptVersion>> Records = new(() => [.. ReadRecords()]);
 
-    private HostScriptVersion(string? frozenFolder)
+    private readonly ConcurrentDictionary<string, string> _scripts = new(StringComparer.Ordinal);
+    private readonly Func<string, string> _read;
+
+    private HostScriptVersion(int level, Func<string, string> read)
     {
-        _frozenFolder = frozenFolder;
-        Inspect = Load("files", "units", "inspect", "protection");
-        Journal = Load("files", "journal", "record");
-        Save = Load("items", "save", "protection");
-        Services = Load("units", "ssh-socket", "services");
-        Restore = Load(
-            "trees", "conflicts", "superseded", "tree-conflicts", "keep", "mounts",
-            "paths", "directories", "permissions", "plan", "activate", "restore");
-        Trees = Load("trees", "tree-items", "patterns") + $"max_items={HostPaths.MaxItems} max_entries={HostPaths.MaxTreeEntries}\n";
+        Level = level;
+        _read = read;
     }
 
-    public static HostScriptVersion Current { get; } = new(frozenFolder: null);
+    public static HostScriptVersion Current { get; } = new(FormatLevel.Newest, ReadCurrent);
 
-    /// <summary>The scripts of release 1.0.0.</summary>
-    public static HostScriptVersion Level9 { get; } = new("changes-9");
+    /// <summary>The releases since 1.0.0, newest first.</summary>
+    internal static IEnumerable<HostScriptVersion> Released => Records.Value.SkipLast(1);
 
     /// <summary>Level 8 could only inspect, save and restore.</summary>
-    internal static HostScriptVersion Level8 { get; } = Level9 with
-    {
-        Inspect = LoadLevel8("files", "inspect"),
-        Journal = LoadLevel8("files", "journal"),
-        Save = LoadLevel8("save"),
-        Services = LoadLevel8("services"),
-        Restore = LoadLevel8("restore"),
-        Trees = "",
-        CanQuiesce = false,
-    };
+    internal static HostScriptVersion Level8 => Records.Value[^1];
 
-    internal bool IsCurrent => _frozenFolder is null;
+    /// <summary>The release's <see cref="FormatLevel"/>.</summary>
+    internal int Level { get; }
 
-    internal string Inspect { get; private init; }
+    internal string Inspect => field ??= LoadParts(["files", "units", "inspect", "protection"], level8: ["files", "inspect"]);
 
-    internal string Journal { get; private init; }
+    internal string Journal => field ??= LoadParts(["files", "journal", "record"], level8: ["files", "journal"]);
 
-    internal string Save { get; private init; }
+    internal string Save => field ??= LoadParts(["items", "save", "protection"], level8: ["save"]);
 
     /// <summary>What <see cref="Save"/> and <see cref="Restore"/> need for services.</summary>
-    internal string Services { get; private init; }
+    internal string Services => field ??= LoadParts(["units", "ssh-socket", "services"], level8: ["services"]);
 
-    internal string Restore { get; private init; }
+    internal string Restore => field ??= LoadParts(
+        [
+            "trees", "conflicts", "superseded", "tree-conflicts", "keep", "mounts",
+            "paths", "directories", "permissions", "plan", "activate", "restore",
+        ],
+        level8: ["restore"]);
 
     /// <summary>What saving needs for patterns and directories.</summary>
-    internal string Trees { get; private init; }
+    internal string Trees => field ??= Level < FormatLevel.Ninth
+        ? ""
+        : Load("trees", "tree-items", "patterns") + $"max_items={HostPaths.MaxItems} max_entries={HostPaths.MaxTreeEntries}\n";
 
     /// <summary>Whether the script can stop services before it saves their files.</summary>
-    internal bool CanQuiesce { get; private init; } = true;
+    internal bool CanQuiesce => Level >= FormatLevel.Ninth;
 
     /// <summary>Replaces the protection in a step with a lockout guard.</summary>
     internal string GuardedProtection => Load("access-files")
@@ -87,22 +83,28 @@ public sealed record HostScriptVersion
     internal string Sources => Load("files", "sources");
 
     internal string Check => Journal + Save + Trees + Load("units", "check")
-        + (IsCurrent ? $"allow_access_files() {{\n{GuardedProtection}}}\n" : "");
+        + (Level >= FormatLevel.Tenth ? $"allow_access_files() {{\n{GuardedProtection}}}\n" : "");
 
-    internal string Load(params IEnumerable<string> names) => string.Concat(names.Select(name => _scripts.GetOrAdd(name, Read)));
+    internal string Load(params IEnumerable<string> names) => string.Concat(names.Select(name => _scripts.GetOrAdd(name, _read)));
 
-    private string Read(string name)
+    /// <summary>A record omits the scripts that the next one has unchanged. A script that no record has is newer, and loads as empty.</summary>
+    private static IEnumerable<HostScriptVersion> ReadRecords()
     {
-        var frozen = $"{_frozenFolder}/{name}";
-        if (!IsCurrent && EmbeddedShellScript.Exists(frozen))
-            return EmbeddedShellScript.Load(frozen);
-        return name switch
+        var newer = ImmutableDictionary<string, string>.Empty;
+        for (var level = FormatLevel.Newest - 1; level >= FormatLevel.Eighth; level--)
         {
-            "protection" => Protection,
-            "access-files" => AccessFiles.ShellFunction,
-            _ => EmbeddedShellScript.Load($"changes/{name}.sh"),
-        };
+            var scripts = newer.SetItems(HostScriptRecord.Read(level));
+            yield return new(level, name => scripts.GetValueOrDefault(name, ""));
+            newer = scripts;
+        }
     }
 
-    private static string LoadLevel8(params string[] names) => string.Concat(names.Select(name => EmbeddedShellScript.Load($"changes-8/{name}")));
+    private static string ReadCurrent(string name) => name switch
+    {
+        "protection" => Protection,
+        "access-files" => AccessFiles.ShellFunction,
+        _ => EmbeddedShellScript.Load($"changes/{name}.sh"),
+    };
+
+    private string LoadParts(string[] names, string[] level8) => Load(Level < FormatLevel.Ninth ? level8 : names);
 }

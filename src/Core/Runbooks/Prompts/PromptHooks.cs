@@ -1,6 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -47,7 +46,7 @@ internal static class PromptHooks
         var saves = call.IsRollback ? "" : string.Join('\n', terminal.Saves);
         var hooks = $"""
             cavra_nonce=cavra{call.Nonce} cavra_previous={Quote(status ?? "0")} cavra_saves={Quote(saves)}
-            {HostScriptVersion.Current.Load("prompt")}{FormatLogin(call.Step)}{FormatDirectory(call.Step)}{PromptScript.FormatState(received)}
+            {call.Scripts.Load("prompt")}{FormatLogin(call.Step)}{FormatDirectory(call.Step)}{PromptScript.FormatState(received)}
             {(line.UsesSystemPath ? "PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin" : "")}
             """;
         return $"cavra_hooks={Quote(hooks)}; export cavra_hooks\n";

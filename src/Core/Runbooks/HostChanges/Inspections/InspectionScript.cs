@@ -6,17 +6,16 @@ namespace Cavra.Actors.Runbooks.HostChanges.Inspections;
 /// <summary>Builds the script of an inspection from the plan alone, so that a login certificate covers it (<c>inspection.sh</c>).</summary>
 public static class InspectionScript
 {
-    private static readonly HostScriptVersion Scripts = HostScriptVersion.Current;
-
     /// <param name="step">The change to inspect.</param>
-    public static PlannedStep CreateStep(PlannedStep step, PlannedHost host)
+    public static PlannedStep CreateStep(PlannedStep step, PlannedHost host, HostScriptVersion? version = null)
     {
+        version ??= HostScriptVersion.Current;
         var library = FormattableString.Invariant($"login={Quote(host.User)} max_bytes={HostPaths.MaxSavedBytes} max_items={HostPaths.MaxItems}\n");
         var script = $$"""
-            library={{Quote(library + Scripts.Load("files", "units", "protection"))}}
+            library={{Quote(library + version.Load("files", "units", "protection"))}}
             method={{host.BecomeMethod.ToWireName()}} has_password={{(host.SudoCredential is null ? "" : "yes")}}
             eval "$library"
-            {{Scripts.Load("inspection")}}{{(step.TestsHost ? "run_key=test\n" + Scripts.Load("journal", "host-test") : FormatRequests(step, host))}}
+            {{version.Load("inspection")}}{{(step.TestsHost ? "run_key=test\n" + version.Load("journal", "host-test") : FormatRequests(step, host, version))}}
             main 2>/dev/null
             say end
             """;
@@ -40,15 +39,15 @@ public static class InspectionScript
 
     private static string Quote(string text) => ShellQuoting.QuoteAlways(text);
 
-    private static string FormatRequests(PlannedStep step, PlannedHost host) => $$"""
+    private static string FormatRequests(PlannedStep step, PlannedHost host, HostScriptVersion version) => $$"""
         ask_sudo() {
         {{string.Concat(SudoCall.List(step, host).Select(FormatCall))}}:
         }
         describe_change() {
-        {{FormatDiff(step.Inspection!, host)}}:
+        {{FormatDiff(step.Inspection!, host, version)}}:
         }
         check_change() {
-        {{FormatSearches(step.Inspection!, host)}}{{FormatUndoCheck(step, host)}}{{FormatHostChecks(step, host)}}:
+        {{FormatSearches(step.Inspection!, host, version)}}{{FormatUndoCheck(step, host, version)}}{{FormatHostChecks(step, host, version)}}:
         }
         """;
 
@@ -58,25 +57,25 @@ public static class InspectionScript
         return FormattableString.Invariant($"check_command {position} {Quote(call.Account)} {(call.IsExact ? "exact" : "program")} {words}\n");
     }
 
-    private static string FormatDiff(PlannedInspection inspection, PlannedHost host)
+    private static string FormatDiff(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
     {
         if (inspection.Items.IsEmpty)
             return "";
         var items = inspection.Items.Select(
             item => item.Action == DiffOperations.MatchAction ? $"match_item {Quote(item.Target)}\n" : $"item {HostChangeScript.FormatItem(item)}\n");
-        var program = $"{Scripts.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
+        var program = $"{version.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
         var reader = Quote(inspection.Accounts.FirstOrDefault(host.User));
         return $"diff_program={Quote(program)}\nrun_as {reader} \"$diff_program\" || run_as \"$login\" \"$diff_program\"\n";
     }
 
-    private static string FormatSearches(PlannedInspection inspection, PlannedHost host)
+    private static string FormatSearches(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
     {
         if (inspection.Searches.IsDefault)
             return "";
         var program = $"""
             credentials={Quote(string.Join('|', inspection.CredentialFiles.Select(pattern => ToExpression(pattern) + "(/|$)")))}
             public={Quote(string.Join('|', PlannedInspection.PublicNames.Select(pattern => ToExpression(pattern) + "$")))}
-            {Scripts.Load("inspection-read")}{string.Concat(inspection.Searches.Select(FormatSearch))}say searched
+            {version.Load("inspection-read")}{string.Concat(inspection.Searches.Select(FormatSearch))}say searched
             """;
         var accounts = inspection.Accounts.DefaultIfEmpty(host.User);
         return $"search_program={Quote(program)}\n" + string.Concat(accounts.Select(account => $"check_as {Quote(account)} \"$search_program\"\n"));
@@ -90,7 +89,7 @@ public static class InspectionScript
         _ => $"{character}",
     }));
 
-    private static string FormatUndoCheck(PlannedStep step, PlannedHost host)
+    private static string FormatUndoCheck(PlannedStep step, PlannedHost host, HostScriptVersion version)
     {
         if (step is not { Inspection.ChecksUndo: true, HostChange: { } change })
             return "";
@@ -98,18 +97,18 @@ public static class InspectionScript
         // The reason may name the files that the requester has typed, but not those that a pattern finds.
         var program = $$"""
             run_key=inspection login={{account}}
-            {{HostChangeScript.FormatSaveOptions(step)}}{{Scripts.Load("journal", "items", "save")}}{{Scripts.Trees}}
-            {{Scripts.Load("check", "inspection-check")}}{{(step.Guard is null ? "" : Scripts.GuardedProtection)}}
-            {{HostChangeScript.FormatItems(change, host)}}
+            {{HostChangeScript.FormatSaveOptions(step)}}{{version.Load("journal", "items", "save")}}{{version.Trees}}
+            {{version.Load("check", "inspection-check")}}{{(step.Guard is null ? "" : version.GuardedProtection)}}
+            {{HostChangeScript.FormatItems(change, host, version)}}
             check_store
             (check "$hints") | sed -n 's/^error/unsaved/p'
             """;
         return $"check_as {account} {Quote(program)}\n";
     }
 
-    private static string FormatHostChecks(PlannedStep step, PlannedHost host)
+    private static string FormatHostChecks(PlannedStep step, PlannedHost host, HostScriptVersion version)
     {
-        var functions = "run_key=inspection\n" + Scripts.Load("journal", "inspection-check");
+        var functions = "run_key=inspection\n" + version.Load("journal", "inspection-check");
         var accounts = step.Inspection!.Accounts.Add(host.User);
         var script = "";
         if (step.Guard is { IsOptional: false } && accounts.Contains("root"))

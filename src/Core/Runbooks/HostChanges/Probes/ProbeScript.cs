@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Prompts;
@@ -58,14 +59,14 @@ public static class ProbeScript
         var names = calls.Select(call => call.Script).Prepend("probe").Distinct(StringComparer.Ordinal);
         var library = FormattableString.Invariant($"max_entries={MatchList.MaxEntries}\n") + version.Load(names);
         if (calls.Any(call => call.UsesDocker))
-            library += ContainerItems.LoadLibrary(step.TimeoutSeconds);
+            library += ContainerItems.LoadLibrary(version, step.TimeoutSeconds);
         return $"cavra_library={ShellQuoting.QuoteAlways(library)}\n{version.Load("probe-send")}";
     }
 
     private static string FormatCall(int index, ProbeCall call, string verb, HostScriptVersion version)
     {
         var line = string.Join(' ', call.Arguments.Select(word => word.Code).Prepend($"{verb}_{call.Function}"));
-        if (version.IsCurrent && call.Mode is { } mode)
+        if (version.Level >= FormatLevel.Tenth && call.Mode is { } mode)
             line = $"with_mode {ShellQuoting.QuoteAlways(mode)} {line}";
         // Variables can make a program run other code, so they are passed on only after the approval.
         var options = call.Site.KeepsEnvironment && verb == "limit" ? "-n -E" : "-n";

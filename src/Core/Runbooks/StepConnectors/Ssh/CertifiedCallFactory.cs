@@ -14,11 +14,11 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
 {
     public ConnectorCall CreateCurrentCall() => CreateCall(HostScriptVersion.Current);
 
-    /// <summary>Returns the forced command that allows the call's script, as this release and the previous one build it.</summary>
+    /// <summary>Returns the forced command that allows the call's script, as this release and earlier ones build it.</summary>
     public string GetForcedCommand(PlannedHost loginHost)
     {
-        var released = CreateCall(HostScriptVersion.Level9) with { Scripts = HostScriptVersion.Level9 };
-        return SshConnector.GetForcedCommand(CreateCurrentCall(), loginHost, released);
+        var released = HostScriptVersion.Released.Select(version => CreateCall(version) with { Scripts = version });
+        return SshConnector.GetForcedCommand(CreateCurrentCall(), loginHost, [.. released]);
     }
 
     private ConnectorCall CreateCall(HostScriptVersion version)
@@ -29,7 +29,7 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
             return ArtifactFetchCallBuilder.CreateCall(step, host, nonce);
         if (purpose == CertifiedCall.Inspection)
         {
-            var inspection = InspectionScript.CreateStep(permit.Inspected!, host);
+            var inspection = InspectionScript.CreateStep(permit.Inspected!, host, version);
             return new(inspection, inspection.Command, host, nonce);
         }
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -33,7 +34,8 @@ internal sealed record PrivilegeEscalation(
         {
             InputFolder = SudoRuleFormatter.GetInputFolder(host.User, account, call.Command),
             Scripts = call.Scripts,
-            HasSecrets = call.Scripts.IsCurrent && (!call.SecretVariables.IsEmpty || call.Step.Credentials.Any(IsSecretVariable)),
+            HasSecrets = call.Scripts.Level >= FormatLevel.Tenth
+                && (!call.SecretVariables.IsEmpty || call.Step.Credentials.Any(IsSecretVariable)),
         }
         : null;
 
@@ -55,8 +57,8 @@ internal sealed record PrivilegeEscalation(
     /// <summary>Whether to build the format level 6 script. Older API servers sign only that script, and older workers send it.</summary>
     public bool UsesFormatLevel6 { get; init; }
 
-    /// <summary>False for the script of a released worker, whose text must not change.</summary>
-    public bool IsCurrent => Scripts.IsCurrent && !UsesFormatLevel6;
+    /// <summary>False for the script of an older worker, whose text must not change.</summary>
+    public bool HasTenthFormat => Scripts.Level >= FormatLevel.Tenth && !UsesFormatLevel6;
 
     /// <summary>The preferred directory for the input files of an argument list, or null to use a random one.</summary>
     public string? InputFolder { get; init; }

@@ -56,15 +56,14 @@ internal static class RemoteScriptBuilder
     public static string BuildScript(
         StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null,
         InputFile? folder = null, bool loadsProfile = false, bool readsInput = false, AdHocShellScript? adHoc = null, string? guardEntry = null,
-        bool answersSudo = false, string? hooks = null)
+        string? sudoStart = null, string? hooks = null)
     {
         var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
         var script = new StringBuilder("{\n").Append(guardEntry);
         // Duplicate standard input, because a shell without job control redirects a background command's input from `/dev/null`.
         script.Append("exec 3<&0\n");
-        if (answersSudo)
-            script.Append(TypedSudoScript.BuildStart(command));
+        script.Append(sudoStart);
         if (hasFiles)
             script.Append(become?.InputFolder is { } named ? $"cavra_files={named}\n{CreateNamedDirScript}" : CreateTempDirScript)
                 .Append(ConnectorLaunch.FilesMarker);
@@ -78,7 +77,7 @@ internal static class RemoteScriptBuilder
         // Load the profile before the secrets, so that it can neither read nor override them.
         if (loadsProfile)
             script.Append(LoginProfileScript.Build(marks, hasFiles ? RemoveDirScript : ""));
-        if (answersSudo)
+        if (sudoStart is not null)
             script.Append(TypedSudoScript.ExtendPath);
         script.Append(adHoc?.BuildCheck(hasFiles ? RemoveDirScript : ""));
         script.Append(hooks).Append(ConnectorLaunch.SecretsMarker);

@@ -162,8 +162,11 @@ public sealed class SshConnector : StepConnector
     private static string BuildInputScript(
         ConnectorCall call, PrivilegeEscalation? become, CommandOutputMarkers marks, AdHocShellScript? adHoc = null)
     {
+        var command = call.Step.Terminal?.Line is null
+            ? ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce)
+            : call.Command;
         var script = (become is { UsesSudoScript: true } ? SudoScriptBuilder.CreatePrelude(become) : "") + RemoteScriptBuilder.BuildScript(
-            call.Step.Terminal?.Line is null ? ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce) : call.Command,
+            command,
             PromptHooks.GetStartDirectory(call.Step),
             marks,
             hasFiles: !call.Step.Files.IsDefaultOrEmpty,
@@ -173,7 +176,7 @@ public sealed class SshConnector : StepConnector
             readsInput: call.ReadsInput,
             adHoc: adHoc,
             guardEntry: call.IsGuarded ? GuardScript.BuildEntry(call.Step) : null,
-            answersSudo: call.SudoCredential is not null,
+            sudoStart: call.SudoCredential is null ? null : TypedSudoScript.BuildStart(command, call.Scripts),
             hooks: PromptHooks.BuildExport(call));
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate

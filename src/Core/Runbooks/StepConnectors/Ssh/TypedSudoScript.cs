@@ -20,9 +20,8 @@ public static partial class TypedSudoScript
         call.Host is { SudoCredential: { } id } && PrivilegeEscalation.FromCall(call) is null && MentionsSudo(call.Command) ? id : null;
 
     /// <summary>Takes the password from descriptor 5, and closes that.</summary>
-    internal static string BuildStart(StepCommand command)
+    internal static string BuildStart(StepCommand command, HostScriptVersion scripts)
     {
-        var scripts = HostScriptVersion.Current;
         var seconds = command.Shell && BackgroundRegex().IsMatch(command.Argv[0]) ? BackgroundSeconds : 0;
         return string.Create(CultureInfo.InvariantCulture, $"""
             cavra_wrapper={ShellQuoting.QuoteAlways(scripts.Load("sudo-wrapper"))}
