@@ -95,6 +95,7 @@ internal sealed class HostLookups(HostShell shell)
     /// <summary>Returns no output if the read would need an approval, or fails.</summary>
     private async Task<List<string>> TryReadAsync(ApiCommandContext call, CommandOfHandRequest request)
     {
+        request.Command += Actors.Runbooks.AdHocCommand.HelperComment;
         try
         {
             return await new OutputReader(call, shell.Submitter) { IsQuiet = true }.TryReadUnaskedAsync(request) ?? [];

@@ -27,12 +27,13 @@ internal sealed partial record RepeatedRead(string Command, TimeSpan Interval)
 
     internal async Task<LineResult> RunAsync(ApiCommandContext call, HostShell shell, QueuedChange line)
     {
-        var isFree = (await shell.Submitter.PreviewAsync(call, QueuedChange.Combine([line]))).Steps[^1].Gate.Automatic;
+        var repetition = shell.CreateLine(line.Label + Actors.Runbooks.AdHocCommand.HelperComment, line.Shell!);
+        var isFree = (await shell.Submitter.PreviewAsync(call, QueuedChange.Combine([repetition]))).Steps[^1].Gate.Automatic;
         for (var count = 0; count < MaxRepetitions; count++)
         {
             await call.Context.Out.WriteAsync("\e[H\e[2J");
             call.Printer.PrintStatus($"every {Interval.TotalSeconds}s: {line.Label}  (q or Ctrl-C ends it)");
-            var result = await shell.Runner.ReadAsync(call, line);
+            var result = await shell.Runner.ReadAsync(call, count == 0 ? line : repetition);
             if (!isFree && !shell.Runner.HasGrant)
             {
                 call.Printer.PrintStatus("not repeated, because each time would need an approval");

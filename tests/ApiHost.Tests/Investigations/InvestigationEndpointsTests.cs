@@ -136,8 +136,8 @@ public sealed class InvestigationEndpointsTests(ApiFixture fixture)
         var findings = await tenant.Viewer.GetAsync($"{BasePath}/{investigation}/findings");
 
         (draft.Status, draft.Type).ShouldBe((200, "text/markdown"), draft.Text);
-        draft.Text.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [dev]\n  sequential: true\n---\n\n# checkout is slow\n\n> old logs fill the disk (otto)\n");
-        draft.Text.ShouldEndWith("## Other commands from the investigation\n\n> touch '/srv/a b'\n");
+        draft.Text.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [dev]\n  sequential: true\n---\n\n# checkout is slow\n");
+        draft.Text.ShouldEndWith("> touch '/srv/a b' (failed or did not run)\n\n> old logs fill the disk (otto)\n");
         findings["items"][0].GetProperty("needs")[0].GetString().ShouldBe("mount");
         (await tenant.Viewer.GetAsync($"{SessionsPath}/{sessionId}"))["inputs"].GetProperty("rollback").GetString().ShouldBe("rm '/srv/a b'");
     }

@@ -15,7 +15,7 @@ public sealed class GuidedDraftTests
     private const string Delete = "\n\n```bash\nrm -f /srv/old\n```\n\n";
 
     [Fact]
-    public void Draft_BlockEditedIntoSeveralCommands_KeepsEachOnceInOrder()
+    public void Draft_BlockEditedIntoSeveralCommands_KeepsAllInOrder()
     {
         const string page = "# Data\n\n## Verify the copy\n\nVerify that it exists:\n\n```bash\nls /work\n```";
         var block = GetBlocks(page)[0];
@@ -23,7 +23,7 @@ public sealed class GuidedDraftTests
 
         var draft = Generate(page, [.. commands.Select(text => Run(block, text)), Run(block, "rm /work/typo") with { Succeeded = false }]);
 
-        Load(draft).Steps.Select(s => string.Join(' ', s.Command.Argv)).ShouldBe(commands.Distinct());
+        Load(draft).Steps.Select(s => string.Join(' ', s.Command.Argv)).ShouldBe(commands);
         draft.ShouldNotContain("Verify");
         draft.ShouldContain("> rm /work/typo");
     }
@@ -33,7 +33,7 @@ public sealed class GuidedDraftTests
     {
         var command = new DraftCommand("kubectl get pods", []) { Cluster = "eu-1", Namespace = "a" };
 
-        Load(Generate("", command, command with { Namespace = "b" }, command with { Cluster = "eu-2" }, command)).Steps.Length.ShouldBe(3);
+        Load(Generate("", command, command with { Namespace = "b" }, command with { Cluster = "eu-2" }, command)).Steps.Length.ShouldBe(4);
     }
 
     [Theory]

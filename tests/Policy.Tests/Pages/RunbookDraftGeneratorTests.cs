@@ -23,14 +23,14 @@ public sealed class RunbookDraftGeneratorTests
 
         page.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [prod]\n  sequential: true\n  inputs: [{name: server, type: hosts, default: web-2}]\n---\n\n# Checkout is slow\n");
         page.ShouldContain("```sh\n# hosts: <server>\ngzip <path>\n```\n\n```sh\n# rollback\n```\n");
-        page.ShouldContain("## Other commands from the investigation\n\n> ls /nowhere\n");
+        page.ShouldMention("ls /data/logs ... > ls /nowhere (failed ... gzip");
         var problems = RunbookLoader.Load(page, RunbookFormat.Markdown).Problems;
         problems.ShouldHaveSingleItem().Code.ShouldBe(ImportOpenPoints.ErrorCode, string.Join("\n", problems));
 
         var runbook = LoadValidMarkdown(page.Replace("# rollback\n", "# rollback\ngunzip <path>.gz\n", StringComparison.Ordinal));
 
         runbook.Steps.Where(s => s.Ask is null).Select(s => string.Join(' ', s.Command.Argv))
-            .ShouldBe(["df -h /data", "ls /data/logs", "gzip {{steps.values1.path}}"], "what people say is no command");
+            .ShouldBe(["df -h /data", "ls /data/logs", "gzip {{steps.values1.path}}", "df -h /data"], "what people say is no command");
     }
 
     [Fact]

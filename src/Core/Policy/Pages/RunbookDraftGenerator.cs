@@ -78,7 +78,7 @@ public sealed record RunbookDraftSource(string Id, string Title, string Environm
 }
 
 /// <summary>
-/// Drafts a Markdown runbook from an investigation. Each successful command appears once, after the comments that preceded it. Values from
+/// Drafts a Markdown runbook from an investigation. Commands and comments keep their order, and a failed command becomes a comment. Values from
 /// the alert or from earlier output become <c>&lt;name&gt;</c> placeholders. Comments become block quotes, so they are never parsed as
 /// commands. A condition becomes a question heading, because <c>run</c> after a block's language removes every other kind of question.
 /// </summary>
@@ -98,8 +98,7 @@ public static partial class RunbookDraftGenerator
 
     public static string GenerateMarkdown(RunbookDraftSource source)
     {
-        var commands = source.Entries.OfType<DraftCommand>().ToList();
-        var succeeded = commands.Where(c => c.Succeeded).ToList();
+        var succeeded = source.Entries.OfType<DraftCommand>().Where(c => c.Succeeded).ToList();
         var extractor = new DraftPlaceholderExtractor(source.AlertValues);
         var singleHost = FindSingleHost(succeeded);
         var pageCommands = MarkdownCommandScanner.Scan(source.Page ?? "")
@@ -107,7 +106,6 @@ public static partial class RunbookDraftGenerator
         var page = new StringBuilder();
         // Strip the question mark: under a question heading, the commands would be parsed as alternatives to choose from.
         page.Append(CultureInfo.InvariantCulture, $"\n# {ToSingleLine(source.Title).TrimEnd('?', ' ')}\n");
-        var seen = new HashSet<CommandIdentity>();
         var comments = new List<DraftComment>();
         var finder = new DraftConditionFinder(source.Page ?? "");
         var blocks = new DraftBlockCatalog(source, finder);
@@ -118,18 +116,20 @@ public static partial class RunbookDraftGenerator
                 comments.Add(comment);
             if (entry is not DraftCommand command)
                 continue;
-            if (command.Succeeded && seen.Add(GetIdentity(command)))
+            if (command.Succeeded)
             {
-                // A block that ran several times keeps its first position and its last settings.
-                var latest = command.Block is null ? command : succeeded.FindLast(c => GetIdentity(c) == GetIdentity(command))!;
-                if (!pageCommands.Exists(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, latest.Text)))
-                    latest = ExpandShorthands(latest);
-                var step = blocks.Describe(latest, extractor) ?? DescribeTypedCommand(latest, extractor, pageCommands, finder);
+                var isFromPage = pageCommands.Exists(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, command.Text));
+                var written = isFromPage ? command : ExpandShorthands(command);
+                var step = blocks.Describe(written, extractor) ?? DescribeTypedCommand(written, extractor, pageCommands, finder);
                 step = step with { Script = extractor.ReplaceProcessIds(step.Script, step.Shell) };
                 ChangeConditions(page, conditions, step.Conditions);
                 conditions = step.Conditions;
-                AppendStep(page, latest, comments, extractor, singleHost, step);
+                AppendStep(page, written, comments, extractor, singleHost, step);
                 comments.Clear();
+            }
+            else
+            {
+                comments.Add(new("failed or did not run", command.Text ?? command.Runbook!));
             }
 
             extractor.RecordCommand(command);
@@ -137,13 +137,8 @@ public static partial class RunbookDraftGenerator
 
         AppendComments(page, comments);
         ChangeConditions(page, conditions, []);
-        AppendOtherCommands(page, commands.Where(c => !c.Succeeded && !seen.Contains(GetIdentity(c))));
         return MarkCommandsAsSteps(FormatFrontMatter(source, singleHost, extractor.IntegerInputs) + page);
     }
-
-    private static CommandIdentity GetIdentity(DraftCommand command) => new(
-        command.Block?.Id, command.Block?.Template ?? command.Text, command.Runbook, string.Join(' ', command.Hosts), command.Cluster,
-        command.Namespace, command.Become, command.Database);
 
     /// <summary>Ends the previous step's question and starts the next one. Steps with equal conditions share a question.</summary>
     private static void ChangeConditions(StringBuilder page, IReadOnlyList<string> previous, IReadOnlyList<string> next)
@@ -316,16 +311,6 @@ public static partial class RunbookDraftGenerator
         page.Append(fence).Append('\n');
     }
 
-    private static void AppendOtherCommands(StringBuilder page, IEnumerable<DraftCommand> others)
-    {
-        var lines = others.Select(c => c.Text ?? c.Runbook!).Distinct(StringComparer.Ordinal).ToList();
-        if (lines.Count == 0)
-            return;
-        page.Append("\n## Other commands from the investigation\n");
-        foreach (var line in lines)
-            page.Append(FormatQuote(line));
-    }
-
     private static void AppendComments(StringBuilder page, IEnumerable<DraftComment> comments)
     {
         foreach (var comment in comments)
@@ -337,10 +322,6 @@ public static partial class RunbookDraftGenerator
         var name = AdHocRunbookBuilder.FormatStepName(script.ReplaceLineEndings("\n")).Replace('`', '\'');
         return $"`{(name.Length <= MaxTitleLength ? name : name[..(MaxTitleLength - 4)] + " ...")}`";
     }
-
-    /// <summary>Commands with the same identity are repetitions, and become one step.</summary>
-    private sealed record CommandIdentity(
-        string? Block, string? Text, string? Runbook, string Hosts, string? Cluster, string? Namespace, string? Become, string? Database);
 
     // In sh, echo decodes backslashes, time is a program that may be missing, [^a] may not negate, and kill knows no SIG prefix.
     [GeneratedRegex(@"\becho\b.*\\|(^|[;&|(\n])\s*time\s|\[\^|\b(kill|trap)\b.*SIG",
