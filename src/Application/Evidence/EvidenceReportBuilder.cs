@@ -206,10 +206,17 @@ public sealed class EvidenceReportBuilder(
             return session;
         return session with
         {
-            Steps = [.. session.Steps.Zip(replayed.Steps, (step, full) => step with { Hosts = full.Hosts })],
+            Steps = [.. session.Steps.Zip(replayed.Steps, AddHostResults)],
             Grant = replayed.Grant,
         };
     }
+
+    private static StepView AddHostResults(StepView listed, StepView replayed) => listed with
+    {
+        Hosts = replayed.Hosts,
+        Command = replayed.Command,
+        Rollback = listed.Rollback is { } rollback ? rollback with { Command = replayed.Rollback!.Command } : null,
+    };
 
     /// <summary>The output of a database step has its row counts. Its rows are stored separately.</summary>
     private async Task<SessionView> AddRowCountsAsync(SessionView view, CancellationToken cancellationToken)

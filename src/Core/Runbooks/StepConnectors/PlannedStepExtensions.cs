@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -8,11 +9,15 @@ public static class PlannedStepExtensions
     /// <summary>Returns the command as users see it. A manual step shows its question.</summary>
     public static StepCommand GetDisplayCommand(this PlannedStep step) => step.Ask is not null
         ? StepQuestion.ToDisplayCommand(step.Command)
-        : StepConnectorRegistry.FindForStep(step)?.ToDisplayCommand(step.Command) ?? step.Command;
+        : PerHostCommandFormatter.Format(step, isRollback: false, own => StepConnectorRegistry.FindForStep(step)?.ToDisplayCommand(own) ?? own);
 
     /// <summary>Returns the rollback as it is displayed. SQL is shown as text, without a shell's quotes.</summary>
-    public static RollbackAction? GetDisplayRollback(this PlannedStep step) =>
-        step is { Database: not null, Rollback: { Ask: null, Automatic: false } rollback }
-            ? rollback with { Command = StepConnectorRegistry.GetForStep(step).ToDisplayCommand(rollback.Command) }
-            : step.Rollback?.ForDisplay;
+    public static RollbackAction? GetDisplayRollback(this PlannedStep step)
+    {
+        if (step.Rollback is not { Ask: null, Automatic: false } rollback)
+            return step.Rollback?.ForDisplay;
+        if (step.Database is not null)
+            return rollback with { Command = StepConnectorRegistry.GetForStep(step).ToDisplayCommand(rollback.Command) };
+        return (rollback with { Command = PerHostCommandFormatter.Format(step, isRollback: true, own => own) }).ForDisplay;
+    }
 }

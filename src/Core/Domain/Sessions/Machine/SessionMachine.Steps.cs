@@ -169,7 +169,7 @@ internal static partial class SessionMachine
             Step = number,
             To = SessionState.Executing,
             Verdict = step.Decision.Verdict,
-            Rules = step.Decision.Rules,
+            Rules = RuleValueFormatter.FillValues(session, [number], step.Decision.Rules),
             Revision = step.Decision.Revision,
             Digest = step.Digest,
             Attempt = attempt,
