@@ -95,6 +95,10 @@ public sealed class RunbookDraftWriter(
         var inputs = session.Inputs?.Json ?? ImmutableSortedDictionary<string, string>.Empty;
         // Among the steps of commands, only generated previews have an ID.
         var steps = session.Steps.RemoveAll(step => session.RunbookId == AdHocCommand.RunbookId && step.StepId is not null);
+        if (steps[0].LineStep is not null)
+            yield return new DraftComment("Cavra", "The next lines ran host by host. In this draft, each step runs on all hosts before the next.");
+        var lines = steps.GroupBy(step => step.LineStep ?? step.StepNumber);
+        steps = [.. lines.Select(copies => copies.FirstOrDefault(step => step.State == StepState.Succeeded, copies.First()))];
         yield return ReadCommand(session, steps[0], inputs);
         if (session.RunbookId != AdHocCommand.RunbookId || !inputs.TryGetValue("then", out var then))
             yield break;
@@ -118,7 +122,10 @@ public sealed class RunbookDraftWriter(
         var commandText = GetInput("command") ?? step.Command.ToString();
         if (GetInput("cwd") is { } directory)
             commandText = $"cd {ShellQuoting.Quote(directory)}\n{commandText}";
-        return new DraftCommand(isCommand ? commandText : null, isCommand ? ReadHosts(inputs) : [])
+        var isToleratedFailure = IsToleratedFailure(session, step);
+        if (isToleratedFailure)
+            commandText = $"{{\n{commandText}\n}} || true";
+        return new DraftCommand(isCommand ? commandText : null, isCommand ? SelectHosts(session, step, inputs) : [])
         {
             Runbook = isCommand ? null : session.RunbookId,
             Become = GetInput("become"),
@@ -133,9 +140,24 @@ public sealed class RunbookDraftWriter(
             Rollback = GetInput("rollback"),
             IsGuarded = isCommand && inputs.ContainsKey("guard"),
             NoRollbackReason = GetInput("no_rollback"),
-            Succeeded = session.State == SessionState.Completed || (isCommand && step.State == StepState.Succeeded),
+            Succeeded = session.State == SessionState.Completed || (isCommand && step.State == StepState.Succeeded) || isToleratedFailure,
             Output = session.Outputs.GetValueOrDefault(step.StepNumber)?.StdoutTail ?? "",
         };
+    }
+
+    /// <summary>A line such as <c>cd data; grep error log</c> fails, but the lines after it depend on its directory.</summary>
+    private static bool IsToleratedFailure(SessionView session, StepView step) =>
+        step is { State: StepState.Failed, Reason: StepReason.ExitCode, Shell: not null }
+        && (session.State == SessionState.Completed || step is { Shell.ChangesState: true, Effect.Action: EffectAction.Read });
+
+    /// <summary>If a queue has stopped halfway, a later run repeats its lines on the other hosts.</summary>
+    private static ImmutableArray<string> SelectHosts(SessionView session, StepView step, ImmutableSortedDictionary<string, string> inputs)
+    {
+        if (step.LineStep is null || session.State == SessionState.Completed)
+            return ReadHosts(inputs);
+        var copies = session.Steps.Where(other => other.LineStep == step.LineStep).ToList();
+        var succeeded = copies.FindAll(copy => copy.State == StepState.Succeeded);
+        return succeeded.Count == copies.Count ? ReadHosts(inputs) : [.. succeeded.Select(copy => copy.Hosts[0].Host)];
     }
 
     private static ImmutableArray<string> ReadHosts(ImmutableSortedDictionary<string, string> inputs)

@@ -24,14 +24,17 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
     public async Task<EditResult<StepMatches>> ReadAsync(
         ChangeAuthor reader, SessionView run, StepView step, string? host, int page, CancellationToken cancellationToken)
     {
-        if (step.Probe is not { } probe || ToPreview(run.Steps[probe.PreviewStep - 1]) is not { State: StepState.Succeeded } preview)
-            return new(null, Missing);
-        if (probe.IsPrivileged && !await AuthorizeAsync(reader, run, preview, cancellationToken))
+        var hosts = (from preview in ListPreviews(run, step)
+                     from entry in preview.Hosts.Index()
+                     where host is null || entry.Item.Host == host
+                     select (Preview: preview, entry.Index, Name: entry.Item.Host)).ToList();
+        var privileged = hosts.Take(MaxSampledHosts).Select(entry => entry.Preview).Where(preview => preview.Probe!.IsPrivileged);
+        // The newest list is the last to be approved.
+        if (privileged.MaxBy(preview => preview.StartedAt) is { } newest && !await AuthorizeAsync(reader, run, newest, cancellationToken))
             return EditResult<StepMatches>.FromRefusal(
                 ApiError.Forbidden, "This list was made as another user, so only approvers can see it before the approval.");
-        var hosts = preview.Hosts.Select(progress => progress.Host).Index().Where(entry => host is null || entry.Item == host).ToList();
         var pages = new List<MatchPage>();
-        foreach (var (index, name) in hosts.Take(MaxSampledHosts))
+        foreach (var (preview, index, name) in hosts.Take(MaxSampledHosts))
         {
             var (found, refusal) = await LoadAsync(GetStepId(run, preview), MatchPage.GetChunkNumber(index, page), cancellationToken);
             if (refusal == Missing && page == 0)
@@ -42,7 +45,7 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
                 return new(null, refusal ?? Damaged);
         }
 
-        var others = hosts.Skip(MaxSampledHosts).Select(entry => entry.Item);
+        var others = hosts.Skip(MaxSampledHosts).Select(entry => entry.Name);
         return pages.Count == 0 ? new(null, Missing) : new(new StepMatches([.. pages], [.. others]));
     }
 
@@ -85,6 +88,15 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
         {
             return (null, Refusal.Create(ApiError.CredentialError, error.Message));
         }
+    }
+
+    /// <summary>An approval shows a queued line once, so its lists include those of the later hosts.</summary>
+    private static IEnumerable<StepView> ListPreviews(SessionView run, StepView step)
+    {
+        var copies = step.LineStep is null ? [step] : run.Steps.Skip(step.StepNumber - 1).Where(other => other.LineStep == step.LineStep);
+        return copies.Where(copy => copy.Probe is not null)
+            .Select(copy => ToPreview(run.Steps[copy.Probe!.PreviewStep - 1]) with { Probe = copy.Probe })
+            .Where(preview => preview.State == StepState.Succeeded);
     }
 
     /// <summary>Presents a step's own inspection as a preview step.</summary>

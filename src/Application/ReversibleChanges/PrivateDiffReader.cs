@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.ReversibleChanges;
 
@@ -24,8 +25,11 @@ public sealed class PrivateDiffReader(MatchListService lists, IAuditLog audit, T
             if (findings.Steps.FirstOrDefault(each => each.IsPreview && each.StepNumber == number) is not { } finding)
                 continue;
             await AuditAsync(item, approver, cancellationToken);
-            var id = new SavedObjectId(approver.Tenant, item.SessionId, number, 0);
-            var pages = await lists.LoadDiffsAsync(id, Math.Min(step.Hosts.Length, MaxHosts), cancellationToken);
+            var copies = step.Inspection.ListSteps();
+            var hostsPerCopy = Math.Min(step.Hosts.Length / copies.Length, MaxHosts);
+            var pages = new List<MatchPage>();
+            foreach (var copy in copies.Take(MaxHosts))
+                pages.AddRange(await lists.LoadDiffsAsync(new(approver.Tenant, item.SessionId, copy, 0), hostsPerCopy, cancellationToken));
             var diffs = pages.GroupBy(page => page.Diff, page => page.Host).Select(same => $"{string.Join(", ", same)}:\n{same.Key.TrimEnd()}");
             var lines = diffs.Prepend(finding.Output).SelectMany(text => text.Split('\n')).ToList();
             var length = 0;

@@ -49,6 +49,7 @@ public sealed class ApprovalConfirmationHandler(
             ("Reason", item.Origin?.Reason),
             ("Starts", item.Origin?.Window?.Describe()),
             ("Warning", item.RestoreWarning),
+            ("Order", item.HostOrder),
             ("On failure", item.FailureEffect),
             ("Time limit", item.TimeLimit),
             ("Needs approval because", string.Join('\n', item.Rules.Select(rule => rule.Reason))),

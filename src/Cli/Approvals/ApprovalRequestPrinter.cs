@@ -14,6 +14,7 @@ internal static class ApprovalRequestPrinter
     {
         var commands = approval.Commands;
         var count = approval.Covers.Exists ? approval.Covers.Count : commands.Count;
+        if (approval is { RunbookId: Actors.Runbooks.AdHocCommand.RunbookId, Steps.Count: > 0 }) count = approval.Steps.Count;
         var introduction = count > 1 ? $"{count} commands, starting with " : "";
         var firstCommand = commands.Count > 0 ? commands[0].ToCommandSummary() : "";
         if (approval.GrantScope.Runs.Exists) return $"[future runs] {introduction}{firstCommand}";
@@ -81,6 +82,7 @@ internal static class ApprovalRequestPrinter
         if (approval.RestoreWarning is { Length: > 0 } restored) printer.PrintWrapped($"warning: {restored}", "  ");
         foreach (var rule in approval.Rules)
             printer.PrintWrapped($"approval required: {rule.Reason} [{rule.Id}]", "  ");
+        if (approval.HostOrder is { Length: > 0 } order) printer.PrintWrapped(order, "  ");
         if (approval.FailureEffect is { Length: > 0 } failure) printer.PrintWrapped(failure, "  ");
         if (!approval.GrantScope.Runs.Exists) PrintGrantRequest(printer, approval.GrantScope);
         PrintGrantExtension(printer, approval);

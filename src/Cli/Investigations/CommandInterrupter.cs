@@ -34,8 +34,11 @@ internal static class CommandInterrupter
         var status = "is still active";
         try
         {
-            if (!ShutdownSignalHandler.IsTerminated && await FinishRequestAsync(call, patient => TryCancelAsync(patient, id)))
+            if (!ShutdownSignalHandler.IsTerminated && await FinishRequestAsync(call, patient => TryCancelAsync(patient, id)) is { } ended)
             {
+                // The run had finished its changes, and only followed a log.
+                if (ended.State is "completed" or "failed")
+                    return ExitCodes.FromSessionState(ended.State);
                 var isRead = run.Steps.All(step => step.Effect.Action == "read");
                 call.Printer.PrintStatus(isRead ? $"stopped run {id}" : $"withdrew run {id}; nothing was changed");
                 return ExitCodes.Cancelled;
@@ -55,21 +58,19 @@ internal static class CommandInterrupter
         return ExitCodes.StillRunning;
     }
 
-    private static async Task<bool> TryCancelAsync(ApiCommandContext call, long id)
+    private static async Task<SessionView?> TryCancelAsync(ApiCommandContext call, long id)
     {
         var run = call.Client.Executions[id];
         try
         {
-            await run.Cancel.PostAsync(new CancelRequest { Reason = Reason, OnlyBeforeChanges = true }, call.CancellationToken);
+            return await run.Cancel.PostAsync(new CancelRequest { Reason = Reason, OnlyBeforeChanges = true }, call.CancellationToken);
         }
         catch (CliFailureException error) when (error.Details.Errors.ContainsKey("only_before_changes"))
         {
             // A server of an earlier release cannot check this itself.
             if ((await run.GetAsync(call.CancellationToken)).Steps.Any(step => step.StartedAt is not null))
-                return false;
-            await run.Cancel.PostAsync(new CancelRequest { Reason = Reason }, call.CancellationToken);
+                return null;
+            return await run.Cancel.PostAsync(new CancelRequest { Reason = Reason }, call.CancellationToken);
         }
-
-        return true;
     }
 }

@@ -47,7 +47,8 @@ internal static class InvestigationTimelinePrinter
         var session = await call.Client.Executions[sessionId].GetAsync(call.CancellationToken);
         // Among the steps of commands, only generated previews have an ID.
         var step = session.Steps.FirstOrDefault(s => session.RunbookId != AdHocCommand.RunbookId || s.StepId.Length == 0, StepView.Empty);
-        var hosts = string.Join(", ", step.Hosts.Select(h => h.Host));
+        var copies = step.LineStep is null ? [step] : session.Steps.Where(other => other.LineStep == step.LineStep);
+        var hosts = string.Join(", ", copies.SelectMany(copy => copy.Hosts).Select(h => h.Host));
         var isCommand = session.RunbookId == AdHocCommand.RunbookId;
         var state = session.State switch
         {

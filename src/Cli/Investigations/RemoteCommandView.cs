@@ -15,6 +15,9 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     private readonly HashSet<long> _diffSteps = [.. session.Steps.Where(step => IsDiff(session, step)).Select(step => step.StepNumber)];
     private readonly OutputLineAssembler _output = new();
     private readonly HashSet<(int Step, string Reason)> _hostFailures = [];
+    private readonly int _queueHostWidth = session.Steps.Where(step => step.LineStep is not null)
+        .SelectMany(step => step.Hosts).Select(host => host.Host.Length).DefaultIfEmpty().Max();
+
     private bool _hasBinaryOutput;
     private bool _isTruncated;
     private bool _isMasked;
@@ -128,7 +131,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
     private void PrintInspection(int step, SessionEventPayload payload)
     {
-        var prefix = session.Steps.Any(other => other.Hosts.Count > 1) ? payload.Host + "  " : "";
+        var prefix = _queueHostWidth > 0 || session.Steps.Any(other => other.Hosts.Count > 1) ? payload.Host + "  " : "";
         foreach (var line in _output.AppendChunk(step, "inspection", payload.Data, payload.Host))
             call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline(prefix + line));
     }
@@ -151,9 +154,10 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
     private void WriteOutputLine(int step, string stream, string line, string host)
     {
-        // Prefix lines with the host name only if the step has several hosts.
-        var hosts = run.GetOrAddStep(step).HostStates;
-        var text = hosts.Count > 1 ? $"{host.PadRight(run.GetOrAddStep(step).MaxHostNameLength)}  {line}" : line;
+        // Prefix lines with the host name only if the command has several hosts.
+        var watched = run.GetOrAddStep(step);
+        var width = watched.HostStates.Count > 1 ? watched.MaxHostNameLength : _queueHostWidth;
+        var text = width > 0 ? $"{host.PadRight(width)}  {line}" : line;
         var writer = stream == "stdout" ? call.Context.Out : call.Context.Error;
         // Write the text unchanged to a file or pipe, but escape control characters for a terminal.
         writer.WriteLine(call.Context.IsTerminal ? TerminalTextEscaper.EscapeMultiline(text) : text);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -19,10 +20,10 @@ internal static class RunMatchesCommand
             var listed = MatchListPrinter.FindListSteps(run.Steps.SelectMany(found => found.Fields));
             var steps = call.GetValue(step) is { } number
                 ? run.Steps.Where(found => found.StepNumber == number).ToList()
-                : run.Steps.Where(found => listed.Contains(found.StepNumber) && found.State == "succeeded").ToList();
+                : run.Steps.Where(found => listed.Contains(found.StepNumber) && HasList(found)).ToList();
             if (steps.Count == 0)
                 throw CliFailureException.WithCode(ApiError.NoResult, $"Run {run.SessionId} has no such list of matches.");
-            foreach (var selected in steps)
+            foreach (var selected in steps.DistinctBy(found => found.LineStep ?? found.StepNumber))
             {
                 call.Printer.PrintStatus($"--- step {selected.StepNumber}: {selected.Name}");
                 await new MatchListPrinter(call, run.SessionId, selected.StepNumber).PrintAllAsync(call.GetValue(host));
@@ -31,4 +32,6 @@ internal static class RunMatchesCommand
             return ExitCodes.Ok;
         });
     }
+
+    private static bool HasList(StepView step) => step is { State: "succeeded" } or { Inspection.State: "succeeded" };
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
@@ -15,6 +16,22 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
 
     internal IReadOnlyList<QueuedChange> Items => _items;
 
+    /// <summary>The lines that wait while an interrupted host finishes its own.</summary>
+    internal List<QueuedChange> ForLaterHosts { get; } = [];
+
+    internal void AddLaterHosts()
+    {
+        _items.AddRange(ForLaterHosts);
+        ForLaterHosts.Clear();
+    }
+
+    internal void DropLaterHosts(ApiCommandContext call)
+    {
+        if (ForLaterHosts is [var first, ..])
+            call.Printer.PrintStatus($"the queue did not start on {RangeListFormatter.FormatNames(first.Request.Hosts!)}");
+        ForLaterHosts.Clear();
+    }
+
     internal void ThrowIfFull()
     {
         if (_items.Count >= AdHocCommand.MaxCommandsPerSession)
@@ -27,6 +44,13 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         // The server infers a rollback only in prod, but :undo should work everywhere.
         change.Request.InferRollback = change.Request is { Hosts: not null, Rollback: null } ? true : null;
         await PlanAsync(call, [.. _items, change]);
+        var follow = _items.FindIndex(item => item.Shell is not null && FollowDetector.IsFollow(item.Label));
+        if (follow >= 0 && change.Plan.Effect.Action != "read")
+        {
+            var advice = $"Use :submit or :drop {follow + 1} first.";
+            throw CliFailureException.WithCode("follows_log", $"`{_items[follow].Label}` never ends, so this line would not run. {advice}");
+        }
+
         _items.Add(change);
     }
 

@@ -22,9 +22,10 @@ internal sealed record LineResult(int ExitCode)
         var exitCode = ToExitCode(step.Outcome, step.ExitCode);
         var hasMissedDirectory = line.Shell is { } shell && new TypedLine(line.Label).ChangesDirectory
             && (shell.Directory == directory || shell.Directory is null);
+        var copies = step.LineStep is null ? [step] : run.Steps.Where(other => other.LineStep == step.LineStep);
         return new(exitCode)
         {
-            Status = step.Hosts.All(host => ToExitCode(host.Outcome, host.ExitCode) == exitCode) ? exitCode : null,
+            Status = copies.SelectMany(copy => copy.Hosts).All(host => ToExitCode(host.Outcome, host.ExitCode) == exitCode) ? exitCode : null,
             EndsInput = step.Shell.HasExited || (exitCode != 0 && (hasMissedDirectory || step.Shell.StopsOnError)),
         };
     }

@@ -52,6 +52,15 @@ internal sealed class QueuedChange(string label, CommandOfHandRequest request)
         return combined;
     }
 
+    internal QueuedChange CopyFor(List<string> hosts)
+    {
+        var copy = (QueuedChange)MemberwiseClone();
+        copy.Request = new();
+        Request.CopyTo(copy.Request);
+        copy.Request.Hosts = hosts;
+        return copy;
+    }
+
     private CommandOfHandRequestThenItem ToFollowUp()
     {
         var item = new CommandOfHandRequestThenItem();

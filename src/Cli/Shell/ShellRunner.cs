@@ -40,18 +40,26 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
     }
 
     /// <summary>Runs the queue, and asks again for the lines that have turned out to start in another state than the approved one.</summary>
-    internal async Task<LineResult> SubmitAsync(ApiCommandContext call, ChangeQueue queue, string? reason, bool shouldDetach = false)
+    internal async Task<LineResult> SubmitAsync(
+        ApiCommandContext call, ChangeQueue queue, string? reason, bool shouldDetach = false, bool isLineByLine = false)
     {
-        while (true)
+        try
         {
-            var run = await StartAsync(call, queue, reason, pauses: call.IsInteractive && !shouldDetach);
-            if (run.Steps.Any(step => step.Effect.Action != "read"))
-                _changeRuns.Add(run.SessionId);
-            var submitted = new SubmittedQueue(call, this, queue);
-            if (shouldDetach)
-                return submitted.Detach(run);
-            if (await submitted.FollowAsync(run) is { } result)
-                return result;
+            while (true)
+            {
+                var run = await StartAsync(call, queue, reason, pauses: call.IsInteractive && !shouldDetach, isLineByLine);
+                if (run.Steps.Any(step => step.Effect.Action != "read"))
+                    _changeRuns.Add(run.SessionId);
+                var submitted = new SubmittedQueue(call, this, queue);
+                if (shouldDetach)
+                    return submitted.Detach(run);
+                if (await submitted.FollowAsync(run) is { } result)
+                    return result;
+            }
+        }
+        finally
+        {
+            queue.DropLaterHosts(call);
         }
     }
 
@@ -95,14 +103,20 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
 
     private static bool IsSql(SessionView run) => run.Steps.All(step => step.Connector == "database");
 
-    private async Task<SessionView> StartAsync(ApiCommandContext call, ChangeQueue queue, string? reason, bool pauses)
+    private async Task<SessionView> StartAsync(ApiCommandContext call, ChangeQueue queue, string? reason, bool pauses, bool isLineByLine)
     {
         var request = QueuedChange.Combine(queue.Items);
         request.Reason = reason ?? defaultReason;
+        request.HostByHost = !isLineByLine && queue.Items is [{ Plan.Hosts.Count: > 1 }, _, ..] ? true : null;
         request.PauseOnFailure = pauses && request is not { Shell: null, Then: null } ? true : null;
         try
         {
             return await submitter.StartAsync(call, request);
+        }
+        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("host_by_host"))
+        {
+            call.Printer.PrintStatus("until the server is upgraded, each line runs on all hosts before the next line starts");
+            return await StartAsync(call, queue, reason, pauses, isLineByLine: true);
         }
         catch (UnknownOutcomeException)
         {

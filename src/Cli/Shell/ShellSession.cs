@@ -11,6 +11,7 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
     private const string Help = """
         Reads run at once. Changes, and files that you open with vim or nano, are queued, and so is every line after them.
           :submit [REASON]      Run the queue, with one approval (--detach: do not wait)
+                                Each host finishes before the next (--line-by-line: each line visits all hosts)
           :now COMMAND          Run one read or change ahead of the queue
           :add COMMAND          Queue a read, even if nothing is queued yet
           :queue                Show what has not run yet
@@ -229,9 +230,13 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
             call.Printer.PrintStatus("nothing is queued");
             return new(ExitCodes.Failed) { Status = target.Status };
         }
-        var (option, rest) = SplitCommand(argument);
-        var shouldDetach = option == "--detach";
-        var result = await target.Runner.SubmitAsync(call, _queue, NullIfEmpty(shouldDetach ? rest : argument), shouldDetach);
+        var words = argument.Split(' ').ToList();
+        var isLineByLine = words.Remove("--line-by-line");
+        var shouldDetach = words is ["--detach", ..] && words.Remove("--detach");
+        if (words.Find(word => word.StartsWith("--line", StringComparison.Ordinal)) is { } typo)
+            throw new CliFailureException($"{typo} is unknown. Did you mean --line-by-line?", ExitCodes.Usage);
+        var reason = NullIfEmpty(string.Join(' ', words).Trim());
+        var result = await target.Runner.SubmitAsync(call, _queue, reason, shouldDetach, isLineByLine);
         foreach (var change in _queue.Items)
             _queue.Print(call, change, "still queued: ");
         return result;

@@ -39,17 +39,29 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
                 _kept = _skipped.Skip();
                 return _kept.Count == 0 ? new(exitCode) : null;
             }
-            var steps = run.Steps.Where(step => step.StepId.Length == 0).ToList();
+            var progress = new QueueProgress(run);
+            var steps = progress.Steps;
             var restart = _isAbandoned ? null : FindRestart(run, steps);
             var result = RecordLines(run, steps, restart);
             if (restart is not null)
             {
                 call.Printer.PrintStatus("the remaining lines need a new approval");
+                queue.ForLaterHosts.AddRange(progress.SplitByHost(run, _entries, _kept));
                 _kept[0].Status = result.Status ?? 1;
                 return null;
             }
+            if (run.State == "completed" && queue.ForLaterHosts.Count > 0)
+            {
+                call.Printer.PrintStatus("the remaining hosts need a new approval");
+                queue.AddLaterHosts();
+                return null;
+            }
+
+            var isPartial = run.State is "failed" or "cancelled" && progress.IsUneven && _kept.Count == 0;
+            if (isPartial)
+                call.Printer.PrintStatus(progress.Describe());
             await ReportAsync(run, steps);
-            return result with { ExitCode = exitCode };
+            return result with { ExitCode = exitCode, EndsInput = result.EndsInput || isPartial };
         }
         finally
         {

@@ -32,8 +32,12 @@ internal sealed class UserShell(string? user, string? home, bool isLogin)
 
     internal void ContinueAfter(SessionView run, StepView step)
     {
-        if (!step.Shell.ChangesState)
-            return;
+        if (step.Shell.ChangesState)
+            MoveAfter(run, step);
+    }
+
+    internal void MoveAfter(SessionView run, StepView step)
+    {
         _latest = (run.SessionId, step.StepNumber);
         Directory = step.Shell.Directory is { Length: > 0 } directory ? directory : null;
         StopsOnError = step.Shell.StopsOnError;

@@ -15,7 +15,15 @@ internal sealed class CommandPlanner(
     public async Task<PlanReply> PlanAsync(PlanRequest request, Runbook runbook)
     {
         var reply = await planAsync(request, runbook);
-        if (formatLevel < FormatLevel.Ninth || reply is not { Plan: { } plain, Problems.IsEmpty: true } || plain.Gates.All(gate => gate.Automatic))
+        if (formatLevel < FormatLevel.Ninth || reply is not { Plan: { } plain, Problems.IsEmpty: true })
+            return reply;
+        if (request.Command!.IsHostByHost && formatLevel >= FormatLevel.Eleventh && QueueGrouper.CountLines(plain) is > 0 and var lineCount)
+        {
+            return await TryAddInspectionsAsync(request, runbook, plain, lineCount)
+                ?? await planAsync(request, QueueGrouper.Group(runbook, lineCount));
+        }
+
+        if (plain.Gates.All(gate => gate.Automatic))
             return reply;
         if (request.Command!.ShouldShowDiff && SqlCheckPlanner.AddCheck(runbook, plain) is { } sql)
         {
@@ -45,13 +53,14 @@ internal sealed class CommandPlanner(
         return null;
     }
 
-    private async Task<PlanReply?> TryAddInspectionsAsync(PlanRequest request, Runbook runbook, SessionPlan plan)
+    private async Task<PlanReply?> TryAddInspectionsAsync(PlanRequest request, Runbook runbook, SessionPlan plan, int groupedLines = 0)
     {
         var planner = new InspectionPlanner(runbook, plan, policy.GetForTenant(tenant), request.Command!.DeclinesDiff);
         if (await threads.RunAsync(tenant, planner.CreateReads) is not { } reads)
             return null;
         var allowed = await planAsync(request with { ApproveOnce = false }, reads);
-        var reply = await planAsync(request, await threads.RunAsync(tenant, () => planner.AddInspections(allowed.Plan)));
+        var inspected = await threads.RunAsync(tenant, () => planner.AddInspections(allowed.Plan));
+        var reply = await planAsync(request, QueueGrouper.Group(inspected, groupedLines));
         return reply is { Plan: not null, Problems.IsEmpty: true } ? reply : null;
     }
 }

@@ -62,7 +62,7 @@ internal sealed class SessionEffectRunner(
         deadlines.RecordCommit();
         worker.HandleCommit(before, after);
         dispatch.HandleCommit(before, after);
-        targets.HandleCommit(after);
+        targets.HandleCommit(before, after);
     }
 
     /// <summary>

@@ -129,9 +129,11 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     }
 
     /// <summary>Ends the lock acquisition after a commit and schedules a release if the locks are no longer needed.</summary>
-    public void HandleCommit(Session after)
+    public void HandleCommit(Session? before, Session after)
     {
         _isAcquiring = false;
+        // Each chunk of a followed log is a commit.
+        if (before is { HasFinishedChanges: true } && !after.Ended) return;
         ScheduleReleaseIfNeeded(after);
     }
 

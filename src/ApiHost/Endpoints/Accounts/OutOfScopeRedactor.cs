@@ -68,6 +68,7 @@ internal static class OutOfScopeRedactor
         EscalatedFrom = approval.EscalatedFrom,
         Successor = approval.Successor,
         FailureEffect = approval.FailureEffect,
+        HostOrder = approval.HostOrder,
         TimeLimit = approval.TimeLimit,
         Origin = RedactOrigin(approval.Origin),
     };

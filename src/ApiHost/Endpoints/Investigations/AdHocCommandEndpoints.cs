@@ -110,7 +110,8 @@ internal sealed partial class AdHocCommandEndpoints(
         var isReadOnly = body.Flag("read_only", "Refuse with not_read_only unless every command is proven to only read") == true;
         command = command with { ShouldShowDiff = shouldShowDiff == true && !isReadOnly, RequiresProvenRead = isReadOnly };
         var pauses = body.Flag("pause_on_failure", "Pause at a failed command instead of ending the run, unless a guard or a failed test rolls it back");
-        command = command with { DeclinesDiff = shouldShowDiff == false, PausesOnFailure = pauses == true };
+        var isHostByHost = body.Flag("host_by_host", "If all commands have the same hosts, finish them on one host before starting on the next");
+        command = command with { DeclinesDiff = shouldShowDiff == false, PausesOnFailure = pauses == true, IsHostByHost = isHostByHost == true };
         if (command.Then.Length >= AdHocCommand.MaxCommandsPerSession)
             body.Fail("then", $"must have at most {AdHocCommand.MaxCommandsPerSession - 1} items");
         var runbookId = RunbookIds.Normalize(body.ReadName("runbook_id", "The ID of a saved runbook to run instead of a command", MaxNameLength));

@@ -36,6 +36,7 @@ export function ApprovalSummary({ item, isDestructive }: { item: ApprovalItem; i
         {item.blast_radius === 'high' && <Chip tone="bad">High blast radius</Chip>}
         {item.time_limit && <span className="muted">Time limit: {item.time_limit}.</span>}
       </p>
+      {item.host_order && <p>{item.host_order}</p>}
       {item.failure_effect && <p className="muted">{item.failure_effect}</p>}
     </div>
   )

@@ -5,6 +5,7 @@ import { Environment, Mark } from '../design/Mark'
 import { count } from '../design/text'
 import { outlookOf } from '../investigations/outlook'
 import { UserText } from '../workspace/UserText'
+import { shareHosts } from './stored'
 import { useCommand } from './useCommand'
 import type { Prompt } from './usePrompt'
 
@@ -39,6 +40,16 @@ export function CommandQueue({ prompt, investigation }: { prompt: Prompt; invest
           </li>
         ))}
       </ol>
+      {shareHosts(queue) && changes.some((step) => (step.hosts?.length ?? 0) > 1) && (
+        <label className="row small">
+          <input
+            type="checkbox"
+            checked={prompt.form.order === 'by_host'}
+            onChange={(event) => prompt.edit({ order: event.target.checked ? 'by_host' : 'by_line' })}
+          />
+          Finish on each host before starting on the next
+        </label>
+      )}
       <div className="row wrap small">
         <button type="button" className="button primary" disabled={!canSubmit} onClick={prompt.submitQueue}>Submit queue</button>
         {!isCurrent && <span className="muted">Checking…</span>}

@@ -1,6 +1,6 @@
 import { useState, type KeyboardEvent } from 'react'
 import { newKey, Problem } from '../api/request'
-import { toRequest, type CommandLine } from './stored'
+import { shareHosts, toRequest, type CommandLine } from './stored'
 import type { CommandRequest } from './useCommand'
 import { useHistory } from './useHistory'
 import { useQueue } from './useQueue'
@@ -8,7 +8,7 @@ import { useSender } from './useSender'
 
 const maxResults = 3
 const emptyLine = { command: '', rollback: '', no_rollback: '', become: '' }
-const emptyForm = { ...emptyLine, target: '', reason: '', ticket_id: '', environment: '' }
+const emptyForm = { ...emptyLine, target: '', reason: '', ticket_id: '', environment: '', order: 'by_host' }
 
 export type Form = typeof emptyForm
 
@@ -44,9 +44,10 @@ export function usePrompt(initial: Partial<Form>, investigation: number | undefi
   const edit = (fields: Partial<Form>) => setForm((current) => ({ ...current, ...fields }))
   const { remember, recallOnArrow } = useHistory(form.command, (command) => edit({ command }))
   const { send, isPending } = useSender(investigation)
-  const { reason, ticket_id, environment, ...line } = form
+  const { reason, ticket_id, environment, order, ...line } = form
   const request = toRequest([line], { reason, ticket_id, environment })
-  const queueRequest = toRequest(queue, { reason, ticket_id, environment })
+  const isHostByHost = order === 'by_host' && shareHosts(queue)
+  const queueRequest = { ...toRequest(queue, { reason, ticket_id, environment }), ...(isHostByHost && { host_by_host: true }) }
 
   const show = (result: Result) => setResults((earlier) => [result, ...earlier].slice(0, maxResults))
   const showError = (command: string, error: unknown) => show({ id: newKey(), command, error: error instanceof Problem ? error.words : String(error) })

@@ -32,10 +32,18 @@ const toLine = (step: Step) => ({
   no_rollback: readNoRollbackReason(readField(step, 'description')),
 })
 
+/** A queue that runs host by host has one step for each line and host. */
+function mergeHosts(steps: Step[]): Step[] {
+  const lineOf = (step: Step) => step.line_step ?? step.step_number
+  return steps
+    .filter((step) => lineOf(step) === step.step_number)
+    .map((line) => ({ ...line, hosts: steps.filter((step) => lineOf(step) === line.step_number).flatMap((step) => step.hosts ?? []) }))
+}
+
 /** Returns the contents of the command box that repeat a rejected command or queue. */
 export function findEditableRequest(run: Session): EditableRequest | undefined {
   if (run.runbook_id !== 'command' || run.recap?.outcome !== 'rejected' || isExcerpt(run)) return undefined
-  const steps = run.steps.filter((step) => !step.is_preview)
+  const steps = mergeHosts(run.steps.filter((step) => !step.is_preview))
   const [first] = steps
   if (!first || !steps.every(fitsForm)) return undefined
   const form = {
@@ -45,5 +53,6 @@ export function findEditableRequest(run: Session): EditableRequest | undefined {
     environment: run.environment,
   }
   if (steps.length === 1) return { form: { ...form, ...toLine(first) } }
-  return { form, queue: steps.map((step) => ({ ...toLine(step), id: String(step.step_number) })) }
+  const isLineByLine = !first.line_step && (first.hosts?.length ?? 0) > 1
+  return { form: isLineByLine ? { ...form, order: 'by_line' } : form, queue: steps.map((step) => ({ ...toLine(step), id: String(step.step_number) })) }
 }

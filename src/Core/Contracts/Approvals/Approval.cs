@@ -150,6 +150,9 @@ public sealed record ApprovalRequest
     /// <summary>What a failure of the covered steps will do.</summary>
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? FailureEffect { get; init; }
 
+    /// <summary>In which order the covered steps visit their hosts.</summary>
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? HostOrder { get; init; }
+
     /// <summary>How long the covered steps can run.</summary>
     [Id(520), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? TimeLimit { get; init; }
 

@@ -186,6 +186,9 @@ public sealed record ApprovalItem : ApprovalView, IApproval
     /// <summary>One line that says what a failure of the covered steps will do; absent if they only read (additive).</summary>
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? FailureEffect { get; init; }
 
+    /// <summary>One line that says in which order the steps visit their hosts; absent if that does not matter (additive).</summary>
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? HostOrder { get; init; }
+
     /// <summary>The total number of covered steps, set in lists that collapse steps repeated per host (additive).</summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? StepCount { get; init; }
 
@@ -215,6 +218,7 @@ public sealed record ApprovalItem : ApprovalView, IApproval
         Origin = request.Origin;
         Successor = successor;
         FailureEffect = request.FailureEffect;
+        HostOrder = request.HostOrder;
         Steps = request.Steps.IsDefault ? [] : request.Steps;
         Rules = request.Rules.IsDefault ? [] : request.Rules;
     }

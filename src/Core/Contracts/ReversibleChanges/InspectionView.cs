@@ -18,7 +18,12 @@ public sealed record InspectionView
     /// <summary>The step under which the output is recorded: a preview step, or else the inspected step.</summary>
     [Id(3)] public required int StepNumber { get; init; }
 
+    /// <summary>In an approval: the steps that run the same command on later hosts. Their reports are shown with this one.</summary>
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<int> LaterSteps { get; init; }
+
     [Id(4), JsonIgnore] public int Attempt { get; init; }
 
     [Id(5), JsonIgnore] public DateTimeOffset? StartedAt { get; init; }
+
+    public ImmutableArray<int> ListSteps() => [StepNumber, .. LaterSteps.AsSpan()];
 }

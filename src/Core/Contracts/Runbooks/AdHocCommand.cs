@@ -88,6 +88,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>Whether the command is the connection test, which also reports what will work on the host.</summary>
     [Id(541)] public bool TestsHost { get; init; }
 
+    /// <summary>Whether each host finishes all commands before the next host starts.</summary>
+    [Id(600)] public bool IsHostByHost { get; init; }
+
     /// <summary>The shell that the command is a line of, or null.</summary>
     [Id(550)] public ShellLineRef? Shell { get; init; }
 
@@ -115,6 +118,7 @@ public sealed record AdHocCommand(string Text)
         }
 
         if (IsGuarded) inputs["guard"] = "true";
+        if (IsHostByHost) inputs["host_by_host"] = "true";
         if (Cwd is not null) inputs["cwd"] = ToJsonString(Cwd);
         if (Cluster is not null) inputs["cluster"] = ToJsonString(Cluster);
         if (Namespace is not null) inputs["namespace"] = ToJsonString(Namespace);

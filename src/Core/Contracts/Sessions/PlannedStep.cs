@@ -179,6 +179,15 @@ public sealed record PlannedStep
     [Id(47), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedRepeat? Repeat { get; init; }
 
+    /// <summary>The step's host in a queue that runs host by host. Null for any other step.</summary>
+    [JsonIgnore] public string? QueueHost => Repeat?.LineStep is null ? null : Repeat.Hosts[0];
+
+    /// <summary>Sorts steps as their lines were typed. It is the same for each host's copy of a line.</summary>
+    [JsonIgnore] public int LineNumber => Repeat?.LineStep ?? Number;
+
+    /// <summary>Whether the step follows a log after the run's last change, so that ending it is no failure.</summary>
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsFollow { get; init; }
+
     /// <summary>The preview that approvers saw, and how to repeat it. Null if the step has no preview.</summary>
     [Id(48), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedPreview? Preview { get; init; }

@@ -314,6 +314,9 @@ public sealed record StepView
     /// <summary>What the hosts of an ad hoc change reported before its approval. Omitted for other steps.</summary>
     [Id(540), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public InspectionView? Inspection { get; init; }
 
+    /// <summary>For commands that run host by host: the number of the step that runs the same command on the first host.</summary>
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? LineStep { get; init; }
+
     /// <summary>For a line of a shell, the state after it.</summary>
     [Id(550), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ShellView? Shell { get; init; }
 

@@ -44,11 +44,17 @@ internal static class ApprovalSentenceFormatter
         };
     }
 
+    /// <summary>A command that is repeated for each host counts once.</summary>
+    private static string CountCommands(ApprovalRequest request)
+    {
+        var count = request.Steps.IsDefaultOrEmpty ? request.StepNumbers.Length : request.Steps.Length;
+        return count == 1 ? "1 command" : $"{count} commands";
+    }
+
     private static List<RecapPart> DescribeAction(ApprovalRequest request) => request switch
     {
         { GrantScope: { Runs: { } runs } scope } => [new("let "), ToName(scope.Holder), new(" run "), ToName(runs.RunbookId), new(" unattended")],
-        { RunbookId: AdHocCommand.RunbookId, StepNumbers.Length: 1 } => [new("run "), ToName("1 command")],
-        { RunbookId: AdHocCommand.RunbookId } => [new("run "), ToName($"{request.StepNumbers.Length} commands")],
+        { RunbookId: AdHocCommand.RunbookId } => [new("run "), ToName(CountCommands(request))],
         { RunbookId: PlannedUndo.RunbookId } => [ToName(char.ToLowerInvariant(request.Title[0]) + request.Title[1..])],
         _ => [new("run "), ToName(request.Title)],
     };

@@ -96,6 +96,7 @@ public static class PlanCompiler
         UnchangedRunRule.Apply(request, steps);
         TrailingReadRule.Apply(request, steps);
         QueueFailureRule.Apply(request, steps);
+        FollowRule.Apply(request, steps);
         AttendedTimeoutRule.Apply(steps);
         ReadSearchPlanner.AddInspections(request, steps);
         return (planner, steps);

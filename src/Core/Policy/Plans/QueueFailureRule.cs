@@ -30,7 +30,7 @@ internal static class QueueFailureRule
 
     private static OnFailure SelectAction(CompileRequest request, List<PlannedStep> plan, PlannedStep step, RunbookStep source)
     {
-        var earlier = plan[..step.Number];
+        var earlier = plan[(step.Number - step.LineNumber)..step.Number];
         var canRollBack = step.Terminal?.Line is not null && earlier.Exists(other => other.Rollback is not null);
         if (canRollBack && ServiceIntent.ListStarted(step.HostChange?.Items ?? []).Count > 0)
             return OnFailure.Rollback;

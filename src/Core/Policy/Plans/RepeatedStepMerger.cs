@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -11,6 +12,8 @@ namespace Cavra.Actors.Policy.Plans;
 /// </summary>
 public static class RepeatedStepMerger
 {
+    private const int MaxListedVariants = 10;
+
     /// <summary>A step prepared for display, with all the hosts that it runs for and the fields shown next to its command.</summary>
     public sealed record DisplayedStep(PlannedStep Step, ImmutableArray<NamedValue> Fields);
 
@@ -33,14 +36,15 @@ public static class RepeatedStepMerger
 
             var key = (wave.Key, wave.StepIndex, BuildDecisionKey(planned));
             firstNumbers.TryAdd(key, planned.Number);
-            yield return (planned with { Repeat = new(firstNumbers[key], wave.TargetHosts) }, step);
+            var repeat = new PlannedRepeat(firstNumbers[key], wave.TargetHosts) { LineStep = wave.IsQueue ? wave.StepIndex + 1 : null };
+            yield return (planned with { Repeat = repeat }, step);
         }
     }
 
     private static string BuildDecisionKey(PlannedStep step) => string.Join(
         ' ',
         [step.Omitted, step.Quorum, step.Decision.Verdict.ToWireName(), step.RollbackDecision?.Verdict.ToWireName(), step.BlastRadius.ToWireName(),
-            .. step.Decision.Rules.Select(r => r.Id)]);
+            $"{step.Irreversible} {step.Guard is null} {step.HostChange?.Probe is null}", .. step.Decision.Rules.Select(r => r.Id)]);
 
     /// <summary>
     /// Returns the step's rollout with the failure limit of its whole group. A plan step covers only some of the group's hosts, but
@@ -71,11 +75,28 @@ public static class RepeatedStepMerger
             Credentials = [.. repetitions.SelectMany(s => s.Credentials).Distinct()],
         };
         var fields = PlannedStepFields.GetDisplayValues(merged);
-        if (targetHosts.Length == hosts.Length
-            && repetitions.All(s => s.Command.Equals(step.Command) && Equals(s.Rollback?.Command, step.Rollback?.Command)))
+        var differences = ListDifferences(repetitions).ToList();
+        if (targetHosts.Length == hosts.Length && differences.Count == 0)
             return new(merged, fields);
         var note = $"for each of {hosts.Length} hosts (the values shown are for {step.Repeat!.Hosts[0]}): {RangeListFormatter.FormatNames(hosts)}";
-        return new(merged, [.. fields.IsDefault ? [] : fields, new NamedValue("repeated", note)]);
+        return new(merged, [.. fields.IsDefault ? [] : fields, new NamedValue("repeated", note), .. differences]);
+    }
+
+    /// <summary>Lists the commands and rollbacks that differ from those of the first host.</summary>
+    private static IEnumerable<NamedValue> ListDifferences(ImmutableArray<PlannedStep> repetitions)
+    {
+        var variants = repetitions.GroupBy(step => (Command: step.GetDisplayCommand(), Rollback: step.GetDisplayRollback()?.Command)).ToList();
+        foreach (var variant in variants.Skip(1).Take(MaxListedVariants))
+        {
+            var hosts = RangeListFormatter.FormatNames(variant.SelectMany(step => step.Repeat!.Hosts));
+            if (!variant.Key.Command.Equals(variants[0].Key.Command))
+                yield return new($"for {hosts}", variant.Key.Command.ToString());
+            if (variant.Key.Rollback is { } rollback && !rollback.Equals(variants[0].Key.Rollback))
+                yield return new($"rollback for {hosts}", rollback.ToString());
+        }
+
+        if (variants.Count > MaxListedVariants + 1)
+            yield return new("for the other hosts", "see the run's steps");
     }
 
     /// <summary>

@@ -13,18 +13,18 @@ internal static class TrailingReadRule
     {
         if (request.Runbook.RunbookId != AdHocCommand.RunbookId || steps.Exists(entry => entry.Step.Rollback is { IsDefault: false }))
             return;
-        var lastChange = steps.FindLastIndex(entry => entry.Planned is { IsProvenReadOnly: false, IsDryRun: false, IsRepeatableCheck: false });
-        if (lastChange < 0)
+        var lastChange = steps.FindLast(entry => entry.Planned is { IsProvenReadOnly: false, IsDryRun: false, IsRepeatableCheck: false }).Planned;
+        if (lastChange is null)
             return;
-        var (change, source) = steps[lastChange];
-        if (request.HasTenthFormat && EndsWithRead(change))
-            steps[lastChange] = (change with { HostChange = change.HostChange! with { IsKeptAfterFailedRead = true } }, source);
-
-        var items = steps.SelectMany(entry => entry.Planned.HostChange?.Items ?? []).ToList();
-        for (var i = lastChange + 1; i < steps.Count; i++)
+        var items = steps.SelectMany(entry => entry.Planned.HostChange?.Items ?? []).Distinct().ToList();
+        for (var i = 0; i < steps.Count; i++)
         {
-            if (steps[i].Planned is { OnFailure: OnFailure.Rollback } read && TrailingReadAnalyzer.IsPlainRead(read.Command, items))
-                steps[i] = (read with { OnFailure = OnFailure.Fail }, steps[i].Step);
+            var (step, source) = steps[i];
+            if (step.LineNumber == lastChange.LineNumber && request.HasTenthFormat && EndsWithRead(step))
+                steps[i] = (step with { HostChange = step.HostChange! with { IsKeptAfterFailedRead = true } }, source);
+            var isTrailing = step.LineNumber > lastChange.LineNumber;
+            if (isTrailing && step.OnFailure == OnFailure.Rollback && TrailingReadAnalyzer.IsPlainRead(step.Command, items))
+                steps[i] = (step with { OnFailure = OnFailure.Fail }, source);
         }
     }
 

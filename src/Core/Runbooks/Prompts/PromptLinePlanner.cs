@@ -24,7 +24,7 @@ internal sealed class PromptLinePlanner(AdHocCommand request)
         if (command.Shell is not { } reference)
             return step;
         var isFirst = !_shells.TryGetValue(reference.Name, out var shell);
-        shell ??= _shells[reference.Name] = new(reference, reference.Directory ?? command.Cwd);
+        shell ??= _shells[reference.Name] = new(SelectOwnStates(reference), reference.Directory ?? command.Cwd);
         var isTyped = step is { Copy: null, Command.Edit: null };
         var text = isTyped ? command.Text.Trim() : "";
         var rollback = isTyped && step.Rollback is { IsAutomatic: false } ? command.Rollback!.Trim() : null;
@@ -114,6 +114,15 @@ internal sealed class PromptLinePlanner(AdHocCommand request)
 
     private static ShellVariable LimitExport(ShellVariable variable, LineNeeds needs) =>
         variable with { Exported = variable.Exported && needs.NeedsExport(variable) };
+
+    /// <summary>The rest of an interrupted queue names its hosts, and must not be planned with the state of the others.</summary>
+    private ShellLineRef SelectOwnStates(ShellLineRef shell)
+    {
+        var named = request.GetAllCommands().SelectMany(command => command.Hosts).ToHashSet(StringComparer.Ordinal);
+        if (!named.IsSubsetOf(shell.States.SelectMany(state => state.Hosts)))
+            return shell;
+        return shell with { States = shell.States.RemoveAll(state => !named.Overlaps(state.Hosts)) };
+    }
 
     private PlannedTerminal PlanTerminal(string text, LineNeeds needs, PredictedShell shell, ShellLineRef reference)
     {

@@ -49,9 +49,9 @@ internal sealed class WavePlanner(
         // Each preview adds a step before the first wave.
         var count = waves.Sum(w => steps.Sum(s => IsPerHostStep(s) ? w.Length : 1))
             + steps.Where(s => s.Preview is not null).Sum(s => IsPerHostStep(s) ? hosts.Length : 1);
+        var advice = wave.IsQueue ? "Select fewer hosts, or submit it line by line." : "Increase rollout.at_once.";
         problem ??= _stepCount + count <= SessionPlan.MaxSteps ? ValidateHostValues(steps, hosts)
-            : $"{wave.Name} would expand to {count} steps on {hosts.Length} hosts, but a plan can have at most {SessionPlan.MaxSteps}. Increase "
-                + "rollout.at_once.";
+            : $"{wave.Name} would expand to {count} steps on {hosts.Length} hosts, but a plan can have at most {SessionPlan.MaxSteps}. {advice}";
         _stepCount += count;
         if (problem is null)
             return waves.SelectMany((w, i) => new WaveStepBuilder(steps, w, i + 1, CreateWaveSettings(wave, i, hosts.Length)).BuildSteps());

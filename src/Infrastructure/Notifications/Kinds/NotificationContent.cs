@@ -251,6 +251,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         if (GetFieldText("effect") is { Length: > 0 } effect) yield return $"Effect: {effect}.";
         yield return $"Run {GetFieldText("session_id")}{TicketSuffix}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}.";
         if (EventType == "approval.expired") yield return "You can still approve or reject it.";
+        if (GetFieldText("host_order") is { Length: > 0 } order) yield return order;
         if (GetFieldText("failure_effect") is { Length: > 0 } failure) yield return failure;
         if (GetFieldText("time_limit") is { Length: > 0 } limit) yield return $"Time limit: {limit}.";
         if (GetFieldText("grant_kind") == "reads") yield return $"Also asks for one hour of {GetFieldText("grant_summary")}.";

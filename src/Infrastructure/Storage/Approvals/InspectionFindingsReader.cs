@@ -15,18 +15,18 @@ internal sealed class InspectionFindingsReader(DatabaseExecutor database)
     private static readonly string SelectSql = $"""
         SELECT step.at, array_agg(part.payload::text ORDER BY part.event_id) FILTER (WHERE part.before < {16 * ApprovalFindings.MaxPreviewLength}),
           sum(part.bytes) + (count(*) = {MaxChunks})::integer, max(part.created_at)
-        FROM unnest($2::bigint[], $3::integer[], $4::timestamptz[]) WITH ORDINALITY AS step(session_id, step_number, requested_at, at)
+        FROM unnest($2::bigint[], $3::text[], $4::timestamptz[]) WITH ORDINALITY AS step(session_id, step_numbers, requested_at, at)
         CROSS JOIN LATERAL (
           SELECT e.event_id, e.payload, e.created_at, size.bytes, sum(size.bytes) OVER (ORDER BY e.event_id) - size.bytes AS before
-          FROM execution_events e
+          FROM (
+            SELECT s.step_number, max(s.event_id) AS event_id FROM execution_events s
+            WHERE s.tenant_id = $1 AND s.session_id = step.session_id AND s.step_number = ANY (string_to_array(step.step_numbers, ',')::integer[])
+              AND s.event_type = '{EventTypes.InspectionStarted}' AND s.created_at <= step.requested_at
+            GROUP BY s.step_number) started
+          JOIN execution_events e ON e.step_number = started.step_number AND e.event_id > started.event_id
           CROSS JOIN LATERAL (
             SELECT CASE WHEN e.event_type = '{EventTypes.InspectionOutput}' THEN octet_length(e.payload ->> 'data') END AS bytes) size
-          WHERE e.tenant_id = $1 AND e.session_id = step.session_id AND e.step_number = step.step_number AND size.bytes > 0
-            AND e.created_at <= step.requested_at
-            AND e.event_id > (
-              SELECT max(s.event_id) FROM execution_events s
-              WHERE s.tenant_id = $1 AND s.session_id = step.session_id AND s.step_number = step.step_number
-                AND s.event_type = '{EventTypes.InspectionStarted}' AND s.created_at <= step.requested_at)
+          WHERE e.tenant_id = $1 AND e.session_id = step.session_id AND size.bytes > 0 AND e.created_at <= step.requested_at
           ORDER BY e.event_id LIMIT {MaxChunks}
         ) part
         GROUP BY step.at ORDER BY step.at
@@ -40,17 +40,20 @@ internal sealed class InspectionFindingsReader(DatabaseExecutor database)
         if (steps.Count == 0) return items;
         var command = DatabaseExecutor.CreateCommand(
             SelectSql, tenant.Value, steps.Select(entry => entry.Item.SessionId.Value).ToArray(),
-            steps.Select(entry => entry.Step.StepNumber).ToArray(), steps.Select(entry => entry.Item.RequestedAt.UtcDateTime).ToArray());
+            steps.Select(entry => FormatNumbers(entry.Step)).ToArray(), steps.Select(entry => entry.Item.RequestedAt.UtcDateTime).ToArray());
         foreach (var (position, report) in await database.QueryAsTenantAsync(tenant, command, ReadReportsAsync, cancellationToken))
         {
             var (index, _, step) = steps[position];
             var findings = items[index].Findings ?? new([]);
             var finding = report with { StepNumber = step.StepNumber, Name = PlannedPreview.StepNamePrefix + step.Name };
+            finding = finding with { HasMore = finding.HasMore || step.Inspection!.ListSteps().Length > MaxChunks };
             items = items.SetItem(index, items[index] with { Findings = findings with { Steps = [finding, .. findings.Steps] } });
         }
 
         return items;
     }
+
+    private static string FormatNumbers(ApprovalStep step) => string.Join(',', step.Inspection!.ListSteps().Take(MaxChunks));
 
     private static bool IsInspected(ApprovalStep step) =>
         step.Inspection is { State: not StepState.Skipped } inspection && inspection.StepNumber == step.StepNumber;

@@ -13,15 +13,18 @@ internal static class FailurePolicyFormatter
     {
         if (approved.FirstOrDefault(step => !IsRead(step)) is not { } first)
             return null;
+        // The first reads of a queue run again on each host, after the changes to the earlier hosts.
+        var start = first.QueueHost is null ? first.Number : approved[0].Number;
         var last = approved[^1].Number;
-        var steps = session.Plan.Steps.Skip(first.Number - 1)
+        var steps = session.Plan.Steps.Skip(start - 1)
             .TakeWhile(step => step.Number <= last || IsRead(step) || step.Phase == StepPhase.Postcheck)
             .Where(step => step is { Omitted: null, IsDryRun: false }).ToList();
         var reversible = session.Plan.Steps.Take(last).FirstOrDefault(step => CanBeRolledBack(session, step))?.Number ?? int.MaxValue;
-        var barrier = session.Plan.Steps.Take(last).Skip(reversible)
+        var barrier = session.Plan.Steps.Take(last).Skip(reversible).Where(step => step.LineNumber > session.Plan.Steps[reversible - 1].LineNumber)
             .FirstOrDefault(step => IrreversibleChangeRules.WouldBeIrreversible(session, step))?.Number ?? int.MaxValue;
         var groups = steps.GroupBy(step => DescribeAction(session, step, reversible, barrier), StringComparer.Ordinal).ToList();
-        var sentences = groups.ConvertAll(group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(group)} {group.Key}.");
+        var sentences = groups.ConvertAll(
+            group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(group, steps)} {group.Key}.");
         if (reversible <= last && steps.Exists(step => step.HostChange is { IsKeptAfterFailedRead: true }))
             sentences.Add("If only the final read fails, the changes stay.");
         return string.Join(' ', sentences);
@@ -44,9 +47,21 @@ internal static class FailurePolicyFormatter
         _ => "pauses the run and keeps the changes",
     };
 
-    private static string FormatSteps(IEnumerable<PlannedStep> steps)
+    /// <summary>A repeated step has the number of its first copy. Its hosts are named if the other copies fail differently.</summary>
+    private static string FormatSteps(IEnumerable<PlannedStep> steps, List<PlannedStep> all)
     {
-        var numbers = steps.DistinctBy(step => step.Repeat?.First ?? step.Number).Select(step => step.Number).ToList();
+        var allCopies = all.ToLookup(step => step.Repeat?.First ?? step.Number);
+        var byHosts = steps.GroupBy(step => step.Repeat?.First ?? step.Number)
+            .GroupBy(FormatHosts, copies => allCopies[copies.Key].First().Number, StringComparer.Ordinal);
+        return string.Join(" or ", byHosts.Select(numbers => FormatNumbers([.. numbers]) + numbers.Key));
+
+        string FormatHosts(IGrouping<int, PlannedStep> copies) => copies.Count() == allCopies[copies.Key].Count()
+            ? ""
+            : " on " + PauseMessages.FormatNameList([.. copies.SelectMany(step => step.Repeat!.Hosts)]);
+    }
+
+    private static string FormatNumbers(List<int> numbers)
+    {
         if (numbers.Count == 1)
             return $"step {numbers[0]}";
         var more = numbers.Count > MaxListedSteps ? " and others" : "";

@@ -14,9 +14,10 @@ internal static class PromptStateFold
         var steps = session.Plan.Steps;
         foreach (var later in steps.Skip(ended.Number).Where(step => step.Terminal?.Scope == ended.Terminal!.Scope))
         {
-            if (later.Terminal!.Line is { ReceivesState: false, ReadsStatus: false })
+            if (later.Terminal!.Line is { ReceivesState: false, ReadsStatus: false } || (later.QueueHost is { } own && own != ended.QueueHost))
                 continue;
-            var states = later.Hosts.Select(host => (host.Name, GetState(session, later, ended.Number, host.Name).Add(GetStatus(host.Name))));
+            var states = ListStates(session, later, ended.Number, ShellStates.GetMachines(later))
+                .Select(state => (state.Host, state.Variables.Add(GetStatus(state.Host))));
             steps = steps.SetItem(later.Number - 1, later with { Terminal = later.Terminal with { State = ShellStates.GroupByVariables(states) } });
         }
         return session with { Plan = session.Plan with { Steps = steps } };
@@ -26,7 +27,8 @@ internal static class PromptStateFold
     }
 
     public static PlannedStep? FindExitBefore(Session session, int number) =>
-        session.Plan.Steps.Take(number - 1).FirstOrDefault(step => step.Terminal?.Line is not null && HasExited(session, step));
+        QueueRules.ListOwnSteps(session.Plan, session.Plan.Steps[number - 1])
+            .FirstOrDefault(step => step.Number < number && step.Terminal?.Line is not null && HasExited(session, step));
 
     /// <summary>Returns why the line must not start, or null.</summary>
     public static string? FindDifference(Session session, PlannedStep step)
@@ -37,7 +39,7 @@ internal static class PromptStateFold
         if (step.Terminal!.State is { IsDefault: false } state && ShellStates.IsTooLarge(state))
             return $"the shell's variables exceed {ShellState.MaxBytes / 1024} KiB, or number more than {ShellState.MaxVariables}";
         var needs = LineNeeds.ForStep(step);
-        return ShellStates.GroupByVariables(step.Hosts.Select(host => (host.Name, GetState(session, step, step.Number - 1, host.Name))))
+        return ShellStates.GroupByVariables(ListStates(session, step, step.Number - 1, ShellStates.GetMachines(step)))
             .Select(real => PromptLineRules.FindDifference(step, needs, real.Variables)).FirstOrDefault(difference => difference is not null);
     }
 
@@ -55,10 +57,9 @@ internal static class PromptStateFold
     {
         if (step.Terminal?.Line is not { } line)
             return null;
-        var lines = ListLines(session, step).ToList();
-        var initial = lines[0].Terminal!.State;
-        var hosts = lines.SelectMany(ShellStates.GetMachines).Union(initial.IsDefault ? [] : initial.SelectMany(state => state.Hosts));
-        var states = ShellStates.GroupByVariables(hosts.Select(host => (host, GetState(session, step, step.Number, host))));
+        // A shell continues after the latest host, so the other hosts' steps need only their own state.
+        var hosts = QueueRules.IsOnLatestHost(session, step) ? ListAllHosts(session, step) : [step.QueueHost!];
+        var states = ShellStates.GroupByVariables(ListStates(session, step, step.Number, hosts));
         var directories = states.Select(state => ShellStates.GetList(state.Variables, ShellVariable.Directory).FirstOrDefault());
         return line.Prediction with
         {
@@ -79,13 +80,31 @@ internal static class PromptStateFold
     private static bool HasExited(Session session, PlannedStep step) =>
         step.Hosts.Any(host => ListChanges(session, step, host.Name).Any(change => change is { Name: ShellVariable.Exit, Value: not null }));
 
-    /// <summary>Returns the state of the step's shell on a host, once the steps up to a number have run.</summary>
-    private static ImmutableArray<ShellVariable> GetState(Session session, PlannedStep step, int lastStep, string host)
+    private static IEnumerable<string> ListAllHosts(Session session, PlannedStep step)
     {
+        var lines = ListLines(session, step).ToList();
+        var initial = lines[0].Terminal!.State;
+        return lines.SelectMany(ShellStates.GetMachines).Union(initial.IsDefault ? [] : initial.SelectMany(state => state.Hosts));
+    }
+
+    /// <summary>Returns the state of the step's shell on each host, once the steps up to a number have run.</summary>
+    private static IEnumerable<(string Host, ImmutableArray<ShellVariable> Variables)> ListStates(
+        Session session, PlannedStep step, int lastStep, IEnumerable<string> hosts)
+    {
+        var names = hosts.ToList();
+        var candidates = names is [var only] && only == step.QueueHost ? QueueRules.ListOwnSteps(session.Plan, step) : session.Plan.Steps;
+        var linesByHost = candidates.Where(line => line.Terminal?.Scope == step.Terminal!.Scope)
+            .SelectMany(ShellStates.GetMachines, (line, host) => (line, host))
+            .ToLookup(pair => pair.host, pair => pair.line, StringComparer.Ordinal);
         var first = ListLines(session, step).First().Terminal!;
-        var state = ShellStates.ApplyChanges(
-            ShellStates.FindForMachine(first.State, host)?.Variables ?? [], first.Expected.Where(known => known.Name == ShellVariable.Directory));
-        foreach (var line in ListLines(session, step).Where(line => line.Number <= lastStep))
+        return names.Select(host => (host, GetState(session, first, [.. linesByHost[host]], lastStep, host)));
+    }
+
+    private static ImmutableArray<ShellVariable> GetState(Session session, PlannedTerminal first, List<PlannedStep> lines, int lastStep, string host)
+    {
+        var start = first.Expected.Where(known => lines.Count > 0 && known.Name == ShellVariable.Directory);
+        var state = ShellStates.ApplyChanges(ShellStates.FindForMachine(first.State, host)?.Variables ?? [], start);
+        foreach (var line in lines.Where(line => line.Number <= lastStep))
             state = ShellStates.ApplyChanges(state, ListChanges(session, line, host).Select(change => AddEarlierItems(state, change)));
         return state.RemoveAll(variable => variable.Name == ShellVariable.Exit || ShellStates.IsDefaultSetting(variable));
     }

@@ -35,6 +35,7 @@ internal static class RefusedUndoRules
     /// <summary>Tells approvers which steps cannot be undone, and which were not inspected.</summary>
     public static ImmutableArray<RuleHit> AddToApprovalRules(Session session, ImmutableArray<int> numbers, ImmutableArray<RuleHit> rules)
     {
+        var reported = new HashSet<(int Line, string Rule)>();
         foreach (var step in numbers.Select(number => session.Plan.Steps[number - 1]).Where(step => step.Inspection is not null))
         {
             RuleHit? hit = null;
@@ -44,7 +45,7 @@ internal static class RefusedUndoRules
                 hit = step.Inspection!.Searches.IsDefault
                     ? new(UncheckedRuleId, $"`{step.Name}` was not checked on its hosts: {failed.Detail}")
                     : GrantRules.ExplainFailedSearch(failed);
-            if (hit is not null && !rules.Contains(hit))
+            if (hit is not null && reported.Add((step.LineNumber, hit.Id)) && !rules.Contains(hit))
                 rules = rules.Add(hit);
         }
 

@@ -21,12 +21,21 @@ internal sealed record RollbackBarrier(ImmutableArray<int> Irreversible, Immutab
     /// <summary>Returns the barrier for a rollback of the given steps, or null.</summary>
     public static RollbackBarrier? Find(Session session, ImmutableArray<int> numbers)
     {
-        var later = session.Steps.Skip(numbers.DefaultIfEmpty(session.Steps.Length).Min()).Select(step => step.Number);
-        ImmutableArray<int> irreversible = [.. later.Where(number => IrreversibleChangeRules.IsIrreversible(session, number))];
-        if (irreversible.IsEmpty)
-            return null;
-        var steps = numbers.Order().Select(number => session.Plan.Steps[number - 1]).ToList();
-        var withheld = ListWithheldSteps(session, steps, irreversible[^1]).Select(step => step.Number).ToHashSet();
+        var irreversible = ImmutableArray<int>.Empty;
+        var withheld = new HashSet<int>();
+        var planned = numbers.Order().Select(number => session.Plan.Steps[number - 1]);
+        // The lines of a queue depend only on those that ran before them on the same host.
+        foreach (var steps in planned.GroupBy(step => step.QueueHost, StringComparer.Ordinal))
+        {
+            var first = steps.First();
+            var later = QueueRules.ListOwnSteps(session.Plan, first).Select(step => step.Number)
+                .Where(number => number > first.Number && IrreversibleChangeRules.IsIrreversible(session, number)).ToList();
+            if (later.Count == 0)
+                continue;
+            irreversible = irreversible.AddRange(later);
+            withheld.UnionWith(ListWithheldSteps(session, [.. steps], later[^1]).Select(step => step.Number));
+        }
+
         if (withheld.Count == 0)
             return null;
         return new(irreversible, [.. numbers.Where(number => !withheld.Contains(number))], [.. numbers.Where(withheld.Contains)]);

@@ -24,6 +24,7 @@ internal static class RollbackStepSelector
     };
 
     public static bool CanRollBack(Session session, int step) => session.Plan.Steps[step - 1].Rollback is { } rollback
+        && !session.HasFinishedChanges
         && !RefusedUndoRules.HasRunUnsaved(session, session.Plan.Steps[step - 1])
         && (rollback.Ask is null ? session.Steps[step - 1].MayHaveActed : session.Steps[step - 1].State == StepState.Succeeded);
 

@@ -124,6 +124,9 @@ internal sealed record Session
     /// </summary>
     public bool HoldsTargets { get; init; }
 
+    /// <summary>Whether the run has given up its locks to follow a log. Only an undo can then reverse its changes.</summary>
+    public bool HasFinishedChanges { get; init; }
+
     /// <summary>The targets that the session may have acted on. It keeps their locks until it ends.</summary>
     public ImmutableSortedSet<string> ActedOn { get; init; } = SessionTargetRules.EmptySet;
 

@@ -70,6 +70,7 @@ internal static partial class SessionFold
             Commands = [.. steps.Select(s => s.GetDisplayCommand())],
             Steps = [.. BuildApprovalSteps(session, steps)],
             FailureEffect = FailurePolicyFormatter.Format(session, steps),
+            HostOrder = e is ApprovalResolved { Automatic: true } ? null : HostOrderFormatter.Format(session.Plan, steps),
             TimeLimit = e is ApprovalResolved { Automatic: true } ? null : TimeLimitFormatter.Format(steps),
             BlastRadius = steps.Max(s => s.BlastRadius),
             Quorum = e.Quorum,
@@ -84,14 +85,30 @@ internal static partial class SessionFold
         var repetitions = steps.ToLookup(step => step.Repeat?.First ?? step.Number);
         foreach (var (step, fields) in RepeatedStepMerger.MergeRepeatedSteps(steps))
         {
-            var worstPreview = repetitions[step.Repeat?.First ?? step.Number].Max(one => RunChangeAnalyzer.GetPreviewCoverage(session, one));
-            var effect = RefusedUndoRules.Apply(StepEffectAnalyzer.Describe(step, worstPreview), session, step);
-            yield return ApprovalStep.FromPlannedStep(step, RefusedUndoRules.Apply(fields, session, step), effect) with
+            var copies = repetitions[step.Repeat?.First ?? step.Number].ToList();
+            var worstPreview = copies.Max(one => RunChangeAnalyzer.GetPreviewCoverage(session, one));
+            var worstUndo = copies.Find(one => RefusedUndoRules.IsUnsaved(session, one)) ?? step;
+            var effect = RefusedUndoRules.Apply(StepEffectAnalyzer.Describe(step, worstPreview), session, worstUndo);
+            yield return ApprovalStep.FromPlannedStep(step, RefusedUndoRules.Apply(fields, session, worstUndo), effect) with
             {
-                Rollback = step.GetDisplayRollback(),
-                Inspection = InspectionFold.BuildView(session, step),
+                Rollback = copies[0].GetDisplayRollback(),
+                Inspection = MergeInspections(session, copies),
             };
         }
+    }
+
+    private static InspectionView? MergeInspections(Session session, List<PlannedStep> copies)
+    {
+        var views = copies.Select(step => InspectionFold.BuildView(session, step)).OfType<InspectionView>().ToList();
+        if (views.Count <= 1)
+            return views.FirstOrDefault();
+        return views[0] with
+        {
+            State = views.Exists(view => view.State == StepState.Failed) ? StepState.Failed : views[0].State,
+            UndoObstacle = views.Find(view => view.UndoObstacle is not null)?.UndoObstacle,
+            HasPrivateDiff = views.Exists(view => view.HasPrivateDiff),
+            LaterSteps = [.. views.Skip(1).Select(view => view.StepNumber)],
+        };
     }
 
     /// <summary>Marks the first waiting step as rejected and returns the gate's later steps to pending.</summary>

@@ -19,8 +19,11 @@ internal static partial class SessionFold
         if (e.AssignmentId is not { } assignment || e.ResultBy is not { } resultBy)
             return e.IsRollback ? session : session.WithStep(e.Step!.Value, s => s with { AwaitsOpinion = false });
         if (session.IsReconciling) session = session with { IsReconciling = false };
-        if (e.Targets is not null) session = LockTakeoverRules.ApplyReacquired(ClearTargetWait(session)) with { HoldsTargets = true };
+        if (e.Targets is not null)
+            session = LockTakeoverRules.ApplyReacquired(ClearTargetWait(session)) with { HoldsTargets = true, HasFinishedChanges = false };
         var number = e.Step!.Value;
+        if (session.Plan.Steps[number - 1].IsFollow && session.Orphans.IsEmpty)
+            session = session with { HasFinishedChanges = true, HoldsTargets = false, ActedOn = SessionTargetRules.EmptySet };
         var execution = new Run { Key = new(assignment, number, e.Attempt, e.IsRollback), Since = e.OccurredAt, ResultBy = resultBy };
         return e.IsRollback
             ? session.WithStep(number, s => s with { RollbackAttempt = e.Attempt, RollbackState = StepState.Running }) with

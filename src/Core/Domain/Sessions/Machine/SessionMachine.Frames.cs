@@ -116,17 +116,12 @@ internal static partial class SessionMachine
         return turn.ToAcceptedDecision(frame.StreamSeq);
     }
 
-    private static void EmitHostProgress(SessionTurn turn, RunKey key, long streamSeq, ImmutableArray<HostProgress> hosts) =>
-        turn.EmitEvent(
-            new StepHosts
-            {
-                Step = key.Step,
-                StreamSeq = streamSeq,
-                Attempt = key.Attempt,
-                IsRollback = key.IsRollback,
-                Hosts = [.. StepHostFold.FilterUnchangedReports(hosts, turn.DecisionContext).Select(StepHostFold.NormalizeReportedProgress)],
-            }
-        );
+    private static void EmitHostProgress(SessionTurn turn, RunKey key, long streamSeq, ImmutableArray<HostProgress> hosts)
+    {
+        var reported = StepHostFold.FilterUnchangedReports(hosts, turn.DecisionContext).Select(StepHostFold.NormalizeReportedProgress);
+        hosts = [.. reported.Select(host => AcceptEndOfFollow(turn.Session, host))];
+        turn.EmitEvent(new StepHosts { Step = key.Step, StreamSeq = streamSeq, Attempt = key.Attempt, IsRollback = key.IsRollback, Hosts = hosts });
+    }
 
     private static void EmitOutputChunk(SessionTurn turn, long streamSeq, string chunkType, string data, string? host = null)
     {
@@ -165,6 +160,8 @@ internal static partial class SessionMachine
             EmitUnstreamedOutput(turn, "stderr", frame.Stderr);
         }
 
+        if (IsFollowRunning(turn.Session) && EndsFollow(frame.Reason))
+            frame = frame with { Status = StepOutcome.Succeeded, Reason = null, ExitCode = null, Detail = "stopped following the log" };
         var step = turn.Session.Plan.Steps[frame.StepNumber - 1];
         var verdict = StepExecutionVerdict.FromResultFrame(frame, step, execution.Key.IsRollback, turn.Session.Steps[frame.StepNumber - 1]);
         var evidence = frame.ProcessesStopped ? WorkerLossEvidence.ProcessesStopped : WorkerLossEvidence.Gone;

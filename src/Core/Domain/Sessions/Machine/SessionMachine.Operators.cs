@@ -18,6 +18,8 @@ internal static partial class SessionMachine
             && turn.Session.State is not (SessionState.Queued or SessionState.AssigningWorker or SessionState.WaitingForApproval)
         )
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run is not waiting for a worker or an approval");
+        if (IsFollowRunning(turn.Session))
+            return CancelFollow(turn, cancel);
         if (cancel.OnlyBeforeChanges && RunControlRules.HasStartedChange(turn.Session))
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run has already started a change");
         VoidOpenApproval(turn);
@@ -146,6 +148,8 @@ internal static partial class SessionMachine
         var session = turn.Session;
         if (FindOpenQuestion(session) is { IsRollback: true } rollbackQuestion)
             return RefuseWhileQuestionOpen(rollbackQuestion);
+        if (session.HasFinishedChanges)
+            return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "the run only follows a log now; cancel it, and then undo it");
         if (command.StepNumber is { } number)
         {
             var refusal = RefuseIfStepNotFound(session, number);

@@ -40,11 +40,11 @@ internal static class SessionTargetRules
     }
 
     /// <summary>
-    /// Returns whether the session no longer needs its target locks, because it has ended or is waiting for a person or its window before
-    /// acting on any target. Orphaned executions are not considered.
+    /// Returns whether the session no longer needs its target locks, because it has ended, only follows a log, or is waiting for a
+    /// person or its window before acting on any target. Orphaned executions are not considered.
     /// </summary>
-    public static bool CanReleaseAllLocks(Session session) =>
-        session.Ended || (IsWaitingForPerson(session) && session.ActedOn.IsEmpty) || WindowRules.GetScheduledTime(session) is not null;
+    public static bool CanReleaseAllLocks(Session session) => session.Ended || session.HasFinishedChanges
+        || (IsWaitingForPerson(session) && session.ActedOn.IsEmpty) || WindowRules.GetScheduledTime(session) is not null;
 
     /// <summary>Returns whether the session is waiting for a person and keeps only the locks on targets that it has acted on.</summary>
     public static bool CanReleaseUnusedLocks(Session session) =>

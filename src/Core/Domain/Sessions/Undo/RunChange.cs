@@ -32,8 +32,11 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
 
     public bool Follows(RunChange other) => Run.Id == other.Run.Id ? Step.Number > other.Step.Number : Position.CompareTo(other.Position) > 0;
 
+    /// <summary>Like <see cref="Follows"/>, but the lines of a queue have their typed order, whichever host they ran on.</summary>
+    public bool FollowsAsTyped(RunChange other) => Run.Id == other.Run.Id ? Step.LineNumber > other.Step.LineNumber : Follows(other);
+
     /// <summary>A person's implicit investigations all have the same ticket, but are separate jobs.</summary>
-    public bool FollowsInJob(RunChange other) => Follows(other)
+    public bool FollowsInJob(RunChange other) => FollowsAsTyped(other)
         && Run.TicketId == other.Run.TicketId
         && (!GeneratedTicket.IsGenerated(Run.TicketId) || Run.ParentId == other.Run.ParentId);
 

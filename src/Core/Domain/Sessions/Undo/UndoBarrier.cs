@@ -10,17 +10,20 @@ internal sealed record UndoBarrier(RunChange Irreversible, HashSet<RunChange> Wi
     /// <summary>Returns null if no reversible change precedes an irreversible one.</summary>
     public static UndoBarrier? Find(List<RunChange> reversible, IEnumerable<RunChange> staying)
     {
-        if (staying.Where(change => change.IsIrreversible).MaxBy(change => change.Position) is not { } irreversible)
+        if (FindLast(staying.Where(change => change.IsIrreversible)) is not { } irreversible)
             return null;
-        var earlier = reversible.FindAll(irreversible.Follows);
+        var earlier = reversible.FindAll(irreversible.FollowsAsTyped);
         if (earlier.Count == 0)
             return null;
-        var boundary = reversible.Except(earlier).Where(change => EndsOutage(change, earlier)).MaxBy(change => change.Position) ?? irreversible;
-        var later = reversible.FindAll(change => change.Follows(boundary));
+        var boundary = FindLast(reversible.Except(earlier).Where(change => EndsOutage(change, earlier))) ?? irreversible;
+        var later = reversible.FindAll(change => change.FollowsAsTyped(boundary));
         var idle = later.Where(change => AppliesFiles(change) && earlier.Exists(change.MayRead))
             .Where(change => !later.Exists(other => ActivationRules.RestoresContent(other.Step) && change.MayRead(other)));
         return new(irreversible, [.. reversible.Except(later), .. idle]);
     }
+
+    private static RunChange? FindLast(IEnumerable<RunChange> changes) =>
+        changes.GroupBy(change => change.Run.Id).Select(run => run.MaxBy(change => change.Step.LineNumber)!).MaxBy(change => change.Position);
 
     /// <summary>Reversing a start, but not the earlier stop, would leave the service down.</summary>
     private static bool EndsOutage(RunChange change, List<RunChange> earlier) =>

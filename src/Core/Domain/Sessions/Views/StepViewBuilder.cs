@@ -18,6 +18,7 @@ public static class StepViewBuilder
     {
         StepNumber = planned.Number,
         StepId = planned.StepId,
+        LineStep = planned.Repeat?.LineStep,
         Name = planned.Name,
         Phase = planned.Phase,
         State = row.State,
