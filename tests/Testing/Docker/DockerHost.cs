@@ -5,6 +5,7 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.Testing.Docker;
 
 /// <summary>An SSH host with a real Docker Engine, Compose and a registry. <c>/opt/release</c> publishes images there.</summary>
+/// <remarks><c>CAVRA_TEST_COMPOSE</c> names a <c>docker-compose</c> executable that replaces the unpacked one.</remarks>
 public sealed class DockerHost : IAsyncDisposable
 {
     public const string Name = "dock";

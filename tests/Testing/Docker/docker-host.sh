@@ -22,6 +22,7 @@ mount --rbind "$root" "$root"
 cd "$root"
 mkdir -p sys var/lib/docker var/lib/registry etc/docker opt
 mount -t overlay -o "ro,lowerdir=$programs/usr:/usr" overlay usr
+[[ -z "${CAVRA_TEST_COMPOSE:-}" ]] || mount --bind -o ro "$CAVRA_TEST_COMPOSE" usr/libexec/docker/cli-plugins/docker-compose
 mount -t proc proc proc
 if { echo docker >proc/sys/kernel/hostname; } 2>/dev/null; then echo 'kernel settings are writable' >&2; exit 1; fi
 mount -t sysfs -o ro sysfs sys
