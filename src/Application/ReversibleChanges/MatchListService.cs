@@ -104,11 +104,15 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
         ? step with { IsPreview = true, State = inspection.State, Attempt = inspection.Attempt, StartedAt = inspection.StartedAt }
         : step;
 
+    /// <summary>A step that repeats the work of its preview step before a stop does so under an inspection's attempt.</summary>
+    private static StepView ToRecheck(StepView step) => step with { Attempt = step.Inspection!.Attempt };
+
     private static StepView? FindRunningStep(SessionView run)
     {
         if (run.State != SessionState.Executing)
             return null;
         return run.Steps.Select(ToPreview).FirstOrDefault(step => step is { IsPreview: true, State: StepState.Running })
+            ?? run.Steps.Where(step => step.Inspection is { State: StepState.Running }).Select(ToRecheck).FirstOrDefault()
             ?? run.Steps.FirstOrDefault(step => step.StepNumber == run.CurrentStep);
     }
 

@@ -107,6 +107,7 @@ internal sealed partial class StoredSession(
             HasExternalPolicy = hasSecondEvaluator,
             CanReleaseTargetLocks = format.Level >= FormatLevel.Fifth,
             HasNinthFormat = format.Level >= FormatLevel.Ninth,
+            HasEleventhFormat = format.Level >= FormatLevel.Eleventh,
             WallClockTime = context.WallClockNow,
         };
         return tenant is null ? decisionContext : stepChecks.AddToContext(decisionContext, tenant.Value);

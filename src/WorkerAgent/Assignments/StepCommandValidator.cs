@@ -79,7 +79,7 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
     private string? FindApprovalMismatch(AssignFrame assignment, PlannedStep step, CommandFrame command)
     {
         if (PlannedInspection.IsAttempt(command.Attempt))
-            return step.InspectsItself && !command.IsRollback ? null : $"step {step.Number} has no inspection";
+            return HasInspection(step, command) && !command.IsRollback ? null : $"step {step.Number} has no inspection";
         if (command.ApprovalToken is not { } token)
             return NeedsApproval(assignment, step, command) ? "the plan requires approval, but the command was sent without an approval" : null;
         var expected = ApprovalBinding.ComputeToken(
@@ -93,6 +93,9 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
         );
         return string.Equals(token, expected, StringComparison.Ordinal) ? null : "the approval does not apply to this execution of the step";
     }
+
+    private static bool HasInspection(PlannedStep step, CommandFrame command) =>
+        step.InspectsItself || (command.ChangeScope?.Recheck is not null && step is { HostChange: not null, Preview.IsAuto: true });
 
     /// <summary>Rollbacks carry no approval. With <c>final_only</c>, a step is approved after it runs, unless it needs two approvals.</summary>
     private static bool NeedsApproval(AssignFrame assignment, PlannedStep step, CommandFrame command) =>

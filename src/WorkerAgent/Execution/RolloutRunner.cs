@@ -142,6 +142,7 @@ internal sealed class RolloutRunner(
             IsUndoRefused = result.IsUndoRefused,
             UndoObstacle = result.UndoObstacle,
             HasPrivateDiff = result.HasPrivateDiff,
+            FollowsStop = result.FollowsStop,
             HasOnlyPublicFiles = result.HasOnlyPublicFiles,
             IsUnchanged = result.IsUnchanged,
             HasOnlyFailedRead = hasOnlyFailedRead,

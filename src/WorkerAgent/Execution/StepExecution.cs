@@ -169,6 +169,9 @@ internal sealed record StepExecutionResult
     /// <summary>Whether an automatic preview may not show every change.</summary>
     internal bool HasPreviewGap { get; init; }
 
+    /// <inheritdoc cref="HostProgress.FollowsStop"/>
+    internal bool FollowsStop { get; init; }
+
     /// <summary>Whether the failed step applied only part of its change, so that the run must pause instead of rolling back.</summary>
     internal bool IsPartial { get; init; }
 

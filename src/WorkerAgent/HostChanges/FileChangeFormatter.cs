@@ -35,6 +35,15 @@ internal static class FileChangeFormatter
         return text.Length == 0 ? "no changes\n" : text;
     }
 
+    /// <summary>Formats a diff of files that may be rewritten first, so that none of them is called unchanged.</summary>
+    internal static string FormatEstimate(
+        IEnumerable<(string Path, HostFile Before, HostFile After)> files, IEnumerable<string> otherChanges, Func<string, string> mask)
+    {
+        var byChange = files.ToLookup(file => CreateEntry(file.Path, file.Before, file.After, mask).Details.Length > 0);
+        var lines = byChange[false].Select(file => $"not known yet: {file.Path}").Concat(otherChanges);
+        return Format(byChange[true], byChange.Count == 0 ? lines.DefaultIfEmpty("not known yet") : lines, mask);
+    }
+
     /// <summary>Hashes the changed content, including what the text masks or omits, so that an approval is bound to that too.</summary>
     internal static string ComputeFingerprint(IEnumerable<(string Path, HostFile Before, HostFile After)> files)
     {

@@ -13,7 +13,7 @@ internal sealed class HostChangeAttempt
     private readonly StepExecution _step;
     private readonly HostCommandEffects _effects;
     private readonly HostUseHints _hints;
-    private HostPreview? _preview;
+    private readonly HostPreview? _preview;
     private HostSaveCall? _saveCall;
     private HostReport? _saved;
 
@@ -23,6 +23,8 @@ internal sealed class HostChangeAttempt
         _step = client.Invocation.Step;
         _preview = _step.ApprovedPreview as HostPreview;
         _effects = HostCommandAnalyzer.AnalyzeSaved(_step.Planned!, ConnectorCallFactory.CreateCall(_step, client.Invocation.Host, null).Command);
+        if (ServiceStopAnalyzer.ChangesFilesAfterStop(_effects.Operations))
+            _preview = _preview?.AllowAnyContent();
         _hints = new(_step.Planned!.HostChange!, _effects);
     }
 
@@ -121,7 +123,6 @@ internal sealed class HostChangeAttempt
         _saved = await _client.SendAsync($"save {_hints.Text}", cancellationToken);
         if (_saved.HasFailed)
             return _saved.Result with { Outcome = StepOutcome.NotRun };
-        _preview = _preview?.AllowContentOf(_saved.GetFiles("before"));
         return null;
     }
 

@@ -23,6 +23,12 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
 
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
+        var result = await ShowEffectAsync(invocation, cancellationToken);
+        return result with { FollowsStop = new PendingChanges(invocation.Step, invocation.Host!.Name).FollowsStop };
+    }
+
+    private async Task<StepExecutionResult> ShowEffectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
         if (invocation.Step.Planned!.Inspection is not null)
         {
             var inspector = new HostInspector(commands, invocation, new(launcher, invocation.Step, time, label), _inspections);
@@ -78,12 +84,13 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
             var preview = await new HostPreviewCalculator(report, step, invocation.Host!).CalculateAsync(contents, cancellationToken);
             if (preview.Obstacle is { } obstacle)
                 throw obstacle;
-            var isEstimate = !step.Planned.Outputs[0].Ignore.IsDefaultOrEmpty;
-            if (isEstimate)
-                await invocation.WriteOutputAsync("Warning: this diff is an estimate, because an earlier command may change the same files.\n");
-            var previewed = report.Result with { Preview = preview, HasPreviewGap = isEstimate || preview.After is null };
+            var doubt = DiffDoubt.Find(invocation, isBinding: true);
+            var previewed = report.Result with { Preview = preview, HasPreviewGap = doubt is not null || preview.After is null };
             previewed = previewed with { HasOnlyPublicFiles = preview.HasOnlyPublicFiles };
-            return await invocation.CompletePreviewAsync(previewed, preview.Text, FileChangeFormatter.HardLinkNotes, preview.Fingerprint);
+            if (doubt is null)
+                return await invocation.CompletePreviewAsync(previewed, preview.Text, FileChangeFormatter.HardLinkNotes, preview.Fingerprint);
+            await invocation.WriteOutputAsync(doubt + preview.EstimatedText);
+            return invocation.AddDigest(previewed, step.Redactor.MaskText(preview.Text), FileChangeFormatter.HardLinkNotes, preview.Fingerprint);
         }
         catch (PreviewException error)
         {

@@ -35,6 +35,8 @@ internal sealed class ChangeRunner(
     private async Task<StepExecutionResult> RunAsync(PlannedHost? host, Func<Task> recordStart, CancellationToken cancellationToken)
     {
         var invocation = CreateInvocation(recordStart) with { Host = host };
+        if (step.ChangeScope?.Recheck is { } recheck)
+            return await RecheckAsync(invocation, recheck, cancellationToken);
         if (!_driftChecker.IsBound(host?.Name) || _driftChecker.CreatePreviewExecution() is not { } previewStep)
             return await CheckAndDispatchAsync(invocation, cancellationToken);
         var approved = handler?.TakeCachedPreview(invocation) is { } cached && _driftChecker.IsApproved(host?.Name, cached) ? cached.Preview : null;
@@ -53,10 +55,36 @@ internal sealed class ChangeRunner(
             var isApplied = shared is not null && current.Outcome == StepOutcome.Succeeded && current.Preview?.IsResultOf(shared) == true;
             if (!isApplied && await _driftChecker.FindDriftAsync(host?.Name, current) is { } drift)
                 return drift;
+            if (current.Preview?.LateText is { } lateText)
+                await pump.WriteStatusAsync(lateText);
             var result = await CheckAndDispatchAsync(invocation with { Step = step with { ApprovedPreview = current.Preview } }, cancellationToken);
             if (!canRepeat || !WasOvertaken(result))
                 return result;
         }
+    }
+
+    /// <summary>Repeats the checks of an approved step ahead of its turn. After a stop, it reports the new digest instead of comparing it.</summary>
+    private async Task<StepExecutionResult> RecheckAsync(CommandInvocation invocation, RecheckKind kind, CancellationToken cancellationToken)
+    {
+        var host = invocation.Host!.Name;
+        var change = step.PreviewedStep!;
+        var checker = new PreviewDriftChecker(step with { Planned = change }, pump, time);
+        if (!checker.IsBound(host))
+            return new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
+        var current = await RepeatPreviewAsync(invocation with { Step = checker.CreatePreviewExecution()! }, cancellationToken);
+        if (current.Outcome != StepOutcome.Succeeded)
+            return current;
+        if (kind == RecheckKind.BeforeStop)
+        {
+            var typed = invocation with { Step = step with { Command = change.Command } };
+            return await checker.FindDriftAsync(host, current)
+                ?? await new InstalledSourceChecker(commands).CheckAsync(typed, cancellationToken)
+                ?? current;
+        }
+
+        if (!checker.IsApproved(host, current))
+            await invocation.WriteOutputAsync($"After the stop, the diff is:\n{current.StdoutTail}");
+        return current;
     }
 
     private static bool WasOvertaken(StepExecutionResult result) => result is { Outcome: StepOutcome.NotRun, Reason: StepReason.DigestMismatch };

@@ -6,6 +6,9 @@ internal interface IChangePreview
     /// <summary>Returns the texts other than the preview's output with which the same changes may have been approved.</summary>
     IEnumerable<string> FormatEquivalentTexts() => [];
 
+    /// <summary>The part of the preview that was not known yet when it was approved, or null.</summary>
+    string? LateText => null;
+
     /// <summary>Whether applying the change confirms this earlier preview, so that it need not be repeated.</summary>
     bool IsCached => false;
 

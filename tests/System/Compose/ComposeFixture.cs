@@ -23,6 +23,9 @@ public sealed class ComposeFixture : IAsyncLifetime
 
     internal RetryingSessionClient Client { get; private set; } = null!;
 
+    /// <summary>Whether Compose resolves tags when asked to, which version 2.26 does not.</summary>
+    internal bool ReportsDigests { get; private set; }
+
     public async ValueTask InitializeAsync()
     {
         if (SkipReason is not null)
@@ -35,6 +38,8 @@ public sealed class ComposeFixture : IAsyncLifetime
         await _host.AddToAsync(Installation);
         await RunCliAsync("host", "add", $"signed={_host.Address}", "--user", "deploy", "--env", "prod", "--yes", "--port", "2222", "--certificate");
         await _host.RunAsync($"mkdir {Folder}; /opt/release shop:1 1; /opt/release shop:2 2; /opt/release shop:3 3 unhealthy");
+        var resolved = await RunAsync("echo 'services: {a: {image: 127.0.0.1:5000/shop:1}}' | docker compose -f - config --resolve-image-digests");
+        ReportsDigests = resolved.Contains("@sha256:", StringComparison.Ordinal);
     }
 
     public async ValueTask DisposeAsync()

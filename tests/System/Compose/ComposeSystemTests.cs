@@ -54,7 +54,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
 
         screen.ShouldMention("api loses ... /tmp/upload");
         screen.ShouldMention("recreate ... api ... shop:1 ... shop:2");
-        screen.ShouldMention("unchanged ... db");
+        screen.ShouldMention(_site.ReportsDigests ? "unchanged ... db" : "not known yet ... db");
         (await ReadVersionsAsync()).ShouldBe("2 1");
         var rows = await _site.RunAsync($"{StopRegistry}; docker rmi -f 127.0.0.1:5000/shop:1 >&2; docker exec shop-db-1 busybox cat /data/rows");
 
@@ -73,14 +73,14 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     [NightlyData($"{Up} --pull always")]
     public async Task TagMovesDuringApproval_AsksAgainBeforeAnyChange(string lines)
     {
+        Assert.SkipUnless(_site.ReportsDigests, NoDigests);
         await StartShopAsync("/opt/release shop:latest old; echo TAG=latest >>.env");
         await _site.RunAsync("/opt/release shop:latest approved");
         var run = await _site.SubmitAsync(lines);
         (await _site.WaitForAsync(run, Waiting)).ShouldContain("recreate  db");
         await _site.RunAsync("/opt/release shop:latest moved");
 
-        foreach (var _ in lines.Split('\n'))
-            await _site.ApproveAsync(run, Waiting);
+        await _site.ApproveAsync(run, Waiting);
 
         (await ReadVersionsAsync()).ShouldBe("1 old");
         await _site.ApproveAsync(run, "completed");
@@ -259,6 +259,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     [Fact]
     public async Task Inspection_ReportsBeforeTheApproval_AndChangesAndRevealsNothing()
     {
+        const string MissingImage = $"sed -i s/shop:1/shop:9/ compose.yaml\n{Up}";
         const string ListState = "docker ps -aq; docker images -q; docker volume ls; ls -A . /dev/shm; cat compose.yaml";
         await StartShopAsync("docker volume create spare; echo 'services: {job: {build: .}}' >build.yaml");
         await _site.RunAsync($"echo 'A=\"{Secret}' >.env.quote; echo 'A!={Secret}' >.env.name; echo 'A=${{{Secret}' >.env.brace");
@@ -266,9 +267,9 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
         (string Lines, string State, string Mention)[] cases =
         [
             ($"sed -i s/env_file/envfile/ compose.yaml\n{Up}", "failed", "envfile ... not allowed"),
-            ($"sed -i s/shop:1/shop:9/ compose.yaml\n{Up}", "failed", "shop:9 ... manifest unknown"),
+            _site.ReportsDigests ? (MissingImage, "failed", "shop:9 ... manifest unknown") : (MissingImage, Waiting, "runs as typed"),
             ($"{Up} cache", "failed", "no such service: cache"),
-            ("sed -i 's/shop:1/shop:${LOGIN}/' compose.yaml\n" + Up, Waiting, "no list yet"),
+            ("sed -i 's/shop:1/shop:${LOGIN}/' compose.yaml\n" + Up, Waiting, "not known yet"),
             ("sed -i 's/retries: 1/retries: \"${LOGIN}\"/' compose.yaml\n" + Up, "failed", "Compose rejects"),
             ("docker compose -f build.yaml up -d", Waiting, "cannot be undone ... builds the image of job"),
             ("docker compose down -v", Waiting, "volume shop_data"),

@@ -9,10 +9,7 @@ public sealed partial class HostRollbackSystemTests
     public async Task Packages_RepositoryChangesDuringTheApproval_AsksAgainAndInstallsTheNewPlan()
     {
         const string Command = "sudo apt install thumbs=1.0";
-        Assert.SkipUnless(File.Exists("/usr/bin/apt-get") && File.Exists("/usr/bin/mawk"), "needs apt and mawk");
-        var source = Path.Combine(WorkingCopy.Root, "tests/WorkerAgent.Tests/HostChanges/apt-repository.sh");
-        await SetupProgramRunner.RunAsync(_site.Hosts["web-1"].Root, "install", source, "packages");
-        await _site.RunOnWebAsync("unset TMPDIR; /packages build && /packages reset");
+        await BuildRepositoryAsync();
         var typed = _site.RunCliAsync("do", "--hosts", "signed", Command);
         var run = await FindWaitingRunAsync(typed, Command);
         (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain("libthumb 1.1 (dependency)");
@@ -26,5 +23,25 @@ public sealed partial class HostRollbackSystemTests
         await typed;
         (await _site.RunOnWebAsync("/packages state")).ShouldBe("libthumb=1.10\nthumbs=1.0\nauto:libthumb");
         (await _site.RunCliAsync("run", "logs", $"{run}")).ShouldContain("sudo apt-get remove -y libthumb thumbs");
+    }
+
+    [Fact]
+    public async Task Packages_EarlierLineChangesThePlan_NeedsOneApproval()
+    {
+        await BuildRepositoryAsync();
+        var run = await SubmitLinesAsync(["sudo /packages publish", "sudo apt install thumbs=1.0"]);
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain("not known yet");
+
+        await _site.ApproveAsync(run, "completed");
+
+        (await _site.RunOnWebAsync("/packages state")).ShouldBe("libthumb=1.10\nthumbs=1.0\nauto:libthumb");
+    }
+
+    private async Task BuildRepositoryAsync()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/apt-get") && File.Exists("/usr/bin/mawk"), "needs apt and mawk");
+        var source = Path.Combine(WorkingCopy.Root, "tests/WorkerAgent.Tests/HostChanges/apt-repository.sh");
+        await SetupProgramRunner.RunAsync(_site.Hosts["web-1"].Root, "install", source, "packages");
+        await _site.RunOnWebAsync("unset TMPDIR; /packages build && /packages reset");
     }
 }

@@ -59,7 +59,8 @@ public sealed partial class LoginCertificateIssuer(
                     $"{request.Login} does not use certificate login, or is not a jump host for {host.Name}"));
             if (request.Call == CertifiedCall.Files && (request.StepAttempt.IsRollback || permit.Step.Keep.IsDefaultOrEmpty))
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no artifacts"));
-            if (request.Call == CertifiedCall.Preview && (request.StepAttempt.IsRollback || permit.Step is { Preview: null, Inspection: null }))
+            var hasPreview = permit.Step is not { Preview: null, Inspection: null, IsDryRun: false };
+            if (request.Call == CertifiedCall.Preview && (request.StepAttempt.IsRollback || !hasPreview))
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no preview"));
             if ((request.Call, permit) is (CertifiedCall.Change, { Step: { HostChange: null, Rollback: null } })
                 or (CertifiedCall.Check, { Check: null }) or (CertifiedCall.Guard, { Step.Guard: null }))

@@ -90,6 +90,12 @@ public sealed record HostChangeScope(string RunKey)
     /// <summary>Whether the command runs even if a host refuses to save its files.</summary>
     [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool CanRunUnsaved { get; init; }
 
+    /// <summary>For a preview, the first change that has yet to run. Omitted if each step has its own approval.</summary>
+    [Id(660), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public int NextStep { get; init; }
+
+    /// <summary>Set if an inspection repeats a preview that is already approved.</summary>
+    [Id(661), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RecheckKind? Recheck { get; init; }
+
     /// <summary>For a step without a preview step, the digest of its approved inspection on each host.</summary>
     [Id(540), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedValue> ApprovedEffects { get; init; }
 

@@ -150,6 +150,10 @@ public sealed record HostProgress
     [Id(541), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasPrivateDiff { get; init; }
 
+    /// <summary>Whether an earlier step stops a service, so that this preview is repeated before that.</summary>
+    [Id(660), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool FollowsStop { get; init; }
+
     /// <summary>True if a preview found that every user of the host can read the step's files, before and after it.</summary>
     [Id(560), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOnlyPublicFiles { get; init; }

@@ -53,6 +53,12 @@ public sealed class HostCommandAnalyzer
     /// <inheritdoc cref="AnalyzeForUndo"/>
     public static HostCommandEffects AnalyzeWithTrees(PlannedStep step) => AnalyzeForUndo(step, step.Command, []);
 
+    /// <summary>Lists the operations that can be recognized, whatever else the command does.</summary>
+    public static ImmutableArray<HostOperation> ListKnownOperations(PlannedStep step) =>
+        StepConnectorRegistry.GetForStep(step).SupportsScripts && step.Command.Edit is null
+            ? AnalyzeTrees(step.Command, CreateTreeContext(step, [])).Operations
+            : Analyze(step, step.Command).Operations;
+
     /// <summary>Also accepts the patterns, trees and containers that a host can save. No diff can be calculated for them.</summary>
     internal static HostCommandEffects AnalyzeForUndo(PlannedStep step, StepCommand command, ImmutableArray<DeclaredTool> tools)
     {

@@ -66,6 +66,8 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
     /// <summary>Whether a target that links to a directory is replaced instead of entered.</summary>
     public bool KeepsTargetLink => Kind is HostOperationKind.HardLink or HostOperationKind.Symlink && Has("n");
 
+    public bool ChangesFiles => Kind is not (HostOperationKind.Service or HostOperationKind.EnterDirectory);
+
     public bool IsContainer => Kind == HostOperationKind.Service && Source.Length > 0;
 
     /// <summary>Returns whether any of the switches is set.</summary>

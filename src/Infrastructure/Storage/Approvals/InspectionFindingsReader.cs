@@ -21,7 +21,7 @@ internal sealed class InspectionFindingsReader(DatabaseExecutor database)
           FROM (
             SELECT s.step_number, max(s.event_id) AS event_id FROM execution_events s
             WHERE s.tenant_id = $1 AND s.session_id = step.session_id AND s.step_number = ANY (string_to_array(step.step_numbers, ',')::integer[])
-              AND s.event_type = '{EventTypes.InspectionStarted}' AND s.created_at <= step.requested_at
+              AND s.event_type = '{EventTypes.InspectionStarted}' AND s.created_at <= step.requested_at AND s.payload ->> 'recheck' IS NULL
             GROUP BY s.step_number) started
           JOIN execution_events e ON e.step_number = started.step_number AND e.event_id > started.event_id
           CROSS JOIN LATERAL (

@@ -8,16 +8,22 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Compose;
 /// containers that turn out to matter.
 /// </summary>
 /// <param name="calls">The calls and their positions in the command. The host answers under the first one.</param>
-/// <param name="isRepeated">Whether the step is about to start, so that nobody reads the notes.</param>
+/// <param name="isRepeated">Whether the step is already approved, so that nobody reads the notes.</param>
 internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, ComposeQueue queue, bool isRepeated)
 {
     private const int MaxServices = 500;
     private const int MaxDiffs = 15;
+    private const string EarlierCommand = "an earlier command may change the project. Submit that first for an exact list";
+    private const string UnknownDigests =
+        "Cavra does not understand how this version of Compose reports digests, so the command runs as typed and its images are not verified";
     private const string PrivateName = "a queued edit builds an image's name from values that may be private";
 
     private readonly List<string> _facts = [];
     private string? _obstacle;
     private bool _isHidden;
+
+    /// <summary>Whether only private content has kept the list back, which the requester must not be able to tell.</summary>
+    internal bool HasPrivateGap => _isHidden && queue.Edits!.IsPrivate && calls.TrueForAll(call => FindUnknownCause(call.Item) is null);
 
     private int Position => calls[0].Index;
 
@@ -45,11 +51,13 @@ internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, 
         _facts.AddRange(output.GetMessages("fact"));
         _obstacle ??= output.GetMessages("unavailable").FirstOrDefault();
         var project = new ComposeProject(_facts);
-        if (!output.IsComplete || project.Services.Any(service => !project.Has("hash", service)))
+        if (!output.IsComplete)
             _obstacle ??= "the directory is missing, or the host cannot run Compose in a shell as this user";
+        if (project.Services.Any(service => !project.Has("hash", service)))
+            _obstacle ??= "Cavra does not understand how this version of Compose describes the project, so the command runs as typed";
         if (project.Services.Count() > MaxServices)
             _obstacle ??= $"the project has more than {MaxServices} services";
-        _isHidden = queue.Edits?.MayRevealValues(project, queue.TypedText) == true;
+        _isHidden = !isRepeated && queue.Edits?.MayRevealValues(project, queue.TypedText) == true;
     }
 
     internal IEnumerable<string> ListDigestRequests() =>
@@ -64,11 +72,8 @@ internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, 
     internal void Complete(List<ProbeOutput> outputs)
     {
         var project = new ComposeProject(_facts);
-        var (effects, unresolved) = Simulate(project);
-        foreach (var (call, effect) in calls.Zip(effects))
+        foreach (var (call, effect) in calls.Zip(Simulate(project).Effects))
         {
-            if (unresolved.Count > 0)
-                effect.Failure ??= $"the registry's digest of {unresolved.First()} is unknown";
             AddLosses(effect, project);
             outputs[call.Index] = ToOutput(call.Item, effect);
         }
@@ -98,34 +103,58 @@ internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, 
         return (calls.ConvertAll(call => simulator.Apply(call.Item.Compose!)), simulator.Images.Unresolved);
     }
 
+    /// <summary>Returns how the approved commands may change the project before the call, or null.</summary>
+    private string? FindUnknownCause(ProbeCall call)
+    {
+        if (call.FollowsChanges && !queue.AreOwnChangesKnown)
+            return "an earlier part of the command may change the project. Run that first for an exact list";
+        if (queue.IsApprovedTogether && (queue.HasUnknownSteps || queue.HasUnsimulatedServices(call)))
+            return EarlierCommand;
+        return null;
+    }
+
     private ProbeOutput ToOutput(ProbeCall call, ComposeEffect effect)
     {
-        var output = new ProbeOutput { IsComplete = true };
-        var isEstimate = call.FollowsChanges && (_isHidden || !queue.AreOwnChangesKnown);
-        if ((effect.Obstacle ?? effect.Failure) is { } problem)
+        var cause = FindUnknownCause(call);
+        if (_isHidden)
+            cause ??= PrivateName;
+        if (effect.FollowsUnknownCall && queue.IsApprovedTogether)
+            cause ??= EarlierCommand;
+        var output = new ProbeOutput { IsComplete = true, IsNotKnownYet = cause is not null };
+        var problem = effect.Obstacle ?? effect.Failure;
+        if (cause is not null)
         {
-            output.Messages.Add(Report(problem, isFailure: effect.Obstacle is null, isEstimate));
+            output.Messages.Add(("estimate", cause));
+
+            // The containers that stop exist already, whereas the rest would describe the old files.
+            if (problem is not null || call.Compose!.Verb is not ("down" or "stop"))
+                return output;
+        }
+        else if (problem is not null)
+        {
+            output.Messages.Add(Report(problem, isFailure: effect.Obstacle is null));
             return output;
+        }
+        else if (effect.HasUnknownDigests)
+        {
+            output.Messages.Add(("estimate", UnknownDigests));
+        }
+        else if (queue.HasUnknownSteps)
+        {
+            output.Messages.Add(("note", "An earlier command may change the project. Cavra then asks again."));
         }
 
         output.Entries.AddRange(effect.Entries.OrderBy(entry => (entry.Detail != ComposeEffect.Delete, entry.Detail == ComposeEffect.Unchanged)));
         output.Messages.AddRange(effect.Notes.Select(note => ("note", note)));
-        if (isEstimate)
-            output.Messages.Add(("estimate", "an earlier part of the command may change the project. Run that first for an exact list"));
-        else if (queue.HasUnknownSteps)
-            output.Messages.Add(("note", "An earlier command may change the project. Cavra then asks again."));
         return output;
     }
 
     /// <summary>A <c>state</c> is compared before the step, so the run asks again once there is a list.</summary>
-    private (string Tag, string Text) Report(string problem, bool isFailure, bool isEstimate)
+    private (string Tag, string Text) Report(string problem, bool isFailure)
     {
-        if (isEstimate)
-            return ("unavailable", problem);
         // Everyone sees a refusal, so it must not depend on a private edit before that is approved.
         var isPrivate = queue.Edits is { IsPrivate: true } && !isRepeated;
-        var mayChange = isFailure ? queue.HasUnknownSteps || isPrivate : _isHidden;
-        if (mayChange)
+        if (isFailure && (queue.HasUnknownSteps || isPrivate))
             return ("state", $"There is no list yet, so Cavra checks again before this command and then asks: {problem}");
         return (isFailure ? "refuse" : "unavailable", problem);
     }

@@ -3,29 +3,20 @@ using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.HostChanges.Inspections;
 using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Compose;
 
 /// <summary>The changes that have yet to run on a host before a step's Compose commands.</summary>
-internal sealed class ComposeQueue
+internal sealed class ComposeQueue(PendingChanges pending, QueuedEdits? edits)
 {
-    private readonly PlannedStep _change;
-    private readonly List<PlannedStep> _earlier;
+    private readonly PlannedStep _change = pending.Change;
+    private readonly List<PlannedStep> _earlier = pending.Earlier;
 
-    internal ComposeQueue(StepExecution step, string host, QueuedEdits? edits)
-    {
-        Edits = edits;
-        _change = step.PreviewedStep ?? step.LaterSteps.First(later => later.Preview?.PreviewStepId == step.Planned!.StepId);
-        _earlier = step.LaterSteps
-            .Where(other => !step.IsPreview && other.Number < _change.Number)
-            .Where(other => other is { IsProvenReadOnly: false, IsDryRun: false, Hosts.IsDefault: false })
-            .Where(other => other.Hosts.Any(each => each.Name == host))
-            .Where(other => other.HostChange is null || step.ChangeScope!.Steps.Contains(other.Number))
-            .ToList();
-    }
+    internal QueuedEdits? Edits => edits;
 
-    internal QueuedEdits? Edits { get; }
+    /// <inheritdoc cref="PendingChanges.AreApprovedTogether"/>
+    internal bool IsApprovedTogether => pending.AreApprovedTogether;
 
     internal string TypedText => string.Join('\n', _earlier.Append(_change).SelectMany(step => step.Command.Argv));
 
@@ -38,7 +29,7 @@ internal sealed class ComposeQueue
         get
         {
             var effects = HostCommandAnalyzer.AnalyzeWithTrees(_change);
-            var changes = effects.Operations.Count(each => each.Kind is not (HostOperationKind.Service or HostOperationKind.EnterDirectory));
+            var changes = effects.Operations.Count(each => each.ChangesFiles);
             return Edits is not null && effects.Problem is null && changes == DiffOperations.List(_change).Length;
         }
     }
@@ -51,10 +42,36 @@ internal sealed class ComposeQueue
         where other.Compose?.Project == call.Compose!.Project && other.Directory == call.Directory
         select other.Compose;
 
+    /// <summary>Returns whether known commands change the project's containers in a way that the simulation does not follow.</summary>
+    internal bool HasUnsimulatedServices(ProbeCall call)
+    {
+        var own = HostCommandAnalyzer.ListKnownOperations(_change).ToList();
+        var earlier = _earlier.SelectMany(step => HostCommandAnalyzer.ListKnownOperations(step)).ToList();
+        var before = earlier.Concat(own.Take(own.FindLastIndex(operation => operation.IsContainer))).ToList();
+
+        // A unit can wrap the project, or be Docker itself.
+        if (before.Exists(operation => operation is { Kind: HostOperationKind.Service, IsContainer: false, Name: "start" or "stop" or "restart" }))
+            return true;
+
+        // The host renders only the last version of the files.
+        if (before.SkipWhile(operation => operation is not { IsContainer: true, Source: "up" or "up orphans" }).Any(each => each.ChangesFiles))
+            return true;
+        var ownCalls = ProbeAnalyzer.Analyze(_change.Command).Calls.TakeWhile(other => other.Compose?.Project != call.Compose!.Project);
+        return ownCalls.Any(other => MayBeAlias(_change, other, call))
+            || _earlier.Exists(step => ProbeAnalyzer.Analyze(step.Command).Calls.Any(other => MayBeAlias(step, other, call)));
+    }
+
+    /// <summary>Other options or variables can select the same containers, as in <c>--profile tools down</c> before a plain <c>up</c>.</summary>
+    private bool MayBeAlias(PlannedStep step, ProbeCall other, ProbeCall call) =>
+        other.Compose is { } compose && compose.Project != call.Compose!.Project
+        && step.WorkingDirectory == _change.WorkingDirectory && other.Directory == call.Directory;
+
     private bool IsCalculated(PlannedStep step)
     {
         if (step.HostChange?.Probe is { ListsContainers: true } probe)
             return ProbeAnalyzer.Analyze(probe) is { HasOtherChanges: false } command && command.Calls.All(call => call.Compose is not null);
-        return Edits is not null && step.HostChange is not null && HostCommandAnalyzer.Analyze(step, step.Command).PreviewProblem is null;
+        var effects = HostCommandAnalyzer.Analyze(step, step.Command);
+        var hasEdits = Edits is not null && step.HostChange is not null;
+        return effects.PreviewProblem is null && (hasEdits || !effects.Operations.Any(operation => operation.ChangesFiles));
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ComposeSimulator(ComposeProject project)
 
     internal ComposeEffect Apply(ComposeCall call)
     {
-        _effect = new() { Failure = project.Error };
+        _effect = new() { Failure = project.Error, FollowsUnknownCall = _effect.FollowsUnknownCall || _effect.Obstacle is not null };
         _renewed.Clear();
         if (call.Services.Except(project.Services, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
             _effect.Failure ??= $"no such service: {unknown}";
@@ -34,6 +34,9 @@ internal sealed class ComposeSimulator(ComposeProject project)
             DeleteVolumes();
         if (call.Has("--rmi"))
             _effect.Notes.Add("--rmi also deletes the images of these services.");
+        if (call.Verb is "up" or "pull" && project.ListSubjects("extra_image").Any())
+            _effect.Notes.Add("Compose may also pull the images of hooks and volumes, which Cavra neither lists nor verifies.");
+        _effect.HasUnknownDigests = Images.Unresolved.Count > 0;
         return _effect;
     }
 
@@ -95,8 +98,9 @@ internal sealed class ComposeSimulator(ComposeProject project)
         }
 
         var id = Images.FindId(image)!;
+        var isUnchanged = id == earlier && id != ImageStore.UnknownId;
         if (_renewed.Add(image))
-            _effect.Add(id == earlier ? ComposeEffect.Unchanged : "pull", Images.Describe(image, id), FormatKey(service, id));
+            _effect.Add(isUnchanged ? ComposeEffect.Unchanged : "pull", Images.Describe(image, id), FormatKey(service, id));
     }
 
     /// <summary>Returns the ID of the image that <c>up</c> will use, or null.</summary>
@@ -140,7 +144,9 @@ internal sealed class ComposeSimulator(ComposeProject project)
         var text = $"{service}: {DescribeChange(outdated.FirstOrDefault(), outdated.Count == 0 ? kept.FirstOrDefault(wanted) : wanted)}";
         if (scale != Math.Max(1, present.Count))
             text += FormattableString.Invariant($", from {present.Count} to {scale} containers");
-        _effect.Add(action, text, FormatKey(service, id));
+        var dependsOnDigest = id == ImageStore.UnknownId && outdated.Count > 0
+            && !outdated.Exists(container => MustRecreate(call, container, wanted with { ImageId = container.ImageId }));
+        _effect.Add(dependsOnDigest ? ComposeEffect.NotKnownYet : action, text, FormatKey(service, id));
         _effect.Discarded.AddRange(present.Except(kept));
         if (action is "create" or "recreate")
             _renewed.Add(service);

@@ -3,6 +3,7 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Compose;
 /// <summary>The images on a host, including those that earlier commands will have pulled. Such an image has its digest as its ID.</summary>
 internal sealed class ImageStore
 {
+    internal const string UnknownId = "unknown";
     private const string None = "<none>";
     private const int ShownDigits = 12;
 
@@ -23,7 +24,7 @@ internal sealed class ImageStore
         }
     }
 
-    /// <summary>The pulled images about which the registry has yet to be asked.</summary>
+    /// <summary>The pulled images whose digests the host has not reported.</summary>
     internal HashSet<string> Unresolved { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Returns the name without its version, as <c>docker images</c> prints it.</summary>
@@ -47,7 +48,7 @@ internal sealed class ImageStore
         if (_project.Find("digest", image) is not { } digest)
         {
             Unresolved.Add(image);
-            digest = "unresolved";
+            digest = UnknownId;
         }
 
         var repository = GetRepository(image);
@@ -60,8 +61,11 @@ internal sealed class ImageStore
     /// <summary>Returns the registry's digest after an @, which is the same before and after a pull, or else the ID.</summary>
     internal string GetVersion(string image, string id) => _digests.TryGetValue((GetRepository(image), id), out var digest) ? $"@{digest}" : id;
 
-    internal string Describe(string image, string id) =>
-        $"{image.Split('@')[0]} ({string.Concat(GetVersion(image, id).Split(':')[^1].Take(ShownDigits))})";
+    internal string Describe(string image, string id)
+    {
+        var version = id == UnknownId ? "digest not known yet" : string.Concat(GetVersion(image, id).Split(':')[^1].Take(ShownDigits));
+        return $"{image.Split('@')[0]} ({version})";
+    }
 
     private static string RemovePrefix(string text, string prefix) =>
         text.StartsWith(prefix, StringComparison.Ordinal) ? text[prefix.Length..] : text;

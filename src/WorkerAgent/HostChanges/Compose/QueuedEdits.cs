@@ -13,9 +13,11 @@ internal sealed partial record QueuedEdits(Dictionary<string, byte[]?> Files, bo
     /// <summary>Returns null if the result of the edits is unknown, or must not appear in the list.</summary>
     internal static QueuedEdits? Find(HostReport report, InspectedDiff? diff, bool isListPrivate)
     {
-        if (diff is not { Preview.After: { } after } || (diff.IsPrivate && !isListPrivate))
+        if (diff is not { Preview: { After: { } after, OmitsEarlierStep: false } } || (diff.IsPrivate && !isListPrivate))
             return null;
         var present = report.GetFiles("current");
+        if (after.Any(file => ReplacesDirectory(present, file.Key, file.Value)))
+            return null;
         var changed = after.Where(file => IsChanged(present.GetValueOrDefault(file.Key, HostFile.Absent), file.Value)).ToList();
         if (changed.Exists(file => file.Value is { Exists: true, Content: null }) || changed.Sum(file => file.Value.Content?.Length) > MaxBytes)
             return null;
@@ -41,6 +43,11 @@ internal sealed partial record QueuedEdits(Dictionary<string, byte[]?> Files, bo
         var texts = Files.Values.Select(content => Encoding.UTF8.GetString(content ?? [])).Concat(local).Append(typed);
         return images.SelectMany(SplitWords).Except(texts.SelectMany(SplitWords), StringComparer.Ordinal).Any();
     }
+
+    /// <summary>The report has only the files that commands name, so it lacks the content of a directory that moves.</summary>
+    private static bool ReplacesDirectory(Dictionary<string, HostFile> present, string path, HostFile after) =>
+        present.GetValueOrDefault(path) is { Kind: HostFileKind.Directory } directory
+        && (after.Kind != HostFileKind.Directory || after.Inode != directory.Inode);
 
     private static bool IsChanged(HostFile present, HostFile after) =>
         after.Kind != HostFileKind.Directory && (present.Kind, present.Digest) != (after.Kind, after.Digest);

@@ -2,6 +2,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;
@@ -11,7 +12,6 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 internal sealed class DiffReporter(CommandInvocation invocation, PlannedStep change)
 {
     private const string PrivateText = "Not everyone can read these files, so only approvers see the diff.\n";
-    private const string EstimateText = "Warning: this diff is an estimate, because an earlier command or another program may change the same files.\n";
 
     private readonly StepExecution _step = invocation.Step;
     private readonly string _host = invocation.Host!.Name;
@@ -20,9 +20,12 @@ internal sealed class DiffReporter(CommandInvocation invocation, PlannedStep cha
 
     internal async Task<StepExecutionResult> ReportAsync(StepExecutionResult result, InspectedDiff diff, CancellationToken cancellationToken)
     {
-        var isEstimate = !change.Inspection!.IsBinding || !_step.Planned!.Outputs[0].Ignore.IsDefaultOrEmpty;
-        if (isEstimate && diff.Preview is not null)
-            await invocation.WriteOutputAsync(EstimateText);
+        var doubt = DiffDoubt.Find(invocation, change.Inspection!.IsBinding);
+        if (doubt is not null)
+        {
+            await invocation.WriteOutputAsync(doubt);
+            diff = diff with { IsEstimate = true };
+        }
         // The digest is public, so a salt keeps it from confirming a guess.
         var salt = "";
         try
@@ -39,7 +42,7 @@ internal sealed class DiffReporter(CommandInvocation invocation, PlannedStep cha
         return invocation.AddDigest(result, compared, FileChangeFormatter.HardLinkNotes, diff.Preview?.Fingerprint + salt) with
         {
             Preview = diff.Preview,
-            HasPreviewGap = isEstimate || diff.HasGap,
+            HasPreviewGap = doubt is not null || diff.HasGap,
             HasPrivateDiff = diff.IsPrivate,
             StdoutTail = shown[^Math.Min(shown.Length, SandboxStepExecutor.ResultTailCharacters)..],
         };

@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.HostChanges.Inspections;
+using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -24,6 +25,9 @@ internal sealed class HostInspector(
     private readonly PlannedStep _change =
         invocation.Step.PreviewedStep ?? PreviewStepFactory.FindInspected(invocation.Step.Planned!, invocation.Step.LaterSteps)!;
 
+    /// <summary>Before a stop, a project has queued edits, and earlier commands may have taken away its undo.</summary>
+    private bool RechecksProject => _step.ChangeScope?.Recheck is not null && _change.HostChange?.Probe is { ListsContainers: true };
+
     /// <summary>Replaces the execution of a step's command with that of its inspection.</summary>
     internal static StepExecution ToInspection(StepExecution command)
     {
@@ -35,11 +39,13 @@ internal sealed class HostInspector(
     internal async Task<StepExecutionResult> InspectAsync(CancellationToken cancellationToken)
     {
         var readsOwnEdits = _change.HostChange?.Probe is { ListsContainers: true } && !DiffOperations.List(_change).IsEmpty;
-        if (_step.IsPreview && _change.HostChange?.Probe is not null && !readsOwnEdits)
+        if (_step.IsPreview && _change.HostChange?.Probe is not null && !readsOwnEdits && !RechecksProject)
             return await new HostProbeRunner(commands, invocation).PreviewAsync(cancellationToken);
         var report = await AskHostAsync(cancellationToken);
         if (!_change.Inspection!.Searches.IsDefault)
             return JudgeSearches(report);
+        if (RechecksProject && FindNewUndoObstacle(report) is { } lost)
+            return StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, _step.Redactor.MaskText($"it {UndoChecker.FormatRefusal(lost)}"));
         var diff = _change.Inspection!.Items.IsEmpty ? null : await InspectedDiff.CalculateAsync(report, invocation, contents, cancellationToken);
         try
         {
@@ -58,11 +64,16 @@ internal sealed class HostInspector(
         }
     }
 
+    private string? FindNewUndoObstacle(HostReport report) => _step.ChangeScope!.CanRunUnsaved
+        ? null
+        : new InspectionVerdict(report, _change, _host, new PendingChanges(_step, _host.Name).Earlier).FindUndoObstacle(expected: null);
+
     private Task<HostReport> AskHostAsync(CancellationToken cancellationToken)
     {
         var command = TerminalStepBinder.GetCommandWithState(_change, isRollback: false);
         var hints = new HostUseHints(_change.HostChange ?? new(), HostCommandAnalyzer.AnalyzeSaved(_change, command));
-        return new HostScriptClient(commands, invocation).InspectAsync(_change, _step.IsPreview ? "diff" : hints.Text, cancellationToken);
+        var request = _step.IsPreview && !RechecksProject ? "diff" : hints.Text;
+        return new HostScriptClient(commands, invocation).InspectAsync(_change, request, cancellationToken);
     }
 
     /// <summary>Succeeds only if every account has completed its searches without finding credentials.</summary>
@@ -118,6 +129,8 @@ internal sealed class HostInspector(
         var edits = probe.ListsContainers ? QueuedEdits.Find(report, diff, probe.IsPrivileged) : null;
         if (!_change.Inspection!.ShowsDiff)
             diff = null;
+        if (diff is not null && (!probe.EstimatedCalls.IsEmpty || ProbeAnalyzer.Analyze(probe).Calls.Any(call => call.IsDisturbed)))
+            diff = diff with { IsEstimate = true };
         var runner = new HostProbeRunner(commands, invocation)
         {
             Failure = report.Result.Reason is StepReason.Timeout or StepReason.Unreachable ? report.Result : null,

@@ -8,9 +8,12 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 /// <param name="IsPrivate">Whether only approvers may see the diff or the problem.</param>
 internal sealed record InspectedDiff(HostPreview? Preview, PreviewException? Problem, bool IsPrivate)
 {
+    internal bool IsEstimate { get; init; }
+
     internal string ComparedText => Preview?.Text ?? $"{HostPreview.NoDiffText}\n";
 
-    internal string Text => Preview?.Text ?? $"{HostPreview.NoDiffText} ({Problem!.Message.ReplaceLineEndings(" ")})\n";
+    internal string Text => (IsEstimate ? Preview?.EstimatedText : Preview?.Text)
+        ?? $"{HostPreview.NoDiffText} ({Problem!.Message.ReplaceLineEndings(" ")})\n";
 
     /// <summary>Everyone sees this, so it must not depend on private content, as the exit code of sed can.</summary>
     internal bool HasGap => !IsPrivate && Preview is not { After: not null, HasUnknownContent: false };

@@ -30,8 +30,8 @@ internal sealed class InspectedPreviewCache
             return;
         if (_results.Count >= MaxEntries)
             _results.Clear();
-        var states = preview with { Text = "", Before = RemoveContent(before), After = RemoveContent(after), IsCached = isSufficient };
-        _results[key] = result with { Preview = states, StdoutTail = "" };
+        var states = preview with { Text = "", FormatEstimate = null, Before = RemoveContent(before), After = RemoveContent(after) };
+        _results[key] = result with { Preview = states with { IsCached = isSufficient }, StdoutTail = "" };
     }
 
     /// <summary>Returns the result of the command's inspection once, or null. A command that may run unsaved has nothing to compare.</summary>

@@ -8,6 +8,8 @@ internal sealed class EarlierStepSimulator(FileOperationSimulator simulator)
 {
     private readonly List<(string Path, PreviewException Cause)> _unknown = [];
 
+    internal bool HasUnknownPaths => _unknown.Count > 0;
+
     internal async Task ApplyAsync(PlannedStep step, CancellationToken cancellationToken)
     {
         try

@@ -10,6 +10,14 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
     /// <summary>The output of an optional preview that could not be calculated.</summary>
     internal const string NoDiffText = "no diff is available";
 
+    /// <summary>Formats what approvers read if the files may be rewritten first.</summary>
+    internal Func<string>? FormatEstimate { get; init; }
+
+    internal string EstimatedText => FormatEstimate?.Invoke() ?? Text;
+
+    /// <summary>Whether the result of an earlier step could not be calculated.</summary>
+    internal bool OmitsEarlierStep { get; init; }
+
     internal string Fingerprint { get; init; } = "";
 
     /// <summary>The refusal that saving the files is expected to meet, or null.</summary>
@@ -34,20 +42,14 @@ internal sealed record HostPreview(string Text, Dictionary<string, HostFile>? Be
             Before.GetValueOrDefault(path, HostFile.Absent),
             After.GetValueOrDefault(path, HostFile.Absent)));
 
-    /// <summary>Accepts what services wrote while they stopped, wherever the step then moves or copies it unchanged.</summary>
-    internal HostPreview AllowContentOf(Dictionary<string, HostFile> saved)
+    /// <summary>Accepts whatever services write while they stop. Types, modes and owners are still verified.</summary>
+    internal HostPreview AllowAnyContent() => this with
     {
-        if (Before is null || After is null)
-            return this;
-        // A file that the step only reads is not saved, so its present content is unknown.
-        var outdated = Before.Where(entry => entry.Value.Kind == HostFileKind.File)
-            .Where(entry => saved.GetValueOrDefault(entry.Key)?.Digest != entry.Value.Digest)
-            .Select(entry => entry.Value.Digest).ToHashSet(StringComparer.Ordinal);
-        var after = new Dictionary<string, HostFile>(After, StringComparer.Ordinal);
-        foreach (var (path, file) in After.Where(entry => outdated.Contains(entry.Value.Digest)))
-            after[path] = file with { Digest = null };
-        return this with { After = after };
-    }
+        After = After?.ToDictionary(
+            entry => entry.Key,
+            entry => entry.Value.Kind == HostFileKind.File ? entry.Value with { Digest = null } : entry.Value,
+            StringComparer.Ordinal),
+    };
 
     /// <summary>Returns a path whose saved state is not the inspected one, or null.</summary>
     internal string? FindMismatchBefore(Dictionary<string, HostFile> saved) =>

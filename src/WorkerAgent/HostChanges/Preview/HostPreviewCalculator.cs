@@ -26,7 +26,7 @@ internal sealed class HostPreviewCalculator
             ?? throw new PreviewException("the plan has no step for this preview");
         _earlier = changes.FindAll(change => change.Number < _owner.Number && step.ChangeScope!.Steps.Contains(change.Number));
         // The plan omits the files of earlier commands whose changes cannot be calculated.
-        if (_owner is { Inspection: not null } or { HostChange.IsDiffOptional: true })
+        if (_owner is { Inspection: not null } or { HostChange.IsDiffOptional: true } || step.IsPreview)
             _earlier.RemoveAll(change => change.HostChange!.Items.Except(_owner.Inspection?.Items ?? step.Planned!.HostChange!.Items).Any());
         _operations = [.. DiffOperations.List(_owner).SelectMany(ExpandMatches)];
         _privacy = _owner.Inspection is { } inspection ? new(report, inspection) : null;
@@ -51,7 +51,7 @@ internal sealed class HostPreviewCalculator
             tree.BeginStep(accounts.Reader);
             var before = tree.TakeSnapshot();
             await simulator.ApplyAsync(_operations, cancellationToken);
-            return Compare(before, tree, accounts);
+            return Compare(before, tree, accounts) with { OmitsEarlierStep = earlierSteps.HasUnknownPaths };
         }
         catch (PreviewException error) when (error.IsInaccessible)
         {
@@ -74,9 +74,10 @@ internal sealed class HostPreviewCalculator
             .Select(operation => $"{operation.Name} service {operation.Target}");
         var otherChanges = renames.Select(rename => $"rename {rename.Source} to {rename.Destination}")
             .Concat(tree.DirectoryChanges.Select(change => change.Description)).Concat(services);
-        var text = HomeWarning.Format(_owner, _report, files) + FileChangeFormatter.Format(files, otherChanges, _step.Redactor.MaskText);
-        return new(text, before, after)
+        var warning = HomeWarning.Format(_owner, _report, files);
+        return new(warning + FileChangeFormatter.Format(files, otherChanges, _step.Redactor.MaskText), before, after)
         {
+            FormatEstimate = () => warning + FileChangeFormatter.FormatEstimate(files, otherChanges, _step.Redactor.MaskText),
             Fingerprint = FileChangeFormatter.ComputeFingerprint(files),
             Obstacle = obstacle,
             HasOnlyPublicFiles = files.Count + renames.Count + tree.DirectoryChanges.Count > 0 && before.Concat(after).All(tree.IsPublic),

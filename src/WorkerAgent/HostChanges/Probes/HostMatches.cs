@@ -13,6 +13,8 @@ internal sealed record HostMatches(ImmutableArray<MatchList> Lists, ImmutableArr
     /// <inheritdoc cref="MatchPage.Salt"/>
     internal string Salt { get; init; } = "";
 
+    public string? LateText { get; init; }
+
     internal bool HasGap => !Warnings.IsEmpty || Lists.Any(list => list.Enforcement == MatchEnforcement.Estimate);
 
     /// <summary>The positions of the calls that have passed their check, and signal every match except the step's own shell.</summary>

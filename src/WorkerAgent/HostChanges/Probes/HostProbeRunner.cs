@@ -5,6 +5,7 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Compose;
+using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;
@@ -22,6 +23,7 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
     private readonly PlannedProbe _probe = invocation.Step.Planned!.HostChange!.Probe!;
     private readonly ProbedCommand _command = ProbeAnalyzer.Analyze(invocation.Step.Planned!.HostChange!.Probe!);
     private readonly MatchListClient _store = new(invocation.Step, invocation.Host!.Name);
+    private bool _hasPrivateGap;
 
     /// <summary>How the inspection failed to get an answer. The list would take as long to fail.</summary>
     internal StepExecutionResult? Failure { get; init; }
@@ -100,21 +102,37 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         }
 
         var checker = new MatchChecker(_probe, _command, approved);
-        if (!checker.NeedsCurrentLists)
+        if (checker is { HasCheckedLists: false, HasLateLists: false })
             return await CompleteAsync(Success, approved);
         var result = await ListAsync(cancellationToken);
         if (result.Preview is not HostMatches current)
-            return result;
+            return checker.HasCheckedLists || result.Reason != StepReason.Timeout ? result : await CompleteAsync(Success, approved);
         if (!checker.Covers(current))
             return await CompleteAsync(result, current with { Salt = ConnectorCallFactory.CreateNonce() });
-        return await CompleteAsync(result, approved) with { Preview = approved with { CheckedSignals = checker.ListCheckedSignals() } };
+        var enforced = AddLateLists(approved, checker.SelectLateLists(current)) with { CheckedSignals = checker.ListCheckedSignals() };
+        return await CompleteAsync(result, approved) with { Preview = enforced };
+    }
+
+    private HostMatches AddLateLists(HostMatches approved, ImmutableArray<MatchList> late)
+    {
+        if (late.IsEmpty)
+            return approved;
+
+        // The server has only the approved lists, so the run's output is the record of these.
+        var lines = late.SelectMany(list => list.Entries.Select(entry => $"  {entry.Detail}  {entry.Name}").Prepend(list.Summary));
+        return approved with
+        {
+            Lists = [.. late.UnionBy(approved.Lists, list => list.Call)],
+            LateText = _probe.IsPrivileged ? null : $"now known on {invocation.Host!.Name}:\n{string.Join('\n', lines)}\n",
+        };
     }
 
     /// <summary>Returns a result whose preview is set if the probe ran.</summary>
     /// <exception cref="StepStartException">The probe found that the command must not run.</exception>
     private async Task<StepExecutionResult> ListAsync(CancellationToken cancellationToken)
     {
-        var projects = _probe.ListsContainers ? ComposePreviewer.Create(_command, new(_step, invocation.Host!.Name, Edits), _step.IsPreview) : [];
+        var pending = new PendingChanges(_step, invocation.Host!.Name);
+        var projects = _probe.ListsContainers ? ComposePreviewer.Create(_command, new(pending, Edits), _step.IsPreview) : [];
         var (result, outputs) = await AskHostAsync(ListChecks().Concat(projects.SelectMany(each => each.ListFirstRequests())), cancellationToken);
         projects.ForEach(project => project.AddAnswer(outputs));
         await AskAgainAsync([.. projects.SelectMany(project => project.ListDigestRequests())]);
@@ -122,12 +140,14 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         if (result.Outcome != StepOutcome.Succeeded)
             return result;
         projects.ForEach(project => project.Complete(outputs));
+        _hasPrivateGap = projects.Exists(project => project.HasPrivateGap);
         if (outputs.SelectMany(found => found.GetMessages("refuse")).FirstOrDefault() is { } refusal)
             throw new StepStartException(StepReason.ExpectationFailed, refusal);
         var builder = new MatchListBuilder(_probe, _command, _step.Redactor)
         {
             HasDependents = call => !_step.IsPreview && call.HasDependents(ListStepsAfterCommand(), invocation.Host!.Name),
             IsAskingAgain = !_step.CopyChunks!.IsFirstAttempt,
+            EarlierLines = pending is { AreApprovedTogether: true, Change.Inspection: not null } ? pending.Earlier : [],
         };
         return result with { Preview = builder.Build(outputs) };
 
@@ -178,7 +198,7 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         return result with
         {
             Preview = matches,
-            HasPreviewGap = matches.HasGap,
+            HasPreviewGap = _hasPrivateGap ? !matches.Warnings.IsEmpty : matches.HasGap,
             Outputs = StepOutputExtractor.ExtractOutputs(_step, matches.ComputeDigest, out _),
             StdoutTail = shown[^Math.Min(shown.Length, SandboxStepExecutor.ResultTailCharacters)..],
         };

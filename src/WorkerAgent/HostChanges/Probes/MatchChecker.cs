@@ -6,13 +6,25 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;
 /// <summary>Decides just before a step whether its approved lists still cover what the host has.</summary>
 internal sealed class MatchChecker(PlannedProbe probe, ProbedCommand command, HostMatches approved)
 {
-    internal bool NeedsCurrentLists => approved.Lists.Any(IsChecked);
+    internal bool HasCheckedLists => approved.Lists.Any(IsChecked);
+
+    internal bool HasLateLists => approved.Lists.Any(IsLate);
+
+    /// <summary>Returns the exact lists that were not known yet at the approval. Their calls are held to them without a new request.</summary>
+    internal ImmutableArray<MatchList> SelectLateLists(HostMatches current) =>
+    [
+        .. current.Lists.Where(list => list.Enforcement == MatchEnforcement.Limited)
+            .Where(list => approved.Lists.Any(other => other.Call == list.Call && IsLate(other))),
+    ];
 
     internal ImmutableArray<int> ListCheckedSignals() =>
         [.. approved.Lists.Where(HostMatches.IsUpperBound).Select(list => list.Call).Where(call => command.Calls[call].IsSignal)];
 
     internal bool Covers(HostMatches current) =>
         approved.Lists.Where(IsChecked).All(list => current.Lists.Any(other => other.Call == list.Call && Covers(list, other)));
+
+    private bool IsLate(MatchList list) => list.Enforcement == MatchEnforcement.Estimate && !probe.EstimatedCalls.Contains(list.Call)
+        && command.Calls.ElementAtOrDefault(list.Call) is { IsAlsoCompared: true, Enforcement: MatchEnforcement.Limited };
 
     private bool IsChecked(MatchList list) => list.Fingerprint is not null
         || HostMatches.IsUpperBound(list)

@@ -20,6 +20,9 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
     /// <summary>Whether an earlier list was outdated. Files may then keep growing, or a checked deletion of a log could never start.</summary>
     internal bool IsAskingAgain { get; init; }
 
+    /// <summary>The earlier lines of the queue. A call that otherwise asks again does not do so for what they change.</summary>
+    internal List<PlannedStep> EarlierLines { get; init; } = [];
+
     internal HostMatches Build(List<ProbeOutput> outputs)
     {
         var lists = new List<MatchList>();
@@ -28,6 +31,8 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
         {
             var call = command.Calls[index];
             var problem = output.GetMessages("unavailable").FirstOrDefault();
+            var awaitsLine = call.IsAlsoCompared && EarlierLines.Exists(call.DependsOnStep);
+            output.IsNotKnownYet |= awaitsLine || call.IsDisturbed || probe.EstimatedCalls.Contains(index);
             if (problem is null && output.IsComplete)
                 lists.Add(BuildList(index, call, output));
             else
@@ -46,11 +51,11 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
 
     private MatchList BuildList(int index, ProbeCall call, ProbeOutput output)
     {
-        var doubts = ListDoubts(index, output);
+        var doubts = ListDoubts(output);
         var planned = doubts.Count > 0 ? MatchEnforcement.Estimate : call.Enforcement;
         var isCheckedFirst = planned == MatchEnforcement.Limited && (call.HasOnlyTrees || HasDependents(call));
         var enforcement = isCheckedFirst ? MatchEnforcement.Compared : planned;
-        var description = Describe(enforcement);
+        var description = output.IsNotKnownYet ? "estimate: the final list is not known yet" : Describe(enforcement);
         if (planned != MatchEnforcement.Estimate && output.Entries.Exists(MatchKeys.IsWholeDirectory))
         {
             enforcement = call.HasOnlyTrees ? MatchEnforcement.Estimate : enforcement;
@@ -60,6 +65,8 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
         var count = output.Entries.Count + output.OmittedCount;
         var bytes = long.CreateSaturating(output.Entries.Sum(entry => (double)entry.Bytes) + output.OmittedBytes);
         var summary = $"{call.Action} {FormatCount(count, call.Unit)}{FormatSize(bytes)} ({description})";
+        if (output.IsNotKnownYet && count == 0)
+            summary = $"{call.Unit} to {call.Action}: not known yet";
         var notes = doubts.Concat(output.GetMessages("state")).Concat(output.GetMessages("note")).Take(MaxNotes).Select(redactor.MaskText);
         if (output.OmittedCount > 0)
             notes = notes.Prepend(DescribeOmission(output)).Distinct(StringComparer.Ordinal);
@@ -80,12 +87,12 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
     }
 
     /// <summary>Lists the reasons why a call cannot be held to its list.</summary>
-    private List<string> ListDoubts(int index, ProbeOutput output)
+    private static List<string> ListDoubts(ProbeOutput output)
     {
         var doubts = output.GetMessages("estimate").ToList();
         if (output.OmittedCount > 0 && !output.Entries.Exists(MatchKeys.IsInside))
             doubts.Add(DescribeOmission(output));
-        if (probe.EstimatedCalls.Contains(index))
+        if (output.IsNotKnownYet && doubts.Count == 0)
             doubts.Add("the run itself can change the list");
         return doubts;
     }

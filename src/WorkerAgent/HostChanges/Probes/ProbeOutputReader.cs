@@ -16,6 +16,9 @@ internal sealed class ProbeOutput
 
     internal bool IsComplete { get; set; }
 
+    /// <summary>Whether an approved command may rewrite what the list depends on.</summary>
+    internal bool IsNotKnownYet { get; set; }
+
     internal IEnumerable<string> GetMessages(string tag) =>
         Messages.Where(message => message.Tag == tag).Select(message => message.Text).Distinct(StringComparer.Ordinal);
 }

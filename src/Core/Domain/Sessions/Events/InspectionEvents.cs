@@ -17,6 +17,14 @@ internal sealed record InspectionStarted : MovingEvent
 
     /// <summary>When the worker is considered lost without a result.</summary>
     public required DateTimeOffset ResultBy { get; init; }
+
+    /// <summary>Set if an approved preview is repeated before or after an earlier step stops a service.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RecheckKind? Recheck { get; init; }
+
+    /// <summary>For a recheck, the step that waits for it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? WaitingStep { get; init; }
 }
 
 /// <summary>Recorded for each part of an inspection's report. It is never output of the step's command.</summary>

@@ -17,12 +17,16 @@ internal static class HostChangeRules
             return null;
         var scope = new HostChangeScope(GetRunKey(session));
         var neighbors = FindStepsOnSameHosts(step, session.Plan.Steps).Where(other => other.HostChange is not null).Select(other => other.Number);
+        if (session.Run is { IsInspection: true } || step.IsDryRun)
+            scope = scope with { NextStep = RecheckRules.FindNextChange(session) };
+        if (RecheckRules.FindRunning(session.Steps[step.Number - 1]) is { } recheck)
+            scope = AddApproval(scope, session, step) with { Recheck = recheck.Kind };
         if (session.Run is { IsInspection: true })
             return scope with { Steps = [.. neighbors.Where(number => session.Steps[number - 1].IsAhead)] };
         if (step.IsDryRun)
             return scope with { Steps = [.. neighbors.Where(number => number > step.Number && session.Steps[number - 1].IsAhead)] };
         if (!isRollback)
-            return InspectionFold.AddApproved(scope, session, step) with { CanRunUnsaved = RefusedUndoRules.CanRunUnsaved(session, step) };
+            return AddApproval(scope, session, step);
         var progress = session.Steps[step.Number - 1];
         return scope with
         {
@@ -60,6 +64,9 @@ internal static class HostChangeRules
         var hosts = (step.Hosts.IsDefault ? [] : step.Hosts).Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
         return candidates.Where(other => other is { Hosts.IsDefault: false, IsDryRun: false } && other.Hosts.Any(host => hosts.Contains(host.Name)));
     }
+
+    private static HostChangeScope AddApproval(HostChangeScope scope, Session session, PlannedStep step) =>
+        InspectionFold.AddApproved(scope, session, step) with { CanRunUnsaved = RefusedUndoRules.CanRunUnsaved(session, step) };
 
     private static IEnumerable<PlannedStep> ListRemainingRollbacks(Session session, PlannedStep step) =>
         FindStepsOnSameHosts(step, (session.Rollback?.Remaining ?? []).Select(number => session.Plan.Steps[number - 1]));

@@ -18,7 +18,15 @@ internal static class InspectionFold
             WorkerRelease = session.Placement.Release,
         };
         var run = new Run { Key = new(e.AssignmentId, number, e.Attempt, IsRollback: false), Since = e.OccurredAt, ResultBy = e.ResultBy };
-        return session.WithStep(number, step => step with { Inspection = inspection }) with { Run = run, IsReconciling = false };
+        session = session with { Run = run, IsReconciling = false };
+        if (e is not { Recheck: { } kind, WaitingStep: { } waiting })
+            return session.WithStep(number, step => step with { Inspection = inspection });
+        var planned = session.Plan.Steps[number - 1];
+        var recheck = new RecheckProgress(kind, waiting, session.Steps[waiting - 1].Attempt, FindProgress(session, planned)!.Attempt, inspection)
+        {
+            Accepted = RecheckRules.FindCurrent(session, planned)?.Accepted,
+        };
+        return session.WithStep(number, step => step with { Recheck = recheck });
     }
 
     public static Session ApplyOutput(Session session, InspectionOutput e)
@@ -27,20 +35,15 @@ internal static class InspectionFold
         if (e.Hosts.IsDefault)
             return session;
         var reported = e.Hosts.Select(host => KeyValuePair.Create(host.Host, host));
-        return session.WithStep(
-            e.Step!.Value, step => step with { Inspection = step.Inspection! with { Hosts = step.Inspection.Hosts.SetItems(reported) } });
+        return session.WithStep(e.Step!.Value, step => RecheckRules.FindRunning(step) is { } recheck
+            ? step with { Recheck = recheck with { Progress = AddHosts(recheck.Progress) } }
+            : step with { Inspection = AddHosts(step.Inspection!) });
+
+        StepProgress AddHosts(StepProgress progress) => progress with { Hosts = progress.Hosts.SetItems(reported) };
     }
 
-    public static Session ApplyEnded(Session session, InspectionEnded e) => (session with { Run = null }).WithStep(e.Step!.Value, step => step with
-    {
-        InspectedAttempt = e.Outcome == StepOutcome.Unknown ? 0 : step.Attempt,
-        Inspection = step.Inspection! with
-        {
-            State = e.Outcome == StepOutcome.Succeeded ? StepState.Succeeded : StepState.Failed,
-            IsPreviewComplete = e.IsComplete,
-            Detail = e.Detail,
-        },
-    });
+    public static Session ApplyEnded(Session session, InspectionEnded e) =>
+        (session with { Run = null }).WithStep(e.Step!.Value, step => EndInspection(step, e));
 
     /// <summary>Returns the progress of the step's preview step, or else of its own inspection.</summary>
     public static StepProgress? FindProgress(Session session, PlannedStep step)
@@ -55,6 +58,8 @@ internal static class InspectionFold
         if (step is not { Inspection: { Searches.IsDefault: true } planned, IsDryRun: false })
             return null;
         var progress = FindProgress(session, step) ?? new() { Number = step.Number };
+        if (RecheckRules.FindRunning(session.Steps[step.Number - 1]) is { } recheck)
+            progress = progress with { State = StepState.Running, Attempt = recheck.Progress.Attempt };
         return new()
         {
             State = planned.IsForbidden ? StepState.Skipped : progress.State,
@@ -69,12 +74,31 @@ internal static class InspectionFold
     /// <summary>Adds what the worker needs to hold the command to its approved inspection.</summary>
     public static HostChangeScope AddApproved(HostChangeScope scope, Session session, PlannedStep step)
     {
+        var accepted = RecheckRules.FindCurrent(session, step)?.Accepted;
+        if (accepted is not null)
+            scope = scope with { ApprovedEffects = ListDigests(accepted) };
         if (step.Inspection is not { IsBinding: true } || FindProgress(session, step) is not { } progress)
             return scope;
         scope = scope with { PrivateDiffHosts = [.. progress.Hosts.Values.Where(host => host.HasPrivateDiff).Select(host => host.Host)] };
-        if (!step.InspectsItself)
-            return scope;
-        var inspected = progress.Hosts.Values.Where(host => !host.Outputs.IsDefaultOrEmpty);
-        return scope with { ApprovedEffects = [.. inspected.Select(host => new NamedValue(host.Host, host.Outputs[0].Value))] };
+        return step.InspectsItself ? scope with { ApprovedEffects = ListDigests(accepted ?? progress) } : scope;
+    }
+
+    private static ImmutableArray<NamedValue> ListDigests(StepProgress progress) =>
+        [.. progress.Hosts.Values.Where(host => !host.Outputs.IsDefaultOrEmpty).Select(host => new NamedValue(host.Host, host.Outputs[0].Value))];
+
+    private static StepProgress EndInspection(StepProgress step, InspectionEnded e)
+    {
+        var state = e.Outcome == StepOutcome.Succeeded ? StepState.Succeeded : StepState.Failed;
+        var isInterrupted = e.Outcome == StepOutcome.Unknown;
+        if (RecheckRules.FindRunning(step) is not { } recheck)
+        {
+            var inspection = step.Inspection! with { State = state, IsPreviewComplete = e.IsComplete, Detail = e.Detail };
+            return step with { InspectedAttempt = isInterrupted ? 0 : step.Attempt, Inspection = inspection };
+        }
+
+        recheck = recheck with { Progress = recheck.Progress with { State = state }, WaitingAttempt = isInterrupted ? 0 : recheck.WaitingAttempt };
+        if (recheck.Kind == RecheckKind.AfterStop && state == StepState.Succeeded)
+            recheck = recheck with { Accepted = recheck.Progress };
+        return step with { Recheck = recheck };
     }
 }

@@ -89,7 +89,7 @@ internal static class SessionFrameFactory
             AcceptedConflictId = isRollback ? RollbackConflictRules.FindAcceptedId(session, step.Number) : null,
             Hold = ShouldHoldCommand(session, execution),
             ChangeScope = HostChangeRules.CreateScope(session, step, isRollback),
-            ApprovalRequestedAt = InstalledSourceRules.FindRequestTime(session, step, approvals),
+            ApprovalRequestedAt = InstalledSourceRules.FindRequestTime(session, step, execution),
         };
     }
 

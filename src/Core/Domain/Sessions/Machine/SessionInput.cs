@@ -87,6 +87,9 @@ internal readonly record struct DecisionContext(
     /// <summary>Whether all servers can replay steps that changed nothing, and lock takeovers.</summary>
     public bool HasNinthFormat { get; init; }
 
+    /// <summary>Whether all servers can replay the events that release 1.1.0 lacks.</summary>
+    public bool HasEleventhFormat { get; init; }
+
     /// <summary>The result of requesting the locks that the session had yielded, or null if they were not requested.</summary>
     public TargetReply? Reacquisition { get; init; }
 }

@@ -62,7 +62,7 @@ internal static partial class SessionMachine
             Digest = ApprovalGateEvaluator.ComputeApprovalDigest(session, steps, attempts, worker),
             AssignedWorker = worker,
             Quorum = quorum,
-            Rules = RefusedUndoRules.AddToApprovalRules(session, steps, rules),
+            Rules = RunOutage.AddToApprovalRules(session, RefusedUndoRules.AddToApprovalRules(session, steps, rules)),
             Gate = gate,
             ExpiresAt = turn.Now + turn.Options.GetApprovalSla(session.Plan.Environment, CountExpiredApprovals(session, breached?.Id)),
             EscalatedFrom = breached?.Id,
@@ -117,8 +117,8 @@ internal static partial class SessionMachine
                 break;
             case ApprovalState.Rejected:
                 turn.EmitEvent(CreateApprovalResolvedEvent(open, approval, null), approval.DecidedBy);
-                turn.EmitEvent(
-                    new SessionPaused { To = SessionState.Paused, Reason = SessionReason.Rejected, Detail = $"rejected by {approval.DecidedBy}" });
+                var detail = RunOutage.AddToDetail(turn.Session, $"rejected by {approval.DecidedBy}");
+                turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = SessionReason.Rejected, Detail = detail });
                 break;
             case ApprovalState.Expired:
                 EscalateApproval(turn, open, approval.Reason ?? "sla");

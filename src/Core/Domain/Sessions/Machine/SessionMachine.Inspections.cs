@@ -25,16 +25,24 @@ internal static partial class SessionMachine
             return true;
         }
 
-        var duration = StepTimeoutCalculator.GetMaxDuration(session.Plan.Steps[progress.Number - 1], isRollback: false);
-        turn.EmitEvent(new InspectionStarted
+        turn.EmitEvent(CreateInspectionStarted(turn, progress.Number));
+        return true;
+    }
+
+    private static InspectionStarted CreateInspectionStarted(SessionTurn turn, int number)
+    {
+        var session = turn.Session;
+        var progress = session.Steps[number - 1];
+        var lastAttempt = Math.Max(progress.Inspection?.Attempt ?? 0, progress.Recheck?.Progress.Attempt ?? 0);
+        var duration = StepTimeoutCalculator.GetMaxDuration(session.Plan.Steps[number - 1], isRollback: false);
+        return new()
         {
-            Step = progress.Number,
+            Step = number,
             To = SessionState.Executing,
-            Attempt = (progress.Inspection?.Attempt + 1) ?? PlannedInspection.FirstAttempt,
+            Attempt = Math.Max(lastAttempt + 1, PlannedInspection.FirstAttempt),
             AssignmentId = session.Placement.Assignment!.Value,
             ResultBy = turn.Now + duration + turn.Options.ResultGracePeriod,
-        });
-        return true;
+        };
     }
 
     private static SessionDecision HandleInspectionOutput(SessionTurn turn, StepOutputFrame frame)
@@ -56,6 +64,7 @@ internal static partial class SessionMachine
             return turn.ToAcceptedDecision(frame.LastStreamSeq);
         }
 
+        var recheck = RecheckRules.FindRunning(turn.Session.Steps[frame.StepNumber - 1]);
         var wasStopped = run.Stop is not null || turn.Session.PauseRequested is not null;
         var outcome = frame.Status == StepOutcome.Succeeded ? StepOutcome.Succeeded : StepOutcome.Failed;
         turn.EmitEvent(new InspectionEnded
@@ -67,6 +76,8 @@ internal static partial class SessionMachine
         });
         if (run.Stop is { Pauses: false } stop)
             StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
+        else if (!wasStopped && recheck is not null)
+            HandleRecheckResult(turn, turn.Session.Plan.Steps[frame.StepNumber - 1], recheck);
         else if (!wasStopped && frame.Reason is StepReason.BecomeRefused or StepReason.ExpectationFailed or StepReason.PolicyDenied)
             FailInspectedStep(turn, frame);
         else

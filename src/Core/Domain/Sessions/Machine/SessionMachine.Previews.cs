@@ -18,23 +18,38 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
+        if (TryHandleDriftInOutage(turn, step))
+            return true;
         var progress = session.Steps[number - 1];
         if (progress is not { Reason: StepReason.DigestMismatch, MayHaveActed: false }
             || InspectionFold.FindProgress(session, step) is not { } preview)
             return false;
         var isUpgraded = progress.WorkerRelease is { } release && preview.WorkerRelease != release;
-        var listCount = step.InspectsItself ? progress.Attempt : preview.Attempt;
-        var canListAgain = step.HostChange?.Probe is not null && listCount < MaxListAttempts;
+        var canListAgain = step.HostChange?.Probe is not null && CanPreviewAgain(session, step);
         if (!isUpgraded && !canListAgain)
             return false;
-        AskAgain(turn, number, preview.Number);
+        AskAgain(turn, ListOutdatedSteps(session, step));
         return true;
     }
 
+    private static bool CanPreviewAgain(Session session, PlannedStep step) =>
+        InspectionFold.FindProgress(session, step) is { } preview && session.Steps[preview.Number - 1].Attempt < MaxListAttempts;
+
+    /// <summary>Lists a step, its preview and the later Compose lines, so that a moved tag asks once for <c>pull</c> and <c>up</c>.</summary>
+    private static int[] ListOutdatedSteps(Session session, PlannedStep step)
+    {
+        var later = HostChangeRules.FindStepsOnSameHosts(step, session.Plan.Steps.Skip(step.Number))
+            .Where(other => ListsContainers(step) && ListsContainers(other) && session.Steps[other.Number - 1].State == StepState.Approved);
+        return [InspectionFold.FindProgress(session, step)!.Number, step.Number, .. later.Select(other => other.Number)];
+
+        static bool ListsContainers(PlannedStep line) => line is { InspectsItself: true, HostChange.Probe.ListsContainers: true };
+    }
+
+    /// <summary>The run continues at the step that is retried last.</summary>
     private static void AskAgain(SessionTurn turn, params int[] steps)
     {
         var session = turn.Session;
-        foreach (var repeated in steps.Distinct())
+        foreach (var repeated in steps.Distinct().OrderDescending())
         {
             turn.EmitEvent(new StepRetrying
             {
@@ -62,7 +77,7 @@ internal static partial class SessionMachine
         if (turn.Session.Plan.Steps[number - 1].HostChange is { IsDiffOptional: true })
             return false;
         PauseUnlessUnattended(
-            turn, number, SessionReason.StepFailed, $"step {number} did not match its approved preview",
+            turn, number, SessionReason.StepFailed, RunOutage.AddToDetail(turn.Session, $"step {number} did not match its approved preview"),
             ". Retry it to approve a new preview, or roll back the run");
         return true;
     }

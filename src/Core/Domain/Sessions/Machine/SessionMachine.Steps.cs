@@ -131,7 +131,8 @@ internal static partial class SessionMachine
             return;
         }
 
-        DispatchStep(turn, next);
+        if (!TryStartRecheck(turn, next))
+            DispatchStep(turn, next);
     }
 
     /// <summary>Describes the failed or rolled-back steps that the session continued without, or returns null if there are none.</summary>

@@ -117,6 +117,9 @@ internal sealed record StepProgress
     /// <summary>The latest inspection, if the step <see cref="PlannedStep.InspectsItself"/>.</summary>
     public StepProgress? Inspection { get; init; }
 
+    /// <summary>The latest repetition of the approved preview around a stop.</summary>
+    public RecheckProgress? Recheck { get; init; }
+
     /// <summary>The attempt whose inspection has ended.</summary>
     public int InspectedAttempt { get; init; }
 

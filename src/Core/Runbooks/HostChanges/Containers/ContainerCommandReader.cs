@@ -16,6 +16,9 @@ internal static class ContainerCommandReader
 
     public static HostOperation CreateCleanup() => CreateOperation(ContainerItems.CleanupTarget, "prune");
 
+    public static HostOperation CreateProjectOperation(ComposeCall call, string directory) =>
+        CreateOperation($"compose {call.Project}".TrimEnd() + $" in {directory}", call.Verb);
+
     /// <summary>Returns the operations, or null for a call whose effect is unknown.</summary>
     /// <param name="directory">The working directory, or null if it is unknown.</param>
     /// <param name="variables">See <see cref="ComposeVariables"/>.</param>
@@ -47,7 +50,7 @@ internal static class ContainerCommandReader
             return null;
         if (call.DeletesVolumes || call.Has("--rmi"))
             throw new UnsupportedShellException("a call of docker that deletes volumes or images");
-        var operation = CreateOperation($"compose {call.Project}".TrimEnd() + $" in {directory}", call.Verb);
+        var operation = CreateProjectOperation(call, directory);
         return [call.Has("--remove-orphans") ? operation with { Source = $"{call.Verb} orphans" } : operation];
     }
 

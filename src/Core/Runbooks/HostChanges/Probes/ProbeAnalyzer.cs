@@ -170,7 +170,8 @@ public sealed class ProbeAnalyzer
 
     private void Add(ProbeCall call)
     {
-        var isEstimate = _impacts.Exists(call.IsDisturbedBy) || call is { Enforcement: MatchEnforcement.Limited, Site.Start: null };
+        call = call with { IsDisturbed = call.IsDisturbed || _impacts.Exists(call.IsDisturbedBy) };
+        var isEstimate = call.IsDisturbed || call is { Enforcement: MatchEnforcement.Limited, Site.Start: null };
         call = call with { FollowsChanges = call.FollowsChanges || _impacts.Exists(impact => impact.Kind != HostImpacts.Service) };
         _calls.Add(isEstimate ? call with { Enforcement = MatchEnforcement.Estimate } : call);
     }

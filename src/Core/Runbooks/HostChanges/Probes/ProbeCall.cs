@@ -33,7 +33,7 @@ internal sealed record HostImpact(HostImpacts Kind, string PathStart = "")
 public sealed record ProbeCall(
     string Action, string Unit, string Script, string Function, ImmutableArray<ProbeWord> Arguments, MatchEnforcement Enforcement)
 {
-    /// <summary>Whether a limited call also needs a new approval if its list has changed, even if an earlier step changed it.</summary>
+    /// <summary>Whether a limited call also needs a new approval if its list has changed.</summary>
     public bool IsAlsoCompared { get; init; }
 
     /// <summary>Whether a limited call may continue on the host after its step was stopped.</summary>
@@ -53,6 +53,9 @@ public sealed record ProbeCall(
 
     /// <summary>Whether an earlier part of the command may change more than the state of a service.</summary>
     public bool FollowsChanges { get; init; }
+
+    /// <summary>Whether an earlier part of the command can change the list.</summary>
+    public bool IsDisturbed { get; init; }
 
     /// <summary>The code that enters the call's directory from that of its step.</summary>
     public string Directory => Site.EnterDirectory + Site.EnterInnerDirectory;
@@ -98,6 +101,8 @@ public sealed record ProbeCall(
             .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts);
         return LaterImpacts.Concat(stepImpacts).Any(impact => !impact.IsCleanup);
     }
+
+    public bool DependsOnStep(PlannedStep step) => ProbeAnalyzer.Analyze(step.Command).Impacts.Any(IsDisturbedBy);
 
     internal bool IsDisturbedBy(HostImpact impact) =>
         !IsIndependent && (DependsOn | HostImpacts.Unknown).HasFlag(impact.Kind) && PathStarts.Any(impact.Overlaps);

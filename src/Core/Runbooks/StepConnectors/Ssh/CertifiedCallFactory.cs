@@ -24,7 +24,7 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
     private ConnectorCall CreateCall(HostScriptVersion version)
     {
         var host = permit.Step!.Hosts[0];
-        var step = purpose == CertifiedCall.Preview ? PreviewStepFactory.CreateFromStep(permit.Step) : permit.Step;
+        var step = purpose == CertifiedCall.Preview && !permit.Step.IsDryRun ? PreviewStepFactory.CreateFromStep(permit.Step) : permit.Step;
         if (purpose == CertifiedCall.Files)
             return ArtifactFetchCallBuilder.CreateCall(step, host, nonce);
         if (purpose == CertifiedCall.Inspection)

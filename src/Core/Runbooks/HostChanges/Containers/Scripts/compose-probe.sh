@@ -126,18 +126,24 @@ say_state() {
   # shellcheck disable=SC2046
   load_services "$@" $(printf '%s\n' "$containers" | cut -d ' ' -f 4)
   printf '%s\n' "$facts" | say_facts
+  printf '%s\n' "$rendered" | awk "$awk_follow_keys"'
+    depth > 2 && field ~ /^(pre_start|volumes)$/ && /^ *(- )?(image: |type: image$)/ { print "fact\textra_image", name, "-" }'
   printf '%s\n' "$containers" | say_facts container
   ! has_fact volumes.name || docker volume ls -q | say_facts 'stored -'
   list_hashes | say_facts hash
 }
 
-# One missing image makes Compose fail for all of them.
+# One missing image makes Compose fail for all of them. Any other answer, such as the unchanged name from Compose 2.26, gives no fact.
 say_digests() {
   local answer image
   if answer=$(printf '%s\n' "$@" | awk 'BEGIN { print "name: images\nservices:" } { print "  s" NR ": {image: \"" $0 "\"}" }' |
     call_directly compose_rendered config --resolve-image-digests 2>&1); then
     printf '%s\n' "$answer" | awk -v names="$*" "$awk_follow_keys"'
-      key == "image" { split(names, images, " "); sub(/.*@/, "", value); print "fact\tdigest", images[substr(name, 2) + 0], value }'
+      key == "image" && value ~ /@sha(256|512):[0-9a-f]+$/ {
+        split(names, images, " "); sub(/.*@/, "", value); print "fact\tdigest", images[substr(name, 2) + 0], value
+      }'
+  elif [ "${answer#*unknown flag}" != "$answer" ]; then
+    return 0
   elif [ $# = 1 ]; then
     say fact "missing $1 $(printf %s "$answer" | tr '\n' ' ')"
   else
@@ -181,19 +187,44 @@ stop_unapproved() {
   return 1
 }
 
-# pin_image SERVICE IMAGE VERSION PLATFORM: makes the name stand for the approved version, whatever the registry's tag means by now.
-pin_image() {
-  local repository="${2%@*}" platform="${4#-}"
+# has_version IMAGE VERSION
+has_version() {
+  case $(docker image inspect -f ' {{.Id}}{{range .RepoDigests}} {{.}}{{end}}' -- "$1" 2>/dev/null) in *"$2"*) return 0 ;; esac
+  return 1
+}
+
+# each_approved FUNCTION: calls it with each approved SERVICE IMAGE VERSION, until it fails.
+each_approved() {
+  printf '%s\n' "$approved" | while read -r _ service image version _; do
+    [ -z "$version" ] || "$1" "$service" "$image" "$version" </dev/null || exit
+  done
+}
+
+verify_name() {
   load_services "$1"
-  has_fact image "$1" "$2" || stop_unapproved "$1 does not use the approved image $2" || return
-  case " $pinned " in *" $2 "*) return 0 ;; esac
-  pinned="$pinned $2"
-  case $(docker image inspect -f ' {{.Id}}{{range .RepoDigests}} {{.}}{{end}}' -- "$2" 2>/dev/null) in *"$3"*) return 0 ;; esac
-  case $3 in @*) ;; *) stop_unapproved "$2 is no longer the approved image"; return ;; esac
-  case ${repository##*/} in *:*) repository=${repository%:*} ;; esac
-  docker pull -q ${platform:+--platform "$platform"} -- "$repository$3" >/dev/null || return
-  case $2 in *@*) ;; *) docker tag -- "$repository$3" "$2" || return ;; esac
-  echo "cavra: Pulled $2 as $(printf %.19s "${3#@}")" >&2
+  has_fact image "$1" "$2" || stop_unapproved "$1 does not use the approved image $2"
+}
+
+verify_version() {
+  has_version "$2" "$3" || stop_unapproved "$2 is no longer the approved image"
+}
+
+say_if_pulled() {
+  case $3 in @*) ;; *) return 0 ;; esac
+  if [ "$pull_option" = always ] || ! has_version "$2" "$3"; then echo "$1"; fi
+}
+
+# `up` would pull and replace containers in one go, which leaves no time to verify the images.
+pull_before_up() {
+  local services policy=''
+  services=$(each_approved say_if_pulled)
+  if [ -n "$services" ] && has_fact pull_policy && compose pull --help | grep -q -e --policy; then policy=--policy=always; fi
+  # shellcheck disable=SC2086
+  [ -z "$services" ] || { compose pull -q $policy $services && each_approved verify_version; }
+}
+
+verify_local_version() {
+  case $3 in @*) ;; *) verify_version "$@" ;; esac
 }
 
 limit_compose() {
@@ -201,15 +232,20 @@ limit_compose() {
   set -f
   select_project "$1"
   # The command's own shell has set the variables.
-  compose_variables='' pinned=''
+  compose_variables=''
   shift
   load_project || { compose config -q; return 1; }
-  printf '%s\n' "$approved" | while read -r _ service image version platform; do
-    [ -z "$version" ] || pin_image "$service" "$image" "$version" "$platform" </dev/null || exit
-  done || return
-  [ "$1" = up ] || return 0
+  each_approved verify_name || return
+  if [ "$1" = pull ]; then
+    compose "$@" && each_approved verify_version
+    return
+  fi
+  pull_option=$(printf '%s\n' "$*" | sed -n 's/.* --pull[ =]\([a-z_]*\).*/\1/p')
+  each_approved verify_local_version && pull_before_up || return
+  # A second pull could replace a verified image. Compose still fetches those that are not listed, such as a hook's.
+  [ "$pull_option" = never ] || set -- "$@" --pull missing
   before=$(read_containers "$project")
-  compose "$@" --pull never --no-build || return
+  compose "$@" --no-build || return
   await_health "$before" "$project" '' "$health_timeout"
   set -- $?
   [ -z "$health" ] || echo "cavra: $health" >&2

@@ -1,0 +1,109 @@
+namespace Cavra.Actors.SystemTests.Compose;
+
+/// <summary>Tests projects that change between the request and the deployment, by the approved lines or by someone else.</summary>
+public sealed partial class ComposeSystemTests
+{
+    private const string Down = "docker compose down";
+    private const string NoDigests = "this version of Compose does not report digests";
+    private const string ListStarts = "docker ps -q | xargs docker inspect -f '{{.Id}} {{.State.StartedAt}}'";
+
+    [Theory]
+    [InlineData($"git checkout -q next\n{Down}\n{Up}")]
+    [InlineData($"mv new.yaml compose.yaml && {Up}")]
+    [NightlyData($"{Down}\ntar xf next.tar\ndocker compose pull\n{Up}")]
+    [NightlyData($"curl -so compose.yaml file://{ComposeFixture.Folder}/new.yaml && {Down} && {Up}")]
+    [NightlyData($"docker compose --profile tools down\n{Upgrade}\n{Up}")]
+    public async Task EarlierCommandRewritesTheProject_IsNotKnownYet_AndNeedsOneRequest(string lines)
+    {
+        await StartShopAsync(PrepareRelease("shop:2"));
+        var run = await _site.SubmitAsync(lines);
+
+        var request = await _site.WaitForAsync(run, Waiting);
+
+        request.ShouldMention("deploy ... not known yet");
+        request.ShouldNotContain("unchanged");
+        await _site.ApproveAsync(run, "completed");
+        (await ReadVersionsAsync()).ShouldBe("2 1");
+    }
+
+    [Fact]
+    public async Task EarlierCommandNamesAMissingImage_NothingIsStopped()
+    {
+        Assert.SkipUnless(_site.ReportsDigests, NoDigests);
+        await StartShopAsync(PrepareRelease("shop:9"));
+        var start = await _site.RunAsync(ListStarts);
+
+        (await _site.ApproveAsync(await _site.SubmitAsync($"git checkout -q next\n{Down}\n{Up}"), "failed")).ShouldMention("step 3 ... shop:9");
+
+        (await _site.RunAsync(ListStarts)).ShouldBe(start);
+    }
+
+    [Fact]
+    public async Task SomeoneEditsTheProjectDuringTheApproval_AsksBeforeTheStop()
+    {
+        await StartShopAsync("docker pull -q 127.0.0.1:5000/shop:2");
+        var start = await _site.RunAsync(ListStarts);
+        var run = await _site.SubmitAsync($"{Down}\n{Up}");
+        await _site.WaitForAsync(run, Waiting);
+        await _site.RunAsync(Upgrade);
+
+        (await _site.ApproveAsync(run, Waiting)).ShouldMention("create ... api ... shop:2");
+
+        (await _site.RunAsync(ListStarts)).ShouldBe(start);
+        await _site.ApproveAsync(run, "completed");
+        (await ReadVersionsAsync()).ShouldBe("2 1");
+    }
+
+    [Theory]
+    [NightlyData(Down)]
+    [InlineData("docker compose stop")]
+    public async Task SomeoneEditsTheProjectAfterTheStop_TheEarlierVersionIsStarted(string stop)
+    {
+        await StartShopAsync("docker pull -q 127.0.0.1:5000/shop:2; mkfifo pipe");
+        var run = await _site.SubmitAsync($"{stop}\ncat pipe\n{Up}");
+
+        await Task.WhenAll(_site.ApproveAsync(run, "failed"), _site.RunAsync($"timeout 120 sh -c 'exec 3>pipe; {Upgrade}'"));
+
+        (await ReadVersionsAsync()).ShouldBe("1 1");
+    }
+
+    [Theory]
+    [InlineData($"docker compose pull && {Up}")]
+    [NightlyData($"{Up} --pull always")]
+    public async Task TagMovesAfterTheLastCheck_ChangesNoContainer_UnlessTheApprovalSaidSo(string deploy)
+    {
+        await StartShopAsync("/opt/release shop:latest old; echo TAG=latest >>.env; mkfifo pipe");
+        await _site.RunAsync("/opt/release shop:latest approved");
+        var run = await _site.SubmitAsync($"cat pipe && {deploy}");
+        (await _site.WaitForAsync(run, Waiting)).Contains("runs as typed", StringComparison.Ordinal).ShouldBe(!_site.ReportsDigests);
+
+        var move = _site.RunAsync("timeout 120 sh -c 'exec 3>pipe; /opt/release shop:latest moved'");
+        await Task.WhenAll(_site.ApproveAsync(run, _site.ReportsDigests ? "failed" : "completed"), move);
+
+        (await ReadVersionsAsync()).ShouldBe(_site.ReportsDigests ? "1 old" : "1 moved");
+    }
+
+    [Theory]
+    [InlineData($"docker compose pull && {Up}")]
+    [NightlyData(Up)]
+    public async Task HookHasItsOwnImage_ComposePullsIt(string deploy)
+    {
+        await StartShopAsync("/opt/release hook:1 hook");
+        var isValid = await _site.RunAsync($$$"""
+            echo 'services: {api: {pre_start: [{image: "127.0.0.1:5000/hook:1", command: [test, "1"]}]}}' >compose.override.yaml
+            {{{Upgrade}}}; docker compose config -q || echo no
+            """);
+        Assert.SkipWhen(isValid == "no", "this version of Compose has no pre_start");
+
+        (await _site.ApproveAsync(await _site.SubmitAsync(deploy), "completed")).ShouldMention("images of hooks");
+
+        (await ReadVersionsAsync()).ShouldBe("2 1");
+    }
+
+    /// <summary>Returns a script that puts the next release into a branch, a file and an archive.</summary>
+    private static string PrepareRelease(string image) => $"""
+        git init -q -b main; git config user.name test; git config user.email test@example.test; git add compose.yaml; git commit -qm one
+        git checkout -qb next; sed -i s/shop:1/{image}/ compose.yaml; git commit -qam two
+        cp compose.yaml new.yaml; tar cf next.tar compose.yaml; git checkout -q main
+        """;
+}

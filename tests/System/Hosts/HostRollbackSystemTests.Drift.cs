@@ -1,0 +1,133 @@
+using System.Text.Json.Nodes;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+/// <summary>Tests edits of a file that its service rewrites as it stops, and that someone else may edit too.</summary>
+public sealed partial class HostRollbackSystemTests
+{
+    private const string StopSaver = "sudo systemctl stop saver";
+    private const string EditSaver = "sudo sed -i s/old/new/ /srv/saver/state";
+    private const string StartSaver = "sudo systemctl start saver";
+    private const string EditByOthers = "echo other >>/srv/saver/state";
+
+    // This read waits until the test writes to the pipe.
+    private const string HoldQueue = "cat /srv/saver/pipe";
+
+    [Theory]
+    [InlineData("web-1", null, "\n", "644")]
+    [InlineData("signed", true, "\n", "600")]
+    [InlineData("web-1", null, " && ", "644")]
+    public async Task Drift_ServiceWritesTheFileAsItStops_NeedsOneApproval(string host, bool? diff, string separator, string mode)
+    {
+        await StartSaverAsync($"chmod {mode} state");
+        var run = await SubmitLinesAsync(string.Join(separator, StopSaver, EditSaver, StartSaver).Split('\n'), host, diff);
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain("not known yet");
+
+        await _site.ApproveAsync(run, "completed");
+
+        (await ReadSaverAsync()).ShouldBe("active new saved");
+    }
+
+    [Fact]
+    public async Task Drift_ServiceWritesTheSourceOfACopy_NeedsOneApproval()
+    {
+        await StartSaverAsync();
+
+        await _site.ApproveAsync(await SubmitLinesAsync([StopSaver, "sudo cp /srv/saver/state /srv/saver/next", StartSaver], "signed"), "completed");
+
+        (await _site.RunOnWebAsync("cat /srv/saver/next")).ShouldBe("old\nsaved");
+    }
+
+    [Fact]
+    public async Task Drift_ServiceWritesTheFileOfARunbook_NeedsOneApproval()
+    {
+        await StartSaverAsync();
+        var run = await _site.StartAsync($$"""
+            hosts: signed
+            steps:
+              - {command: {{StopSaver}}, rollback: auto}
+              - {command: {{EditSaver}}, rollback: auto, preview: auto}
+              - {command: {{StartSaver}}, rollback: auto}
+            """);
+
+        await _site.ApproveAsync(run, "completed");
+
+        (await ReadSaverAsync()).ShouldBe("active new saved");
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(true)]
+    public async Task Drift_DuringTheApproval_NothingIsStopped(bool? diff)
+    {
+        await StartSaverAsync();
+        var run = await SubmitLinesAsync([StopSaver, EditSaver, StartSaver], diff: diff);
+        await _site.RunOnWebAsync(EditByOthers);
+
+        await _site.ApproveAsync(run, "failed");
+
+        (await ReadSaverAsync()).ShouldBe("active old other");
+    }
+
+    [Fact]
+    public async Task Drift_AfterOnlyAStop_RestartsTheService()
+    {
+        await StartSaverAsync();
+        var run = await SubmitLinesAsync([StopSaver, HoldQueue, EditSaver, StartSaver]);
+
+        await Task.WhenAll(_site.ApproveAsync(run, "failed"), EditWhileHeldAsync());
+
+        (await ReadSaverAsync()).ShouldBe("active old saved other");
+    }
+
+    [Fact]
+    public async Task Drift_AfterAStopAndAnotherChange_AsksAndSaysWhatIsDown()
+    {
+        await StartSaverAsync();
+        var run = await SubmitLinesAsync([StopSaver, "sudo touch /srv/saver/mark", HoldQueue, EditSaver, StartSaver]);
+
+        await Task.WhenAll(_site.ApproveAsync(run, "waiting_for_approval"), EditWhileHeldAsync());
+
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention("Down ... saver on web-1");
+        await _site.RunCliAsync("approve", $"{run}");
+        await _site.WaitForAsync(run, "completed");
+        (await ReadSaverAsync()).ShouldBe("active new saved other");
+    }
+
+    [Theory]
+    [InlineData("\n", "sudo sed -i s/three/3/ /srv/saver/state", "active 3")]
+    [InlineData(" && ", "sudo sed -i s/three/3/ /srv/saver/state", "active 3")]
+    [InlineData("\n", "sudo find /srv/saver -name state -size 6c -delete", "active")]
+    public async Task Drift_ScriptRewritesTheFile_IsNotCalledUnchanged(string separator, string command, string state)
+    {
+        await StartSaverAsync("echo 'echo three >/srv/saver/state' >fetch; chmod +x fetch");
+        var run = await SubmitLinesAsync($"sudo /srv/saver/fetch{separator}{command}".Split('\n'));
+
+        var request = await _site.RunCliAsync("approvals", $"{run}");
+
+        request.ShouldContain("not known yet");
+        request.ShouldNotContain("unchanged");
+        await _site.ApproveAsync(run, "completed");
+        (await ReadSaverAsync()).ShouldBe(state);
+    }
+
+    private Task<string> StartSaverAsync(string setup = "true") => _site.RunOnWebAsync($"""
+        mkdir -p /srv/saver; cd /srv/saver
+        printf '[Service]\nExecStart=sleep infinity\nExecStopPost=sh -c "echo saved >>/srv/saver/state"\n' >/etc/systemd/system/saver.service
+        systemctl daemon-reload; systemctl start saver; systemctl reset-failed saver
+        rm -f ./*; mkfifo pipe; echo old >state; {setup}
+        """);
+
+    private Task<string> ReadSaverAsync() => _site.RunOnWebAsync("echo $(systemctl is-active saver) $(cat /srv/saver/state 2>/dev/null)");
+
+    private Task<string> EditWhileHeldAsync() => _site.RunOnWebAsync($"timeout 120 sh -c 'exec 3>/srv/saver/pipe; {EditByOthers}'");
+
+    private async Task<long> SubmitLinesAsync(string[] lines, string host = "web-1", bool? diff = null)
+    {
+        var rest = lines.Skip(1).Select(line => new JsonObject { ["command"] = line, ["hosts"] = new JsonArray(host) });
+        var fields = new JsonObject { ["then"] = new JsonArray([.. rest]), ["diff"] = diff, ["pause_on_failure"] = true };
+        var run = await SubmitCommandAsync(lines[0], host, fields);
+        await _site.WaitForAsync(run, "waiting_for_approval");
+        return run;
+    }
+}
