@@ -36,7 +36,8 @@ public sealed class RecordedDataUpgradeTests
         foreach (var recorded in (await File.ReadAllLinesAsync(Path.Combine(folder, "answers.jsonl"))).Select(line => JsonNode.Parse(line)!))
         {
             var path = recorded["path"]!.ToString();
-            var current = (await admin.GetAsync(path)).Text.Replace(AddedSettings, "", StringComparison.Ordinal);
+            var current = (await admin.GetAsync(path)).Text;
+            if (int.Parse(format) < 10) current = current.Replace(AddedSettings, "", StringComparison.Ordinal);
             differences.AddRange(FindDifferences(recorded["answer"], OmitAddedCredentialFiles(JsonNode.Parse(current), recorded["answer"]), path));
         }
 

@@ -23,7 +23,7 @@ public sealed class RunbookDraftGeneratorTests
 
         page.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [prod]\n  sequential: true\n  inputs: [{name: server, type: hosts, default: web-2}]\n---\n\n# Checkout is slow\n");
         page.ShouldContain("```sh\n# hosts: <server>\ngzip <path>\n```\n\n```sh\n# rollback\n```\n");
-        page.ShouldMention("ls /data/logs ... > ls /nowhere (failed ... gzip");
+        page.ShouldContain("> ls /nowhere (failed or did not run)\n\n```sh\n# hosts: <server>\ngzip");
         var problems = RunbookLoader.Load(page, RunbookFormat.Markdown).Problems;
         problems.ShouldHaveSingleItem().Code.ShouldBe(ImportOpenPoints.ErrorCode, string.Join("\n", problems));
 

@@ -168,7 +168,9 @@ public sealed class RollingUpdatePlanTests
 
         var merged = RepeatedStepMerger.MergeRepeatedSteps(plan.Steps).ToList();
         merged.Select(s => s.Step.Name).ShouldBe(["Out of the balancer", "Where", "Restart", "Done"]);
-        merged[0].Fields.ShouldHaveSingleItem().Value.ShouldMention("1000 hosts ... web-1 ... web-1 to web-1000");
+        merged[0].Fields[0].Value.ShouldMention("1000 hosts ... web-1 ... web-1 to web-1000");
+        merged[0].Fields.Single(field => field.Name == "for web-2").Value.ShouldContain("/web-2?");
+        merged[0].Fields.Length.ShouldBe(22, "ten more commands and rollbacks, between two notes");
         merged[2].Step.Hosts.Length.ShouldBe(1000);
         merged[2].Step.Rollout.ShouldBe(new Rollout(maxAtOnce, 1, atOnce.Contains("canary", StringComparison.Ordinal) ? 1 : 0));
         merged[2].Fields.IsDefaultOrEmpty.ShouldBeTrue();

@@ -47,7 +47,7 @@ internal static class ApprovalSentenceFormatter
     /// <summary>A command that is repeated for each host counts once.</summary>
     private static string CountCommands(ApprovalRequest request)
     {
-        var count = request.Steps.IsDefaultOrEmpty ? request.StepNumbers.Length : request.Steps.Length;
+        var count = request.Steps.IsDefaultOrEmpty ? request.StepNumbers.Length : Math.Min(request.Steps.Length, request.StepNumbers.Length);
         return count == 1 ? "1 command" : $"{count} commands";
     }
 

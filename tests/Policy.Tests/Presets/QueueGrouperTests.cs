@@ -1,0 +1,49 @@
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Presets;
+
+public sealed class QueueGrouperTests
+{
+    [Theory]
+    [InlineData(2, "touch a", "ls")]
+    [InlineData(2, "touch a", "touch b", "tail -f a", "ls")]
+    [InlineData(0, "touch a", "tail -f a")]
+    [InlineData(0, "ls a", "ls b")]
+    public void Group_HasTheLinesBeforeAFollowedLog_IfTheirOrderMatters(int count, params string[] lines) =>
+        QueueGrouper.CountLines(Compile([.. lines.Select(OnBothHosts)])).ShouldBe(count);
+
+    [Fact]
+    public void LinesForDifferentHosts_KeepTheirOrder() =>
+        QueueGrouper.CountLines(Compile([OnBothHosts("touch a"), new("touch b") { Hosts = ["web-1"] }, OnBothHosts("touch c")])).ShouldBe(0);
+
+    [Fact]
+    public void EditOfATemplate_KeepsItsText()
+    {
+        const string Edit = "#!cavra edit /srv/a.j2\n# version: 0123456789abcdef\n@@ -1 +1 @@\n-a\n+{{host.name}}\n";
+
+        var plan = Compile([OnBothHosts(Edit), OnBothHosts("ls")], groupedLines: 2);
+
+        plan.Steps.Where(step => step.LineNumber == 1).Select(step => (step.QueueHost, step.Command.Argv[0]))
+            .ShouldBe([("web-1", Edit), ("web-2", Edit)]);
+    }
+
+    [Fact]
+    public void ChangesToSsh_ShareOneGuardOnEachHost()
+    {
+        var plan = Compile([OnBothHosts("sudo sed -i s/yes/no/ /etc/ssh/sshd_config"), OnBothHosts("sudo systemctl reload ssh")], groupedLines: 2);
+
+        plan.Steps.Select(step => step.Guard?.Unit is var (first, last, _) ? $"{first}-{last}" : "none").ShouldBe(["1-2", "1-2", "3-4", "3-4"]);
+    }
+
+    private static AdHocCommand OnBothHosts(string text) => new(text) { Hosts = ["web-1", "web-2"] };
+
+    private static SessionPlan Compile(AdHocCommand[] lines, int groupedLines = 0)
+    {
+        var runbook = AdHocRunbookBuilder.BuildRunbook(lines[0] with { Then = [.. lines[1..]] }, out _)!;
+        var request = TeamPlanFixture.CreateRequest(["{command: ls}"]);
+        return TeamPlanFixture.Compile(request with { Runbook = QueueGrouper.Group(runbook, groupedLines), ApproveOnce = true, InfersRollbacks = true });
+    }
+}
