@@ -16,6 +16,9 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
     /// <summary>The paused run that records the commands, instead of an investigation.</summary>
     internal long? PausedRunId { get; init; }
 
+    /// <summary>Whether the caller watches the next run, and asks the <see cref="HealthQuestion"/> at a terminal.</summary>
+    internal bool AsksWhenUnhealthy { get; set; }
+
     /// <summary>Starts a run. Watching it with the same API client usually needs no further request.</summary>
     internal Task<SessionView> StartAsync(ApiCommandContext call, CommandOfHandRequest request)
     {
@@ -69,12 +72,12 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
         }
     }
 
-    private static Task<SessionView> SendAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key) =>
+    private Task<SessionView> SendAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key) =>
         call.Api.SendAsync<SessionView>(
             new(HttpMethod.Post, commands.Path) { Body = request.ToContent(), IdempotencyKey = key, Prefer = GetPreferences(call) },
             call.CancellationToken);
 
-    private static async Task<SessionView> PostAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key)
+    private async Task<SessionView> PostAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key)
     {
         try
         {
@@ -151,6 +154,11 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
     }
 
     /// <summary>A script may rely on the numbers of preview steps, but a person wants one step for each command.</summary>
-    private static string GetPreferences(ApiCommandContext call) =>
-        call.IsInteractive ? $"{Preferences}, {CommandStreamNames.InlinePreviewsPreference}" : Preferences;
+    private string GetPreferences(ApiCommandContext call)
+    {
+        if (!call.IsInteractive)
+            return Preferences;
+        var preferences = $"{Preferences}, {CommandStreamNames.InlinePreviewsPreference}";
+        return AsksWhenUnhealthy ? $"{preferences}, {CommandStreamNames.HealthPreference}" : preferences;
+    }
 }

@@ -136,9 +136,11 @@ internal sealed class DoCommand
         _window.Apply(call, request);
         if (piped is not [_, ..] && await HandleTerminalProgramAsync(call, request) is { } exitCode) return exitCode;
         var submitter = new CommandSubmitter(GetTicket(call), call.GetValue(_environment)) { PausedRunId = call.GetValue(_run) };
+        var isWatched = !call.GetValue(_detach) && !_window.IsSet(call);
+        submitter.AsksWhenUnhealthy = isWatched;
         var session = await submitter.StartAsync(call, request);
         WarnIfClusterIsMissing(call, session, command);
-        if (!call.GetValue(_detach) && !_window.IsSet(call)) return await WatchCommandAsync(call, session, piped is null ? stdin : null);
+        if (isWatched) return await WatchCommandAsync(call, session, piped is null ? stdin : null);
         var hasReport = session.Steps.Any(step => step.IsPreview || step.Inspection is { Exists: true, State: not "skipped" });
         return hasReport ? await SubmittedRequestPrinter.PrintAsync(call, session) : ReportDetached(call, session);
     }
@@ -216,7 +218,14 @@ internal sealed class DoCommand
     /// <param name="idleStdin">Standard input that had no data when the run started. Null if the input was fully read or is not used.</param>
     internal static async Task<int> WatchCommandAsync(ApiCommandContext call, SessionView session, PipedInputReader? idleStdin)
     {
-        var watched = new WatchedSession(session, 0);
+        var exitCode = await WatchFromAsync(call, session, 0, idleStdin);
+        var question = HealthQuestion.ForCommand(call);
+        return await question.DecideAsync(session, exitCode, (run, paused) => WatchFromAsync(call, run, paused.LastEventSeq, null));
+    }
+
+    private static async Task<int> WatchFromAsync(ApiCommandContext call, SessionView session, long since, PipedInputReader? idleStdin)
+    {
+        var watched = new WatchedSession(session, since);
         await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched, session);
         var isInputDropped = false;
         try
@@ -238,6 +247,8 @@ internal sealed class DoCommand
         await view.CloseAsync();
         var isOutputDamaged = view is RemoteCommandView commandView && commandView.WarnIfOutputAltered();
         var exitCode = watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0);
+        if (watched is { State: "paused", IsAtHealthCheck: true })
+            return exitCode ?? ExitCodes.Failed;
         // An exit code explains a failure, but not that the run is paused and holds its locks.
         if (watched.State == "paused" || (watched.State != "completed" && exitCode is null))
             watched.PrintSummary(call.Printer.PrintStatus);

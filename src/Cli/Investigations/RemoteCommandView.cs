@@ -26,6 +26,9 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     // A mask can be split between two chunks.
     private string _stdoutTail = "";
 
+    /// <summary>The step whose next attempt runs only its health check, and is therefore not announced.</summary>
+    internal long? RecheckedStep { get; init; }
+
     internal bool IsTruncated => _isTruncated;
 
     private bool IsOnlyCommand => run.StepCount - _diffSteps.Count <= 1;
@@ -54,6 +57,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 break;
             case "approval.vote" when payload.Notes.Length > 0:
                 PrintStatus($"{payload.By}: {payload.Notes}");
+                break;
+            case "execution.step.started" when step == RecheckedStep:
                 break;
             case "execution.step.started" when !isDiff && !IsOnlyCommand && session.RunbookId == AdHocCommand.RunbookId:
                 FlushPartialLines();

@@ -108,6 +108,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         var request = QueuedChange.Combine(queue.Items);
         request.Reason = reason ?? defaultReason;
         request.HostByHost = !isLineByLine && queue.Items is [{ Plan.Hosts.Count: > 1 }, _, ..] ? true : null;
+        submitter.AsksWhenUnhealthy = pauses;
         request.PauseOnFailure = pauses && request is not { Shell: null, Then: null } ? true : null;
         try
         {
@@ -129,12 +130,20 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
     /// <param name="seen">The run as it was when it paused, if it has been watched before.</param>
     internal async Task<int> WatchAsync(ApiCommandContext call, SessionView session, SessionView? seen = null)
     {
+        var exitCode = await WatchUntilStoppedAsync(call, session, seen);
+        var question = new HealthQuestion(call, (text, choices) => Reader!.ChooseAsync(text, choices));
+        return await question.DecideAsync(session, exitCode, (run, paused) => WatchUntilStoppedAsync(call, run, paused));
+    }
+
+    private async Task<int> WatchUntilStoppedAsync(ApiCommandContext call, SessionView session, SessionView? seen)
+    {
         if (IsSql(session))
             return await SqlRunWatcher.WatchAsync(call, session, IsExpanded, seen);
         var run = new WatchedSession(session, seen?.LastEventSeq ?? 0);
         try
         {
-            await using var view = new RemoteCommandView(call, run, session);
+            var rechecked = seen?.Directives.FirstOrDefault(directive => directive.IsHealthCheck)?.Steps[0];
+            await using var view = new RemoteCommandView(call, run, session) { RecheckedStep = rechecked };
             await new SessionEventWatcher(call, run, view, stopWhenPaused: true) { ShouldReloadCompletedRun = false }.WatchAsync();
             if (view.IsTruncated)
                 call.Printer.PrintStatus("the output was too large, and is incomplete. For a whole file, use :get");
@@ -147,7 +156,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         var exitCode = run.State == "completed" ? null : run.Steps.Select(step => step.ExitCode).LastOrDefault(code => code > 0);
         if (exitCode is not null && seen is null && run.State != "paused")
             call.Printer.PrintStatus($"exit code {exitCode}");
-        else if (run.State == "cancelled" || (run.State == "failed" && run.Steps.All(step => step.State != "failed")))
+        else if (run.State == "cancelled" || (run.State == "failed" && seen is null && run.Steps.All(step => step.State != "failed")))
             run.PrintSummary(call.Printer.PrintStatus);
         return exitCode ?? ExitCodes.FromSessionState(run.State);
     }

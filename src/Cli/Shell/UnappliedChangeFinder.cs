@@ -32,7 +32,8 @@ internal static class UnappliedChangeFinder
 
     private static bool HasNoEffect(StepView step) => step switch
     {
-        { State: "rolled_back" } or { Rollback.Outcome: "succeeded" } => true,
+        { State: "rolled_back" } => true,
+        { Rollback.Outcome: "succeeded" } => step.Hosts.All(host => host.State != "succeeded"),
         { Outcome: "failed" } => step.IsUnchanged || step.Effect.Action == "read",
         _ => step is { Outcome: "not_run" } or { Outcome: "", StartedAt: null },
     };

@@ -35,6 +35,20 @@ internal static class TerminalPrompt
     internal static async Task<bool> ConfirmAsync(CliContext context, string question, CancellationToken cancellationToken) =>
         (await AskAsync(context, question + " [y/N]", cancellationToken, _ => null)).ToUpperInvariant() is "Y" or "YES";
 
+    /// <summary>Asks until the answer is one of the choices or its beginning. Returns null after Ctrl-C or at the end of the input.</summary>
+    internal static async Task<string?> ChooseAsync(CliContext context, string question, List<string> choices, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await context.Error.WriteAsync(question);
+            await context.Error.FlushAsync(CancellationToken.None);
+            if ((await ReadLineAsync(context, cancellationToken))?.Trim() is not { } answer)
+                return null;
+            if (answer.Length > 0 && choices.Find(choice => choice.StartsWith(answer, StringComparison.Ordinal)) is { } chosen)
+                return chosen;
+        }
+    }
+
     // Reading from the console blocks and ignores cancellation, so read on another thread to let Ctrl-C end the prompt.
     private static async Task<string?> ReadLineAsync(CliContext context, CancellationToken cancellationToken)
     {

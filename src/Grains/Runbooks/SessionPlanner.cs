@@ -309,6 +309,7 @@ internal sealed class SessionPlanner(
             SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,
             InputsJson = request.InputsJson,
             SharedTerminal = request.Command?.Block?.Terminal,
+            AsksWhenUnhealthy = request.Command is { AsksWhenUnhealthy: true },
             PausesOnFailure = request.Command is { PausesOnFailure: true } && format.Level >= FormatLevel.Tenth,
             Policy = policyData,
             Credentials = _credentials,

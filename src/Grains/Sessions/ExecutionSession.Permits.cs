@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Wire;
@@ -54,6 +55,7 @@ internal sealed partial class ExecutionSession
         var inspected = PreviewStepFactory.FindInspected(step, session.Plan.Steps);
         // The command itself is not approved yet, so no certificate may allow it.
         if (attempt.IsInspection) step = PreviewStepFactory.CreateFromStep(step);
+        var check = run.IsRollback ? HostChangeRules.FindCheckToRepeat(session, step) : HealthScript.CreateCheckStep(step);
         return new()
         {
             Tenant = session.Tenant,
@@ -64,8 +66,7 @@ internal sealed partial class ExecutionSession
                 HostValues = step.HostValues.IsDefault ? default : [.. step.HostValues.Where(v => v.Host == host)],
             },
             RunKey = HostChangeRules.GetRunKey(session),
-            Check = run.IsRollback && HostChangeRules.FindCheckToRepeat(session, step) is { Hosts.IsDefault: false } check
-                && check.Hosts.Any(h => h.Name == host) ? check with { Hosts = [plannedHost] } : null,
+            Check = check is { Hosts.IsDefault: false } && check.Hosts.Any(h => h.Name == host) ? check with { Hosts = [plannedHost] } : null,
             Requester = session.RequestedBy,
             Ticket = session.TicketId,
         };

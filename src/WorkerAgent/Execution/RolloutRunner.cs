@@ -146,6 +146,7 @@ internal sealed class RolloutRunner(
             HasOnlyPublicFiles = result.HasOnlyPublicFiles,
             IsUnchanged = result.IsUnchanged,
             HasOnlyFailedRead = hasOnlyFailedRead,
+            Health = result.Health,
             Reason = result.Reason,
             ExitCode = result.ExitCode,
             ExecutionMs = result.ExecutionMs,

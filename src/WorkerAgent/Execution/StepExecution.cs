@@ -163,6 +163,9 @@ internal sealed record StepExecutionResult
     /// <inheritdoc cref="HostProgress.HasOnlyFailedRead"/>
     internal bool HasOnlyFailedRead { get; init; }
 
+    /// <inheritdoc cref="HostProgress.Health"/>
+    internal HostHealth? Health { get; init; }
+
     /// <summary>The parts of the command that started, if it reported them.</summary>
     internal IReadOnlyList<(int Part, int PreviousExitCode)>? ProgressMarks { get; init; }
 

@@ -11,6 +11,8 @@ internal static class FailedReadDetector
 {
     internal static StepExecutionResult Examine(CommandInvocation invocation, StepExecutionResult result)
     {
+        if (invocation.Step.Planned!.HostChange is not { IsKeptAfterFailedRead: true })
+            return result;
         if (result is not { Outcome: StepOutcome.Failed, Reason: StepReason.ExitCode, ProgressMarks: { } marks })
             return result;
         var call = ConnectorCallFactory.CreateCall(invocation.Step, invocation.Host, null);

@@ -2,6 +2,7 @@ using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.HostChanges.Health;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;
@@ -27,6 +28,8 @@ internal sealed class HostChangeAttempt
             _preview = _preview?.AllowAnyContent();
         _hints = new(_step.Planned!.HostChange!, _effects);
     }
+
+    internal HealthChecker? HealthChecker { get; init; }
 
     /// <summary>Why the host refuses an undo that the step can do without, or null.</summary>
     private string? UndoObstacle => _step.Planned!.HostChange!.IsUndoOptional && _saved is not null && UndoChecker.IsRefusal(_saved)
@@ -79,12 +82,16 @@ internal sealed class HostChangeAttempt
             return Fail(result with { HasOnlyFailedRead = false }, result.Reason ?? StepReason.ExpectationFailed, unhealthy);
         result = FailedReadDetector.CheckServices(result, recorded);
         result = result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) };
+        if (HealthChecker is not null && !isUnchanged)
+            result = await HealthChecker.ExamineAsync(result);
         if (result.Outcome != StepOutcome.Succeeded && !result.HasOnlyFailedRead)
             return result;
         if (recorded.HasFailed)
             return Fail(result, StepReason.ConnectionLost, $"the command succeeded, but its changes were not recorded: {recorded.Result.Detail}");
         if (_preview?.FindMismatchAfter(_saved!.GetFiles("before"), recorded.GetFiles("after")) is not { } mismatch)
             return result;
+        if (result.Health is { KeepReason: KeepReason.NewImage })
+            return Fail(result, StepReason.DigestMismatch, mismatch);
         return await RestoreAsync(result, StepReason.DigestMismatch, mismatch);
     }
 

@@ -118,7 +118,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
             : RunCommandAsync();
         if (planned.Undo is not null)
             return await RunGuardedAsync();
-        return await new HostChangeAttempt(client).RunAsync(RunGuardedAsync, RunCommandAsync, cancellationToken);
+        var attempt = new HostChangeAttempt(client) { HealthChecker = new(commands, invocation, time, cancellationToken) };
+        return await attempt.RunAsync(RunGuardedAsync, RunCommandAsync, cancellationToken);
     }
 
     private static async Task<StepExecutionResult> UndoAsync(HostScriptClient client, PlannedUndo undo, CancellationToken cancellationToken)

@@ -70,7 +70,8 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
             return lockedOut;
         var number = _step.Planned!.Number;
         var required = HostScriptClient.FormatSteps(_scope.UnconfirmedHosts.Contains(host.Name) ? [] : [number]);
-        var selection = $"{number} {HostScriptClient.FormatSteps(_scope.Steps.Append(number).Distinct())} {required} {Extent}";
+        var kept = _scope.Kept.IsDefault ? [] : _scope.Kept.Where(changes => changes.Host == host.Name).SelectMany(changes => changes.Steps);
+        var selection = $"{number} {HostScriptClient.FormatSteps(_scope.Steps.Append(number).Except(kept))} {required} {Extent}";
         var report = await client.RestoreAsync(selection, _conflictTokens.TryRemove(host.Name, out var accepted) ? accepted : "-", cancellationToken);
         if (report.HasFailed)
             return report.Result;

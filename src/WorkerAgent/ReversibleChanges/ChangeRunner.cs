@@ -3,6 +3,7 @@ using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Guards;
 using Cavra.Actors.WorkerAgent.HostChanges;
+using Cavra.Actors.WorkerAgent.HostChanges.Health;
 using Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -37,6 +38,8 @@ internal sealed class ChangeRunner(
         var invocation = CreateInvocation(recordStart) with { Host = host };
         if (step.ChangeScope?.Recheck is { } recheck)
             return await RecheckAsync(invocation, recheck, cancellationToken);
+        if (step.ChangeScope is { RecheckedHosts.IsDefault: false } scope && scope.RecheckedHosts.Contains(host!.Name))
+            return await new HealthChecker(commands, invocation, time, cancellationToken).RecheckAsync(scope.UnfinishedHosts.Contains(host.Name));
         if (!_driftChecker.IsBound(host?.Name) || _driftChecker.CreatePreviewExecution() is not { } previewStep)
             return await CheckAndDispatchAsync(invocation, cancellationToken);
         var approved = handler?.TakeCachedPreview(invocation) is { } cached && _driftChecker.IsApproved(host?.Name, cached) ? cached.Preview : null;
@@ -134,6 +137,8 @@ internal sealed class ChangeRunner(
     {
         if (step.Planned is { TestsHost: true })
             return await HostTester.RunAsync(commands, invocation, cancellationToken);
+        if (invocation.Step is { IsRollback: false, Planned: { OnUnhealthy: not null, HostChange: null } })
+            return await new HealthChecker(commands, invocation, time, cancellationToken).RunReadAsync();
         if (handler is null)
             return await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
         try

@@ -35,7 +35,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
               [service account](../guides/service-accounts.md). Requests for another tenant's objects return 404.
             - POST requests that make changes accept an `Idempotency-Key` header. For 24 hours, repeating a request with the same key and body
               returns the original response.
-            - When you start a command that a person watches, send `Prefer: attended`. A change without a `timeout` then gets an hour. Add `inline-previews` to give diffs on hosts no steps of their own.
+            - When you start a command that a person watches, send `Prefer: attended`. A change without a `timeout` then gets an hour. Add `inline-previews` to give diffs on hosts no steps of their own. Add `ask-when-unhealthy` to pause at a failed health check, which `retry` then repeats.
             - List endpoints accept `limit` (1 to 200, default 50) and `cursor`, and return `items` and `next_cursor`.
             - Versioned objects have an `ETag`. Send it as `If-Match` to avoid overwriting a concurrent change. With `If-None-Match: *`, saving a runbook never replaces one.
             - For distributed tracing, the server accepts and returns the W3C `traceparent` header.

@@ -72,10 +72,10 @@ public sealed class ComposeFixture : IAsyncLifetime
         SystemTestCliRunner.RunSuccessfulCommandAsync(Installation, Installation.Data.Root, arguments);
 
     /// <summary>Submits each line as a command of one queue.</summary>
-    internal async Task<long> SubmitAsync(string lines, bool asksForDiff = false)
+    internal async Task<long> SubmitAsync(string lines, bool asksForDiff = false, string timeout = "5m")
     {
-        var commands = lines.Split('\n')
-            .Select(line => new JsonObject { ["command"] = line, ["hosts"] = new JsonArray(DockerHost.Name), ["cwd"] = Folder });
+        var commands = lines.Split('\n').Select(line =>
+            new JsonObject { ["command"] = line, ["hosts"] = new JsonArray(DockerHost.Name), ["cwd"] = Folder, ["timeout"] = timeout });
         var body = commands.First();
         body["then"] = new JsonArray([.. commands.Skip(1)]);
         body["ticket_id"] = _ticket;

@@ -140,7 +140,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     {
         await StartShopAsync("echo 'services: {db: {healthcheck: {test: busybox grep old /etc/db.conf, interval: 1s}}}' >compose.override.yaml");
 
-        (await _site.ApproveAsync(await _site.SubmitAsync(lines), "failed")).ShouldMention("shop-db-1 is unhealthy");
+        (await _site.ApproveAsync(await _site.SubmitAsync(lines, timeout: ShortTimeout), "failed")).ShouldMention("shop-db-1 is unhealthy");
 
         (await _site.RunAsync("docker inspect -f '{{.State.Health.Status}}' shop-db-1")).ShouldBe("healthy");
     }
@@ -169,6 +169,8 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
             steps: [{command: "cd shop && sed -i s/shop:1/shop:3/ compose.yaml && {{Up}}", rollback: auto}]
             """);
         var run = await _site.Client.StartSessionAsync("RELEASE-1", "rb-release", "prod-standard");
+        await _site.WaitForAsync(run, Waiting);
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention("data may have been migrated");
 
         var report = await _site.ApproveAsync(run, "failed");
 

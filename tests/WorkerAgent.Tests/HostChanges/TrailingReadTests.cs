@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -67,6 +68,28 @@ public sealed class TrailingReadTests
 
         for (var i = 0; i < 60; i++)
             await CompareAsync(shell, CreatePart() + Pick(joiners) + CreatePart() + Pick(joiners) + Pick(commands));
+    }
+
+    [Theory]
+    [InlineData("touch b && @", true, false)]
+    [InlineData("touch b && @ >/dev/null && touch c", true, true)]
+    [InlineData("touch b && sleep 0 && @ | grep ok # look", true, false)]
+    [InlineData("cd . && sh -c 'touch b && @ -o /dev/null'", true, false)]
+    [InlineData("page=up; touch b; @$page || exit 1", true, false)]
+    [InlineData("echo if >b && bash -n b && @", false, false)]
+    [InlineData("set +e; rm missing; @", false, false)]
+    public async Task HealthRequest_Fails_IsToldFromOtherFailuresAndRepeatedWithoutTheChanges(string script, bool isOnlyRequest, bool hasSkipped)
+    {
+        const string Request = "curl -fs --noproxy 127.0.0.1 http://127.0.0.1:1/";
+        var command = new StepCommand { Argv = [ScriptInputFormatter.AdHocHeader + script.Replace("@", Request)], Shell = true };
+        var step = Step with { Command = command, OnUnhealthy = OnUnhealthy.Wait };
+        var (_, marks) = await RunAsync("bash", ProgressMarkScript.AddMarks(new ConnectorCall(step, command, null, Nonce), command));
+
+        var failure = CommandFailure.FromMarks(command, marks);
+        var (repeated, _) = await RunAsync("bash", HealthScript.CreateCheckStep(step).ShouldNotBeNull().Command);
+
+        (failure is { HasFailedRequest: true, HasOtherFailure: false }, failure.HasSkippedChanges).ShouldBe((isOnlyRequest, hasSkipped));
+        repeated.ShouldBe($"exit {(script.Contains("grep") ? 1 : 7)}\na\n./a:key\n");
     }
 
     private static async Task<bool> CompareAsync(string shell, string script)

@@ -291,7 +291,8 @@ internal sealed partial class AdHocCommandEndpoints(
         var preferences = context.Request.Headers.GetCommaSeparatedValues("Prefer");
         var isAttended = preferences.Contains(CommandStreamNames.AttendedPreference, StringComparer.OrdinalIgnoreCase);
         var inlines = preferences.Contains(CommandStreamNames.InlinePreviewsPreference, StringComparer.OrdinalIgnoreCase);
-        return command is null ? null : command with { IsAttended = isAttended, InlinesPreviews = inlines };
+        var asks = preferences.Contains(CommandStreamNames.HealthPreference, StringComparer.OrdinalIgnoreCase);
+        return command is null ? null : command with { IsAttended = isAttended, InlinesPreviews = inlines, AsksWhenUnhealthy = asks };
     }
 
     private async ValueTask<CommandParent?> FindInvestigationParentAsync(HttpContext context, bool isStarting)

@@ -137,6 +137,9 @@ internal sealed class WatchedSession
 
     internal string? UndoHint { get; private set; }
 
+    /// <summary>Whether the last snapshot was paused at a failed health check.</summary>
+    internal bool IsAtHealthCheck { get; private set; }
+
     internal bool HasEnded => State is "completed" or "failed" or "cancelled";
 
     /// <summary>Replaces the current state with a session snapshot from the API.</summary>
@@ -151,6 +154,7 @@ internal sealed class WatchedSession
         WorkerId = session.WorkerId;
         _resultHint = RunResultCommand.FormatHint(session);
         UndoHint = NextActionFormatter.FormatUndoHint(session);
+        IsAtHealthCheck = session.Directives.Any(directive => directive.IsHealthCheck);
         LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session)];
         NextActionHints = [.. Runs.NextActionFormatter.FormatNextActions(session)];
         CurrentStep = session.CurrentStep ?? 1;

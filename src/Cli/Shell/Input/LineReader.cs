@@ -41,7 +41,7 @@ internal sealed class LineReader(CliContext context, ShellHistory history)
         var reader = new LineReader(context, history);
         while (await reader.ReadAsync(question, isContinuation: true) is { } answer)
         {
-            if (choices.Find(choice => answer.Trim() == choice || answer.Trim() == choice[..1]) is { } chosen)
+            if (choices.Find(choice => answer.Trim() is [_, ..] start && choice.StartsWith(start, StringComparison.Ordinal)) is { } chosen)
                 return chosen;
         }
         return null;

@@ -110,7 +110,7 @@ internal sealed partial class StrictShellParser
             _assigned = assignedBefore;
         }
 
-        _script.Pipelines.Add(new(start, joiner, _depth, _script.Statements[firstStatement..], hasPipe));
+        _script.Pipelines.Add(new(start, _offset + _position, joiner, _depth, _script.Statements[firstStatement..], hasPipe));
         return producer;
     }
 

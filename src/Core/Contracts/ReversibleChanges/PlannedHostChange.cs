@@ -87,6 +87,15 @@ public sealed record HostChangeScope(string RunKey)
     /// <summary>For a rollback, the hosts on which the step may never have started, so that saved copies need not exist.</summary>
     [Id(2)] public ImmutableArray<string> UnconfirmedHosts { get; init; } = [];
 
+    /// <summary>For a rollback, the changes that it must leave in place.</summary>
+    [Id(640), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<KeptChanges> Kept { get; init; }
+
+    /// <summary>The hosts on which the command has already run, so that only their health is checked again.</summary>
+    [Id(641), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> RecheckedHosts { get; init; }
+
+    /// <summary>Those of them on which the failed check kept later changes of the command from running.</summary>
+    [Id(642), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> UnfinishedHosts { get; init; }
+
     /// <summary>Whether the command runs even if a host refuses to save its files.</summary>
     [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool CanRunUnsaved { get; init; }
 

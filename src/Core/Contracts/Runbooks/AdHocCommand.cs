@@ -35,6 +35,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>Whether a person watches this command and its follow-ups, and can stop them.</summary>
     [Id(520)] public bool IsAttended { get; init; }
 
+    /// <summary>Whether a failed health check pauses the run, because the client asks its user what to do.</summary>
+    [Id(640)] public bool AsksWhenUnhealthy { get; init; }
+
     /// <summary>The rollback command, as typed in a shell.</summary>
     [Id(4)] public string? Rollback { get; init; }
 

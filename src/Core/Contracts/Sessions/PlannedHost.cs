@@ -162,6 +162,10 @@ public sealed record HostProgress
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOnlyFailedRead { get; init; }
 
+    /// <summary>The state of the services that an ad hoc command with a default rollback has started or checked.</summary>
+    [Id(640), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HostHealth? Health { get; init; }
+
     /// <summary>True if the step's latest rollback failed on this host. The detail then says why.</summary>
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RollbackFailed { get; init; }

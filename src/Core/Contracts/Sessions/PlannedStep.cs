@@ -270,6 +270,9 @@ public sealed record PlannedStep
     /// <summary>Whether the step only reads, and runs again after the automatic rollback that follows its failure. Default: false.</summary>
     [Id(122), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsRepeatableCheck { get; init; }
 
+    /// <summary>What a failed health check does. Null if it counts like any other failure.</summary>
+    [Id(640), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public OnUnhealthy? OnUnhealthy { get; init; }
+
     /// <summary>Whether the step is a check of an included runbook that is not proven to only read. Default: false.</summary>
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsIncludedCheck { get; init; }
 

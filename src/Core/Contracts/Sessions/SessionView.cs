@@ -154,6 +154,9 @@ public sealed record DirectiveView(DirectiveKind Directive, string Effect, Immut
 
     /// <summary>For a rollback, the latest change that cannot be undone. The rollback pauses there, or passes it if it has reached it.</summary>
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? IrreversibleStep { get; init; }
+
+    /// <summary>For a retry, true if it repeats only a failed health check, which needs no new approval.</summary>
+    [Id(640), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsHealthCheck { get; init; }
 }
 
 /// <summary>A requested pause or rollback that is waiting for running work to finish.</summary>

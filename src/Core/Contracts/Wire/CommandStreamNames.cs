@@ -11,6 +11,9 @@ public static class CommandStreamNames
     /// <summary>The value of the <c>Prefer</c> header that gives changes without a timeout an hour. Earlier releases ignore it.</summary>
     public const string AttendedPreference = "attended";
 
+    /// <summary>The value of the <c>Prefer</c> header that pauses a run at a failed health check. Earlier releases ignore it.</summary>
+    public const string HealthPreference = "ask-when-unhealthy";
+
     /// <summary>The value of the <c>Prefer</c> header that gives diffs on hosts no steps of their own. Earlier releases ignore it.</summary>
     public const string InlinePreviewsPreference = "inline-previews";
 

@@ -110,6 +110,9 @@ public sealed record CompileRequest
     /// <inheritdoc cref="AdHocCommand.PausesOnFailure"/>
     public bool PausesOnFailure { get; init; }
 
+    /// <inheritdoc cref="AdHocCommand.AsksWhenUnhealthy"/>
+    public bool AsksWhenUnhealthy { get; init; }
+
     /// <summary>The active policy.</summary>
     public required PolicyData Policy { get; init; }
 

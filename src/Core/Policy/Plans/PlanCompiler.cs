@@ -97,6 +97,7 @@ public static class PlanCompiler
         TrailingReadRule.Apply(request, steps);
         QueueFailureRule.Apply(request, steps);
         FollowRule.Apply(request, steps);
+        ServiceHealthRule.Apply(request, steps);
         AttendedTimeoutRule.Apply(steps);
         ReadSearchPlanner.AddInspections(request, steps);
         return (planner, steps);

@@ -28,6 +28,7 @@ public static class PlannedStepFields
         PlannedHostChange.TreeCapability,
         PlannedHostChange.ContainerCapability,
         PlannedHostChange.TrailingReadCapability,
+        HostHealth.Capability,
         PlannedInspection.Capability,
         PlannedLine.Capability,
         .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
@@ -126,6 +127,8 @@ public static class PlannedStepFields
 
         if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.SudoCredential is not null))
             digest.WriteString("sudo").WriteList(step.Hosts, host => digest.WriteString(host.SudoCredential));
+        if (step.OnUnhealthy is { } action)
+            digest.WriteString("unhealthy").WriteNumber((int)action);
         if (step is not { HostChange: null, Undo: null })
             digest.WriteString("restores").WriteStrings(HostChangeItems.FormatForDigest(step));
     }

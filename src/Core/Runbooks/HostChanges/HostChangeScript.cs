@@ -1,5 +1,6 @@
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.HostChanges.Containers;
+using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -131,11 +132,13 @@ public static class HostChangeScript
             functions += version.GuardedProtection;
         if (step is { Guard: not null, Undo: not null })
             functions += FormatUndoLog(step, runKey, host) + version.Load("guard-undo");
+        if (step.OnUnhealthy is not null && !isRollback)
+            return FormatCommand(step, runKey, host, $"{requests} health", functions, version, HealthScript.LoadRequest(step, version));
         return FormatCommand(step, runKey, host, requests, functions, version);
     }
 
     private static StepCommand FormatCommand(
-        PlannedStep step, string runKey, PlannedHost host, string requests, string functions, HostScriptVersion version)
+        PlannedStep step, string runKey, PlannedHost host, string requests, string functions, HostScriptVersion version, string health = "")
     {
         var change = step.HostChange!;
         // Two inventory hosts can be one machine.
@@ -144,7 +147,7 @@ public static class HostChangeScript
             run_key={{ShellQuoting.QuoteAlways(directory)}} step={{step.Number}} requests='{{requests}}'
             lifetime={{change.LifetimeSeconds}} max_bytes={{HostPaths.MaxSavedBytes}} automatic={{(step.Rollback is { Automatic: true } ? "yes" : "no")}}
             {{functions}}{{FormatOtherRuns(step.Undo, host)}}{{FormatItems(change, host, version)}}
-            main
+            {{health}}main
             say end
             """);
         return new() { Argv = [script], Shell = true };

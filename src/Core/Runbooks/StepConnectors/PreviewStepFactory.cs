@@ -50,6 +50,7 @@ public static class PreviewStepFactory
             Keep = default,
             Copy = null,
             Guard = null,
+            OnUnhealthy = null,
             Outputs = [new StepOutputRule(StepPreview.EffectOutputName, null, null, null) { Ignore = preview.Ignore }],
         };
     }

@@ -338,6 +338,10 @@ internal sealed record RollbackStarted : ReasonedEvent
     /// <summary>The conflict that an operator allowed this rollback to overwrite ("restore anyway").</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AcceptedConflictId { get; init; }
+
+    /// <summary>The changes that this rollback leaves in place, because reversing them unasked could cause an outage.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<KeptChanges> Kept { get; init; }
 }
 
 /// <summary>Recorded when the rollback of a step finishes, whether or not it succeeded.</summary>

@@ -1,3 +1,6 @@
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.HostChanges.Containers;
+using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -27,8 +30,29 @@ internal static class FailurePolicyFormatter
             group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(group, steps)} {group.Key}.");
         if (reversible <= last && steps.Exists(step => step.HostChange is { IsKeptAfterFailedRead: true }))
             sentences.Add("If only the final read fails, the changes stay.");
+        if (reversible <= last)
+            sentences.AddRange(DescribeHealth(session, steps));
         return string.Join(' ', sentences);
     }
+
+    private static IEnumerable<string> DescribeHealth(Session session, List<PlannedStep> steps)
+    {
+        var saved = steps.FindAll(step => !RefusedUndoRules.IsUnsaved(session, step));
+        var check = saved.Find(step => step.OnUnhealthy is not null);
+        if (check?.OnUnhealthy == OnUnhealthy.Ask)
+            yield return "If a running service fails its health check, the requester decides.";
+        else if (check is not null)
+            yield return $"A running service gets {HealthScript.GetGraceSeconds(check)} s to become healthy first. A failed health check stops no service that was down before.";
+
+        var deployments = saved.FindAll(IsDeployment);
+        if (deployments.Exists(step => step.OnUnhealthy is not null))
+            yield return "A host keeps its changes while a new image runs with writable data, or if only a one-shot or new container fails.";
+        if (deployments.Exists(step => step.OnUnhealthy is null))
+            yield return "A rollback starts the earlier image, although its data may have been migrated.";
+    }
+
+    private static bool IsDeployment(PlannedStep step) =>
+        step is { Rollback.Automatic: true, HostChange: { } change } && change.Items.Any(ContainerItems.IsDeployment);
 
     private static bool IsRead(PlannedStep step) => step.IsProvenReadOnly || step.EnforceReadOnly || step.IsDryRun || step.IsRepeatableCheck;
 
@@ -42,10 +66,14 @@ internal static class FailurePolicyFormatter
         OnFailure.Rollback when step.Number >= firstReversible => "rolls back the changes",
         OnFailure.Fail => "ends the run and keeps the changes",
         OnFailure.Rollback when session.Plan.Environment == TargetEnvironment.Dev => "ends the run and keeps the changes",
+        _ when step.Number < firstReversible && EndsCommand(session, step) => "ends the run and keeps the changes",
         _ when step.IsUnattended && step.Number < firstReversible => "ends the run and keeps the changes",
         _ when session.Plan.RunbookId == PlannedUndo.RunbookId => "pauses the undo",
         _ => "pauses the run and keeps the changes",
     };
+
+    private static bool EndsCommand(Session session, PlannedStep step) =>
+        session.Plan.RunbookId == AdHocCommand.RunbookId && (step.OnFailure == OnFailure.Rollback || step.Number == session.Steps.Length);
 
     /// <summary>A repeated step has the number of its first copy. Its hosts are named if the other copies fail differently.</summary>
     private static string FormatSteps(IEnumerable<PlannedStep> steps, List<PlannedStep> all)

@@ -15,7 +15,7 @@ internal static class HostChangeRules
     {
         if (step is { HostChange: null, Guard: null, Inspection: null })
             return null;
-        var scope = new HostChangeScope(GetRunKey(session));
+        var scope = HealthRules.AddToScope(new(GetRunKey(session)), session, step.Number, isRollback);
         var neighbors = FindStepsOnSameHosts(step, session.Plan.Steps).Where(other => other.HostChange is not null).Select(other => other.Number);
         if (session.Run is { IsInspection: true } || step.IsDryRun)
             scope = scope with { NextStep = RecheckRules.FindNextChange(session) };

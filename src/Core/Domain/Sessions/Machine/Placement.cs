@@ -117,4 +117,7 @@ internal sealed record RollbackProgress(ImmutableArray<int> Remaining, AfterRoll
 {
     /// <summary>The conflict that an operator allowed this rollback to overwrite, or null.</summary>
     public string? AcceptedConflictId { get; init; }
+
+    /// <inheritdoc cref="RollbackStarted.Kept"/>
+    public ImmutableArray<KeptChanges> Kept { get; init; } = [];
 }

@@ -18,11 +18,12 @@ internal static class RollbackSummaryFormatter
         var partial = FormatMatchingSteps(session, s => s.State == StepState.RolledBack
             && session.Plan.Steps[s.Number - 1] is { HostChange.IsPartial: true, Rollback.Automatic: true });
         var checks = session.Steps.Where(s => s.State == StepState.RolledBack).Select(s => s.RepeatedCheckResult).OfType<string>().Distinct();
-        return $"rolled back {FormatMatchingSteps(session, s => s.State == StepState.RolledBack)}"
+        return $"rolled back {FormatMatchingSteps(session, s => s.State == StepState.RolledBack || s.RollbackState == StepState.Succeeded)}"
             + (services is null ? "" : $" (service state restored for {services})")
             + (partial is null ? "" : $"; only the listed files of {partial} were restored")
             + string.Concat(checks.Select(result => $"; {result}"))
             + FormatSkippedRollbacks(session)
+            + HealthRules.FormatKept(session.Rollback?.Kept ?? [])
             + (remaining is null ? "" : $"; changes made by {remaining} remain")
             + (unknown is null ? "" : $"; the effects of {unknown} are unknown");
     }
@@ -44,7 +45,7 @@ internal static class RollbackSummaryFormatter
         return string.Concat(reversible.Select(FormatSkippedRollback).OfType<string>().Take(MaxSkippedRollbacks));
     }
 
-    private static string FormatFailure(Session session) => session.Steps.LastOrDefault(step => step.State == StepState.Failed) switch
+    internal static string FormatFailure(Session session) => session.Steps.LastOrDefault(step => step.State == StepState.Failed) switch
     {
         null => "nothing was rolled back",
         { Outcome: StepOutcome.Unknown } step => WorkerLossMessages.FormatUnknownStepOutcome(step.Number),

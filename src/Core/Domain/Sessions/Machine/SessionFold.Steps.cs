@@ -134,7 +134,8 @@ internal static partial class SessionFold
                 s with
                 {
                     Outputs = [],
-                    ShellChanges = ShellStateFold.KeepForRetry(session.Plan.Steps[s.Number - 1], s),
+                    ShellChanges = ShellStateFold.KeepForRetry(session, s),
+                    Rechecks = HealthRules.ListRechecks(session, s.Number),
                     State = StepState.Pending,
                     ActedBefore = s.MayHaveActed,
                     WasUnsavedBefore = RefusedUndoRules.HasRunUnsaved(session, session.Plan.Steps[s.Number - 1]),
@@ -168,7 +169,7 @@ internal static partial class SessionFold
 
     private static Session ApplyRollbackStarted(Session session, RollbackStarted e) => session with
     {
-        Rollback = new(e.StepNumbers, e.Then, e.Cause) { AcceptedConflictId = e.AcceptedConflictId },
+        Rollback = new(e.StepNumbers, e.Then, e.Cause) { AcceptedConflictId = e.AcceptedConflictId, Kept = e.Kept.IsDefault ? [] : e.Kept },
         PauseRequested = null,
     };
 
@@ -178,12 +179,13 @@ internal static partial class SessionFold
     private static Session ApplyRollbackCompleted(Session session, RollbackCompleted e)
     {
         var succeeded = e.Outcome == StepOutcome.Succeeded;
+        var isReversed = succeeded && !HealthRules.IsPartlyKept(session, e.Step!.Value);
         var rollback = session.Rollback!;
         return session.WithStep(e.Step!.Value, s => s with
         {
-            State = succeeded ? StepState.RolledBack : s.State,
-            ActedBefore = !succeeded && s.ActedBefore,
-            HostsChangedBefore = succeeded ? [] : s.HostsChangedBefore,
+            State = isReversed ? StepState.RolledBack : s.State,
+            ActedBefore = !isReversed && s.ActedBefore,
+            HostsChangedBefore = isReversed ? [] : s.HostsChangedBefore,
             RollbackState = succeeded ? StepState.Succeeded : StepState.Failed,
             RollbackOutcome = e.Outcome,
             RollbackExitCode = e.ExitCode,

@@ -17,6 +17,8 @@ internal static partial class SessionMachine
         ImmutableArray<int> rollbackSteps = isManualRollback ? [] : RollbackStepSelector.SelectAllSteps(session);
 
         var retry = retrySteps.IsEmpty ? null : new DirectiveView(DirectiveKind.Retry, prefix + DescribeRetry(session, retrySteps), retrySteps);
+        if (retrySteps is [var only] && HealthRules.NeedsDecision(session, only))
+            retry = retry! with { Effect = $"check the health of step {only} again, and continue if it passes", IsHealthCheck = true };
         var resume = question is not null ? null : CreateResumeDirective(session, prefix, retrySteps);
         var rollback = rollbackSteps.IsEmpty ? null : CreateRollbackDirective(session, rollbackSteps, rollbackFailed ? "retry the rollback: " : "");
         DirectiveView?[] all = rollbackFailed
@@ -92,6 +94,7 @@ internal static partial class SessionMachine
     private static ImmutableArray<int> GetStepsToRetry(Session session)
     {
         var last = Math.Min(session.Cursor, session.Steps.Length);
+        if (HealthRules.NeedsDecision(session, last)) return [last];
         SortedSet<int> retrySteps = [];
         for (var number = last; number >= 1; number--)
         {

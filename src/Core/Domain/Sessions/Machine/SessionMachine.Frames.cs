@@ -389,7 +389,8 @@ internal static partial class SessionMachine
             ProcessesStopped = hasStopped,
         });
         if (hasStopped && turn.Now <= session.RollbackIfStoppedBy)
-            StartRollback(turn, RollbackStepSelector.SelectStepsAfterFailure(turn.Session, key.Step), AfterRollback.Pause, session.Reason);
+            StartUnaskedRollback(
+                turn, key.Step, RollbackStepSelector.SelectStepsAfterFailure(turn.Session, key.Step), AfterRollback.Pause, session.Reason);
         return new(turn.Session, turn.Events);
     }
 }

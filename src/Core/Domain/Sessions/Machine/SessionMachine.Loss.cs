@@ -123,7 +123,7 @@ internal static partial class SessionMachine
         var rollbackSteps = GetRollbackStepsAfterLoss(turn.Session, execution);
         if (!rollbackSteps.IsEmpty && !InterruptedStepAnalyzer.HasStopped(step, evidence)) WithholdRollback(turn, execution, worker, pause);
         else if (execution.Stop is { Pauses: false } stop) StartRequestedRollback(turn, stop.RollbackStep, workerLost: true);
-        else if (!rollbackSteps.IsEmpty) StartRollback(turn, rollbackSteps, AfterRollback.Pause, reason);
+        else if (!rollbackSteps.IsEmpty) StartUnaskedRollback(turn, number, rollbackSteps, AfterRollback.Pause, reason);
         else turn.EmitEvent(pause);
     }
 

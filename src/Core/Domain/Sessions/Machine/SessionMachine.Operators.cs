@@ -103,12 +103,13 @@ internal static partial class SessionMachine
         foreach (var number in retrySteps.Reverse())
         {
             var progress = turn.Session.Steps[number - 1];
+            var isCheck = HealthRules.NeedsDecision(turn.Session, number);
             turn.EmitEvent(new StepRetrying
             {
                 Step = number,
                 Attempt = progress.Attempt + 1,
                 Reason = progress.Reason,
-                Approval = GetRetryGate(turn.Session.Plan.Steps[number - 1], progress),
+                Approval = isCheck ? RetryGate.None : GetRetryGate(turn.Session.Plan.Steps[number - 1], progress),
                 Automatic = false,
             });
         }

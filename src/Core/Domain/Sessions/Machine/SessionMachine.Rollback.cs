@@ -12,7 +12,7 @@ internal static partial class SessionMachine
     /// <param name="passesBarrier">Whether an operator has chosen to go past the irreversible changes.</param>
     private static void StartRollback(
         SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause, string? acceptedConflictId = null,
-        bool passesBarrier = false)
+        bool passesBarrier = false, ImmutableArray<KeptChanges>? kept = null)
     {
         VoidOpenApproval(turn);
         if (TryPauseWithoutLocks(turn, cause)) return;
@@ -23,7 +23,7 @@ internal static partial class SessionMachine
             cause = cause is null or SessionReason.RollbackFailed ? SessionReason.RolledBack : cause;
         }
 
-        AdvanceRollback(turn, new(steps, then, cause) { AcceptedConflictId = acceptedConflictId });
+        AdvanceRollback(turn, new(steps, then, cause) { AcceptedConflictId = acceptedConflictId, Kept = kept ?? [] });
     }
 
     /// <summary>Returns whether the operator is shown what a further rollback would remove.</summary>
@@ -66,6 +66,7 @@ internal static partial class SessionMachine
             Then = progress.Then,
             Cause = progress.Cause,
             AcceptedConflictId = progress.AcceptedConflictId,
+            Kept = progress.Kept.IsEmpty ? default : progress.Kept,
         });
         if (question is not null) PauseForManualRollback(turn, number, question);
         else if (!ready) QueueForWorker(turn);

@@ -262,11 +262,12 @@ internal static partial class SessionMachine
             return;
         }
 
+        if (TryStopAtFailedCheck(turn, step, reason)) return;
         if (PromptStateFold.NeedsNewApproval(session, step) || LeavesNothingToDecide(session, step))
             step = step with { OnFailure = OnFailure.Fail };
         var rollbackSteps = step.OnFailure == OnFailure.Rollback ? RollbackStepSelector.SelectStepsAfterFailure(session, number) : [];
         var detail = $"step {number} ({step.Name}) failed{RollbackSummaryFormatter.FormatSkippedRollbacks(session)}";
-        if (!rollbackSteps.IsEmpty) StartRollback(turn, rollbackSteps, AfterRollback.Fail, reason);
+        if (!rollbackSteps.IsEmpty) StartUnaskedRollback(turn, number, rollbackSteps, AfterRollback.Fail, reason);
         else if (step.OnFailure == OnFailure.Fail || (step.OnFailure == OnFailure.Rollback && EndsWithoutRollback(session, step)))
             turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
         else PauseUnlessUnattended(turn, number, reason, detail);
@@ -296,7 +297,7 @@ internal static partial class SessionMachine
             return true;
         var progress = session.Steps[step.Number - 1];
         if (session.Plan.RunbookId == AdHocCommand.RunbookId)
-            return !progress.MayHaveActed;
+            return !progress.MayHaveActed || !UnattendedRunRules.HasUnknownOutcome(session);
         // The run ends as it would have after the skipped rollback.
         return step.Rollback is not null && progress is { IsUnchanged: true, Outcome: StepOutcome.Failed };
     }

@@ -63,9 +63,11 @@ internal static class ShellStateFold
     }
 
     /// <summary>Returns the changes that a retry keeps, which are those of the hosts that it skips.</summary>
-    public static ImmutableArray<ShellState> KeepForRetry(PlannedStep step, StepProgress progress)
+    public static ImmutableArray<ShellState> KeepForRetry(Session session, StepProgress progress)
     {
-        var skipped = StepHostFold.ResetHostsForRetry(step, progress);
+        if (!HealthRules.ListRechecks(session, progress.Number).IsEmpty)
+            return progress.ShellChanges;
+        var skipped = StepHostFold.ResetHostsForRetry(session.Plan.Steps[progress.Number - 1], progress);
         return [.. progress.ShellChanges.Select(s => s with { Hosts = [.. s.Hosts.Where(skipped.ContainsKey)] }).Where(s => !s.Hosts.IsEmpty)];
     }
 

@@ -103,7 +103,11 @@ internal static class StepHostFold
     {
         if (step.Hosts.IsDefaultOrEmpty) return default;
         if (isRollback)
-            return [.. ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse()];
+        {
+            var changed = ListChangedHosts(step, session.Steps[step.Number - 1]).Reverse();
+            return [.. changed.Where(host => !HealthRules.IsKept(session.Rollback?.Kept ?? [], step.Number, host))];
+        }
+
         var hosts = session.Steps[step.Number - 1].Hosts;
         var failedHosts = WaveRules.GetFailedHosts(session, step);
         return [.. step.Hosts.Select(h => h.Name)

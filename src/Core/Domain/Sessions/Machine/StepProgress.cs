@@ -101,6 +101,9 @@ internal sealed record StepProgress
     /// <summary>The hosts on which an earlier attempt may have made changes that were not rolled back.</summary>
     public ImmutableArray<string> HostsChangedBefore { get; init; } = [];
 
+    /// <summary>The previous results of the hosts on which this attempt only checks the health again.</summary>
+    public ImmutableArray<HostProgress> Rechecks { get; init; } = [];
+
     /// <summary>
     /// Whether any attempt may have made changes that were not rolled back. False while the step is running, because the effect is not
     /// known yet.

@@ -12,6 +12,9 @@ internal static class StepTimeoutCalculator
     /// <summary>Extra time per host for connecting and for terminating the command.</summary>
     private const int HostOverheadSeconds = 20;
 
+    /// <summary>Covers the repetitions of a failed health request, and a last wait for containers.</summary>
+    private const int HealthCheckSeconds = 360;
+
     private static readonly TimeSpan MaxRolloutDuration = TimeSpan.FromHours(24);
 
     /// <summary>Returns the command's timeout. For a rollout, returns the total for all batches of hosts, capped at 24 hours.</summary>
@@ -29,6 +32,8 @@ internal static class StepTimeoutCalculator
     private static int GetTimeoutSeconds(PlannedStep step, bool isRollback)
     {
         var seconds = isRollback ? step.Rollback!.TimeoutSeconds : step.TimeoutSeconds;
+        if (!isRollback && step.OnUnhealthy is not null)
+            seconds += HealthCheckSeconds;
         var isRestore = isRollback ? step.Rollback!.Automatic : step.Undo is not null;
         // Recording waits for the health of a release.
         if (!isRestore && step.HostChange is { HasContainers: true })

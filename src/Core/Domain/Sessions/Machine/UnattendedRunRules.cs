@@ -9,12 +9,14 @@ internal static class UnattendedRunRules
     public static bool CanEnd(Session session, int step) =>
         session.Plan.Steps[step - 1].IsUnattended
         && session.PauseRequested is null
-        && !session.Steps.Any(HasUnknownOutcome)
+        && !HasUnknownOutcome(session)
         && RollbackStepSelector.SelectAllSteps(session).IsEmpty;
 
     /// <summary>Returns whether a retry would make a pre-approved run wait for an approver with its locks held.</summary>
     public static bool ShouldSkipRetry(Session session, PlannedStep step) =>
         session.Grant is not null && ApprovalGateEvaluator.RequiresApprovalOnRetry(step) && CanEnd(session, step.Number);
+
+    public static bool HasUnknownOutcome(Session session) => session.Steps.Any(HasUnknownOutcome);
 
     private static bool HasUnknownOutcome(StepProgress step) =>
         step.Outcome == StepOutcome.Unknown || step.Hosts.Values.Any(host => host.Outcome == StepOutcome.Unknown);

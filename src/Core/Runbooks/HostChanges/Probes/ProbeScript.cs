@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.HostChanges.Containers;
+using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Sessions;
@@ -59,7 +60,7 @@ public static class ProbeScript
         var names = calls.Select(call => call.Script).Prepend("probe").Distinct(StringComparer.Ordinal);
         var library = FormattableString.Invariant($"max_entries={MatchList.MaxEntries}\n") + version.Load(names);
         if (calls.Any(call => call.UsesDocker))
-            library += ContainerItems.LoadLibrary(version, step.TimeoutSeconds);
+            library += ContainerItems.LoadLibrary(version, step.TimeoutSeconds) + HealthScript.LoadWait(step, version);
         return $"cavra_library={ShellQuoting.QuoteAlways(library)}\n{version.Load("probe-send")}";
     }
 

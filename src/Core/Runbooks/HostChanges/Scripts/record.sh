@@ -115,7 +115,7 @@ record() {
   open_entry "$1"
   record_entry "$2"
   [ "$2" != failed ] || health_timeout=0
-  [ ! -e "$entry/released" ] || for_each check_release "$(cat -- "$entry/released")"
+  [ ! -e "$entry/released" ] || [ -n "${defers_health-}" ] || for_each check_release "$(cat -- "$entry/released")"
   while entry=$run/$((number += 1)) && [ -d "$entry" ]; do
     if ! read_step || [ "$entry_step" != "$step" ] || [ -e "$entry/done" ]; then continue; fi
     if [ ! -e "$entry/intact" ] || [ -e "$entry/services" ] || [ -e "$entry/enabled" ] || [ -e "$entry/targets" ]; then return; fi

@@ -1,6 +1,8 @@
+using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 
@@ -31,6 +33,14 @@ internal sealed class CommandPartReader
         return (expanded, TryRead(expanded, startedServices, isNested: false));
     }
 
+    /// <summary>Returns the parts that the command's marks refer to. A plain argument list is one part.</summary>
+    public static (string Text, List<CommandPart> Parts) Read(StepCommand command)
+    {
+        var isPlain = !command.Shell && !EndsWithScript(command.Argv);
+        var script = isPlain ? ShellQuoting.FormatCommand(command.Argv) : ProgressMarkScript.FindScript(command);
+        return Read(script ?? "", FrozenSet<string>.Empty);
+    }
+
     /// <summary>Returns whether the last word is the script of <c>sh -c</c> or <c>bash -c</c>.</summary>
     public static bool EndsWithScript(IReadOnlyList<string?> words) =>
         words is [.., { } shell, "-c", not null] && Path.GetFileName(shell) is "sh" or "bash";
@@ -54,12 +64,15 @@ internal sealed class CommandPartReader
             var statements = pipeline.Statements;
             var inner = ReadInnerParts(pipeline, statements);
             var kind = inner.Count > 0 ? CommandPartKind.Read : statements.Max(statement => Classify(statement, statement == statements[^1]));
-            var part = new CommandPart(pipeline.Start, pipeline.Joiner, kind);
+            var part = new CommandPart(pipeline.Start, pipeline.End, pipeline.Joiner, kind) { IsDeployment = IsDeployment(statements) };
             yield return part;
             foreach (var member in inner)
                 yield return member with { IsFallback = member.IsFallback || part.IsFallback };
         }
     }
+
+    private static bool IsDeployment(List<ShellStatement> statements) => statements is [{ Command: { } call }]
+        && call.Words.Select(word => word.Literal).SkipWhile(word => word != "compose").Contains("up", StringComparer.Ordinal);
 
     private static bool IsMember(ShellPipeline pipeline, ShellPipeline? group)
     {
@@ -81,8 +94,9 @@ internal sealed class CommandPartReader
         var quote = _text[call.LastWordStart];
         if (quote is not ('\'' or '"') || !_text.AsSpan(call.LastWordStart + 1).StartsWith(code + quote, StringComparison.Ordinal))
             return [];
+        var offset = call.LastWordStart + 1;
         return TryRead(code, _startedServices, isNested: true)
-            .ConvertAll(part => part with { Start = call.LastWordStart + 1 + part.Start, IsDoubleQuoted = quote == '"' });
+            .ConvertAll(part => part with { Start = offset + part.Start, End = offset + part.End, IsDoubleQuoted = quote == '"' });
     }
 
     private CommandPartKind Classify(ShellStatement statement, bool isLast)
@@ -96,7 +110,9 @@ internal sealed class CommandPartReader
         var command = new StepCommand { Argv = [.. call.Words.Select(word => word.Literal ?? "unknown")] };
         var isFiltered = statement.IsPiped && !isLast;
         var programs = CommandAnalyzer.Analyze(command, isOnHosts: true).Commands;
-        var isTest = programs.Any(program => TestCommandCatalog.IsTest(program, isFiltered, _startedServices));
-        return isTest ? CommandPartKind.Test : CommandPartKind.Read;
+        var tests = programs.Where(program => TestCommandCatalog.IsTest(program, isFiltered, _startedServices)).ToList();
+        if (tests.Exists(TestCommandCatalog.IsRequest))
+            return CommandPartKind.HealthRequest;
+        return tests.Count > 0 ? CommandPartKind.Test : CommandPartKind.Read;
     }
 }

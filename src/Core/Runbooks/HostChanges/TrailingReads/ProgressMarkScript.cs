@@ -45,7 +45,8 @@ public static class ProgressMarkScript
         return hasScript && !command.Argv[^1].Contains("PIPESTATUS", StringComparison.Ordinal) ? command.Argv[^1] : null;
     }
 
-    private static bool IsUsedBy(PlannedStep step) => step is { IsDryRun: false, HostChange.IsKeptAfterFailedRead: true };
+    private static bool IsUsedBy(PlannedStep step) =>
+        !step.IsDryRun && step is { HostChange.IsKeptAfterFailedRead: true } or { OnUnhealthy: not null };
 
     private static string InsertMarks(string script)
     {

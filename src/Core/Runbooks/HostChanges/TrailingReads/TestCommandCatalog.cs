@@ -24,6 +24,15 @@ internal static class TestCommandCatalog
         dig drill
         """);
 
+    private static readonly FrozenSet<string> Requests = WordSet.FromText("""
+        curl wget nc ncat netcat pg_isready dig drill
+        psql mysql mariadb mysqladmin mariadb-admin redis-cli valkey-cli rabbitmqctl rabbitmq-diagnostics etcdctl rndc unbound-control varnishadm
+        """);
+
+    /// <summary>Returns whether a test needs the answer of a running service.</summary>
+    public static bool IsRequest(AnalyzedCommand test) =>
+        Requests.Contains(test.Program) || test is { Program: "openssl", Arguments: [{ Text: "s_client" }, ..] };
+
     /// <summary>Returns whether the command tests a service's configuration, or the state of one that must be running.</summary>
     public static bool IsServiceTest(AnalyzedCommand command, IReadOnlySet<string> startedServices) =>
         ServicePrograms.Contains(command.Program) && IsTest(command, isFiltered: false, startedServices);

@@ -57,7 +57,7 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
         // These steps have no command of their own to run.
         var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
         if (purpose == CertifiedCall.Check)
-            return new(permit.Check!, permit.Check!.Command, host, nonce) { Become = permit.Check.Become };
+            return CreateCheckCall(permit.Check!, host);
         if (purpose == CertifiedCall.Change || (step.HostChange is not null && usesOnlyScript))
             return HostChangeScript.CreateCertifiedCall(step, permit.RunKey!, host, isRollback, nonce, version);
 
@@ -67,6 +67,12 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
             IsGuarded = step.Guard is not null && !isRollback,
         };
         return purpose == CertifiedCall.Step ? TerminalStepBinder.AddState(call, isRollback) : call;
+    }
+
+    private ConnectorCall CreateCheckCall(PlannedStep check, PlannedHost host)
+    {
+        var call = new ConnectorCall(check, check.Command, host, nonce) { Become = check.Become };
+        return isRollback ? call : TerminalStepBinder.AddState(call, isRollback: false);
     }
 
     private PlannedStep? CreateProbedStep(PlannedStep step, HostScriptVersion version) => (step, purpose) switch

@@ -91,6 +91,8 @@ public sealed class SshConnector : StepConnector
             capabilities = capabilities.Add(PlannedLine.Capability);
         if (step.HostChange is { IsKeptAfterFailedRead: true })
             capabilities = capabilities.Add(PlannedHostChange.TrailingReadCapability);
+        if (step.OnUnhealthy is not null)
+            capabilities = capabilities.Add(HostHealth.Capability);
         if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
             capabilities = capabilities.Add(LoginProfileCapability);
         return !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))

@@ -1,0 +1,42 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+internal static partial class SessionMachine
+{
+    /// <summary>Pauses or ends the run if its requester decides about a failed health check, or if no rollback could help.</summary>
+    private static bool TryStopAtFailedCheck(SessionTurn turn, PlannedStep step, SessionReason reason)
+    {
+        var detail = $"the health check of step {step.Number} failed";
+        if (HealthRules.NeedsDecision(turn.Session, step.Number))
+        {
+            turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = detail });
+            return true;
+        }
+
+        if (HealthRules.ExplainKeptRun(turn.Session.Steps[step.Number - 1]) is not { } explanation)
+            return false;
+        detail = RunOutage.AddToDetail(turn.Session, detail + explanation);
+        turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
+        return true;
+    }
+
+    /// <summary>Starts a rollback that no operator has requested, without the changes that only a person may reverse.</summary>
+    private static void StartUnaskedRollback(SessionTurn turn, int failedStep, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause)
+    {
+        var kept = HealthRules.ListKept(turn.Session, failedStep);
+        var remaining = HealthRules.RemoveKept(turn.Session, steps, kept);
+        if (kept.IsEmpty || !remaining.IsEmpty)
+        {
+            StartRollback(turn, remaining, then, cause, kept: kept);
+            return;
+        }
+
+        var detail = RunOutage.AddToDetail(turn.Session, RollbackSummaryFormatter.FormatFailure(turn.Session) + HealthRules.FormatKept(kept));
+        if (then == AfterRollback.Fail && !UnattendedRunRules.HasUnknownOutcome(turn.Session))
+            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = cause, Detail = detail });
+        else
+            turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = cause, Detail = detail });
+    }
+}

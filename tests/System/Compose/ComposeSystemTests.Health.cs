@@ -1,0 +1,90 @@
+using Cavra.Actors.SystemTests.Hosts;
+
+namespace Cavra.Actors.SystemTests.Compose;
+
+/// <summary>What a default rollback does to an unhealthy release. Version 3 serves, but fails its check until <c>/healthy</c> exists.</summary>
+public sealed partial class ComposeSystemTests
+{
+    private const string UnhealthyUpgrade = "sed -i s/shop:1/shop:3/ compose.yaml";
+    private const string Heal = "docker exec shop-api-1 sh -c 'echo >/healthy'";
+    private const string WithoutData = @"sed -i 's|\[data:/data\]|[data:/data:ro]|' compose.yaml";
+    private const string WithFailingJob = """
+        echo 'services: {setup: {image: "127.0.0.1:5000/shop:1", network_mode: host, command: [sh, -c, exit 1]}}' >compose.override.yaml
+        """;
+
+    // Half of it is the grace period.
+    private const string ShortTimeout = "30s";
+
+    [Theory]
+    [InlineData($"{UnhealthyUpgrade}\n{Up}", "3 1")]
+    [NightlyData($"{UnhealthyUpgrade} && {Up} --wait", "3 1")]
+    [NightlyData($"sudo docker compose down\n{UnhealthyUpgrade}\nsudo {Up}", "3 1")]
+    [NightlyData($"{Upgrade} && {Up} && curl -fsS 127.0.0.1:8081/ready", "2 1")]
+    [NightlyData($"{Upgrade}\n{Up}\nrm missing", "2 1")]
+    public async Task NewImageWithData_RunFails_ReleaseStaysUntilItIsUndone(string lines, string versions)
+    {
+        await StartShopAsync();
+        var run = await _site.SubmitAsync(lines, timeout: ShortTimeout);
+
+        (await _site.ApproveAsync(run, "failed")).ShouldMention("stay ... migrated");
+
+        (await ReadVersionsAsync()).ShouldBe(versions);
+        (await _site.RunAsync("cat compose.yaml")).ShouldNotBe(Shop);
+        await _site.ApproveAsync(await _site.UndoAsync(run), "completed");
+        (await ReadVersionsAsync()).ShouldBe("1 1");
+    }
+
+    [Fact]
+    public async Task SlowStartBesideAFailingJob_Completes()
+    {
+        await StartShopAsync($"{WithoutData}; {WithFailingJob}");
+        await _site.RunAsync("docker wait shop-setup-1");
+        var run = await _site.SubmitAsync($"{UnhealthyUpgrade} && {Up}");
+        await _site.ApproveWithoutWaitingAsync(run);
+        await ComposeFixture.RunPoller.UntilAsync(async () => (await _site.RunCliAsync("run", "logs", $"{run}")).Contains("api-1 is unhealthy"));
+
+        await _site.RunAsync(Heal);
+
+        await _site.WaitForAsync(run, "completed");
+        (await ReadVersionsAsync()).ShouldBe("3 1");
+    }
+
+    [Theory]
+    [InlineData("docker compose stop", $"sed -i s/healthy/never/ compose.yaml && {Up}", "1 1")]
+    [NightlyData("docker compose down", $"{UnhealthyUpgrade} && {Up}", "3 1")]
+    [NightlyData(WithFailingJob, $"{Upgrade} && {Up}", "2 1")]
+    [NightlyData("true", $"{UnhealthyUpgrade} && {Up}", "1 1")]
+    [NightlyData("/opt/release shop:4 4 crashing", $"sed -i 's/shop:.{{TAG}}/shop:4\\n    restart: always/' compose.yaml && {Up}", "1 1")]
+    public async Task FailedRelease_IsRolledBackOnlyIfThatRestoresAService(string setup, string lines, string versions)
+    {
+        await StartShopAsync(WithoutData);
+        await _site.RunAsync(setup);
+
+        await _site.ApproveAsync(await _site.SubmitAsync(lines, timeout: ShortTimeout), "failed");
+
+        (await ReadVersionsAsync()).ShouldBe(versions);
+    }
+
+    [Theory]
+    [InlineData("c", "2 1", "done")]
+    [NightlyData("k", "2 1", "")]
+    [NightlyData("u", "1 1", "")]
+    public async Task Prompt_HealthRequestFails_RequesterDecidesWithoutAnotherApproval(string answer, string versions, string laterLine)
+    {
+        await StartShopAsync();
+        await using var terminal = new TmuxTerminal();
+        await terminal.StartAsync(_site.Installation, "true", "shell", "signed");
+        var prompt = new PromptDriver(terminal, _site.Client);
+        await prompt.PasteAsync($"cd {ComposeFixture.Folder}", "page=ready", Upgrade, $"{Up} && curl -fsS 127.0.0.1:8081/$page", "touch done");
+        await terminal.EnterAsync(":submit", "waiting for approval");
+        await _site.ApproveWithoutWaitingAsync(long.Parse(terminal.Screen.Split(' ')[^1], CultureInfo.InvariantCulture));
+        (await terminal.WaitForAsync("[k]eep")).ShouldMention("may have migrated");
+        await terminal.EnterAsync("c", "[k]eep");
+        await _site.RunAsync("docker exec shop-api-1 sh -c 'echo >/www/ready'");
+
+        await terminal.EnterAsync(answer, $"signed:{ComposeFixture.Folder}");
+
+        (await ReadVersionsAsync()).ShouldBe(versions);
+        (await _site.RunAsync("ls done || true")).ShouldBe(laterLine);
+    }
+}
