@@ -4,6 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
@@ -52,6 +53,25 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         }
 
         _items.Add(change);
+    }
+
+    /// <summary>Gives the follow at the end of a change its own entry. Until the queue is submitted, <c>:rollback</c> means the whole line.</summary>
+    internal async Task SplitFollowAsync(ApiCommandContext call)
+    {
+        var index = _items.FindLastIndex(item => item.Plan.Effect.Action != "read");
+        if (index < 0 || _items.Count >= AdHocCommand.MaxCommandsPerSession || _items[index] is not { Shell: not null, Edit: null } line
+            || FollowSplitter.Split(line.Request.Command ?? "", sharesState: true) is not var (changeText, followText))
+            return;
+        var change = line.CopyFor([.. line.Request.Hosts!]);
+        change.Label = change.Request.Command = changeText;
+        var typed = line.Request;
+        var request = new CommandOfHandRequest { Command = followText, Hosts = typed.Hosts, Become = typed.Become, Timeout = typed.Timeout };
+        var follow = new QueuedChange(followText, request) { Shell = line.Shell };
+        await PlanAsync(call, [.. _items[..index], change, follow]);
+        if (follow.Plan.Effect.Action != "read")
+            return;
+        _items[index] = change;
+        _items.Insert(index + 1, follow);
     }
 
     /// <summary>Plans the queue again, after entries that others may depend on have left it.</summary>

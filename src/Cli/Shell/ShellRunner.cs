@@ -43,6 +43,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
     internal async Task<LineResult> SubmitAsync(
         ApiCommandContext call, ChangeQueue queue, string? reason, bool shouldDetach = false, bool isLineByLine = false)
     {
+        await queue.SplitFollowAsync(call);
         try
         {
             while (true)

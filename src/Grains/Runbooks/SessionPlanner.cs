@@ -22,6 +22,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -95,6 +96,8 @@ internal sealed class SessionPlanner(
         if (!CanSaveOnHosts && request.Command!.GetAllCommands()
             .Any(c => c is { Rollback: AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword, Cluster: null }))
             return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format.Level)] };
+        if (format.Level >= FormatLevel.Eleventh)
+            request = request with { Command = FollowSplitter.Split(request.Command!) };
         var runbook = AdHocRunbookBuilder.BuildRunbook(await JoinRowChangesAsync(request.Command!, registryStamp), out var invalid, format.Level);
         if (runbook is null) return new() { Problems = [invalid!] };
         var planner = new CommandPlanner(tenant, policy, threads, format.Level, (own, commands) =>

@@ -133,7 +133,7 @@ internal sealed class RolloutRunner(
         _running.Remove(task, out var host);
         _results.Add((host!, result));
         var succeeded = result.Outcome == StepOutcome.Succeeded;
-        var hasOnlyFailedRead = result is { HasOnlyFailedRead: true, Reason: StepReason.ExitCode };
+        var hasOnlyFailedRead = result is { HasOnlyFailedRead: true, Reason: StepReason.ExitCode or StepReason.Timeout };
         updates.Add(new HostProgress
         {
             Host = host!.Name,

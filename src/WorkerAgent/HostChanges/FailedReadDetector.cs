@@ -13,10 +13,15 @@ internal static class FailedReadDetector
     {
         if (invocation.Step.Planned!.HostChange is not { IsKeptAfterFailedRead: true })
             return result;
-        if (result is not { Outcome: StepOutcome.Failed, Reason: StepReason.ExitCode, ProgressMarks: { } marks })
+        if (result is not { Outcome: not StepOutcome.NotRun, Reason: StepReason.ExitCode or StepReason.Timeout, ProgressMarks: { } marks })
             return result;
         var call = ConnectorCallFactory.CreateCall(invocation.Step, invocation.Host, null);
-        return result with { HasOnlyFailedRead = TrailingReadAnalyzer.HasOnlyFailedRead(call.Step, call.Command, marks) };
+        if (!TrailingReadAnalyzer.HasOnlyFailedRead(call.Step, call.Command, marks))
+            return result;
+        if (result.Reason == StepReason.Timeout && TrailingReadAnalyzer.IsFollowing(call.Command, marks))
+            return result with { Outcome = StepOutcome.Succeeded, Reason = null, Detail = null, ExitCode = 0 };
+        // A host cannot confirm the end of another user's process, but nothing can race with a read.
+        return result with { Outcome = StepOutcome.Failed, HasOnlyFailedRead = true };
     }
 
     /// <summary>Treats the failure as the change's if a service that the command started is down.</summary>

@@ -31,6 +31,20 @@ public sealed partial class HostRollbackSystemTests
         (await _site.RunOnWebAsync("curl -fs --noproxy '*' localhost:8099 && cat /etc/slow.conf")).ShouldBe(content);
     }
 
+    [Theory]
+    [InlineData("sudo tail -f followed", "attended", "completed", 2)]
+    [InlineData("sudo tail -f followed", null, "completed", 1)]
+    [NightlyData("sleep 600", null, "failed", 1)]
+    public async Task FinalRead_ReachesTheTimeLimit_ChangeStays(string read, string? preference, string state, int stepCount)
+    {
+        await _site.RunOnWebAsync("rm -f /tmp/followed");
+        var run = await SubmitCommandAsync($"cd /tmp && echo new >followed && {read}", "signed", new() { ["timeout"] = "5s" }, preference);
+
+        (await _site.ApproveAsync(run, state))["steps"]!.AsArray().Count.ShouldBe(stepCount);
+
+        (await _site.RunOnWebAsync("cat /tmp/followed")).ShouldBe("new");
+    }
+
     [Fact]
     public async Task CommandWithoutAnUndo_Fails_EndsAsItsApprovalSaysAndReleasesTheHost()
     {

@@ -86,6 +86,20 @@ public sealed partial class ShellSystemTests
     }
 
     [Fact]
+    public async Task Fleet_FollowOnTheLineOfItsChange_EndsWithCtrlC()
+    {
+        await using var terminal = await OpenAsync(host: Fleet);
+        await new PromptDriver(terminal, _site.Client).PasteAsync("cd /tmp && echo arrived >joined && tail -f joined");
+        var run = ReadRun(await terminal.EnterAsync(":submit", Waiting));
+        await _site.ApproveWithoutWaitingAsync(run);
+        await terminal.WaitForAsync("  arrived");
+
+        (await terminal.PressAsync(":/tmp$", "C-c")).ShouldMention("completed");
+
+        await RunOnFleetAsync("test -e /tmp/joined");
+    }
+
+    [Fact]
     public async Task Fleet_FollowedLogAtItsTimeLimit_CompletesTheRun()
     {
         var follow = new JsonObject { ["command"] = "tail -f limited", ["hosts"] = new JsonArray(Fleet), ["timeout"] = "2s" };

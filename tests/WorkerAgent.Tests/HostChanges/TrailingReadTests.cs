@@ -92,6 +92,27 @@ public sealed class TrailingReadTests
         repeated.ShouldBe($"exit {(script.Contains("grep") ? 1 : 7)}\na\n./a:key\n");
     }
 
+    [Theory]
+    [InlineData("cd app && docker compose up -d && docker compose logs -f", "cd app && docker compose up -d", "cd app && docker compose logs -f")]
+    [InlineData("sudo systemctl restart a; sudo journalctl -fu a | grep x", "sudo systemctl restart a", "sudo journalctl -fu a | grep x")]
+    [InlineData("log=/tmp/a\ntouch $log &&\n tail -f $log", "log=/tmp/a\ntouch $log", "log=/tmp/a && tail -f $log")]
+    [InlineData("(cd app && touch a) && tail -f b", "(cd app && touch a)", "tail -f b")]
+    [InlineData("(cd app && touch a && tail -f a)", "(cd app && touch a)", "(cd app && tail -f a)")]
+    [InlineData("cat >a <<END\ntext\nEND\ntouch b && tail -f a", "cat >a <<END\ntext\nEND\ntouch b", "tail -f a")]
+    [InlineData("cat >a <<END && tail -f a\ntext\nEND", null, null)]
+    [InlineData("test -d app && cd app; touch a; tail -f a", null, null)]
+    [InlineData("log=$(mktemp) && tail -f $log", null, null)]
+    [InlineData("touch a || tail -f a", null, null)]
+    [InlineData("touch a && tail -f a >b", null, null)]
+    [InlineData("touch a && tail -f a | grep -m1 ready", null, null)]
+    [InlineData("cd app && tail -f a", null, null)]
+    public void ChangeAndFollow_IsSplitOnlyIfBothKeepTheirMeaning(string text, string? change, string? follow)
+    {
+        var split = FollowSplitter.Split(text, sharesState: false);
+
+        (split?.Change, split?.Follow).ShouldBe((change, follow));
+    }
+
     private static async Task<bool> CompareAsync(string shell, string script)
     {
         var command = new StepCommand { Argv = [ScriptInputFormatter.AdHocHeader + script], Shell = true };

@@ -38,7 +38,7 @@ internal static class HostChangeRules
 
     /// <summary>Returns whether a failed step has made its changes on every host, and may keep them.</summary>
     public static bool HasOnlyFailedRead(PlannedStep step, StepProgress progress) =>
-        step.HostChange is { IsKeptAfterFailedRead: true } && progress.Reason == StepReason.ExitCode
+        step.HostChange is { IsKeptAfterFailedRead: true } && progress.Reason is StepReason.ExitCode or StepReason.Timeout
         && step.Hosts.All(host => progress.Hosts.GetValueOrDefault(host.Name) is { State: StepState.Succeeded } or { HasOnlyFailedRead: true });
 
     public static bool HasCertainlyStarted(StepProgress progress, string host) =>

@@ -257,7 +257,8 @@ internal static partial class SessionMachine
         var hasLinesToDecide = step.OnFailure == OnFailure.Pause && number < session.Steps.Length;
         if (!hasLinesToDecide && HostChangeRules.HasOnlyFailedRead(step, session.Steps[number - 1]))
         {
-            var kept = $"only the read at the end of step {number} exited with code {session.Steps[number - 1].ExitCode}, so the changes stay";
+            var ending = session.Steps[number - 1].ExitCode is { } code ? $"exited with code {code}" : "timed out";
+            var kept = $"only the read at the end of step {number} {ending}, so the changes stay";
             turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = kept });
             return;
         }

@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -27,6 +28,13 @@ public static class TrailingReadAnalyzer
             CommandPartKind.Change => parts[started[position + 1]].Joiner == "||" && !parts[started[^1]].IsFallback,
             _ => false,
         };
+    }
+
+    /// <summary>Returns whether the last part that has started follows a log.</summary>
+    public static bool IsFollowing(StepCommand command, IReadOnlyList<(int Part, int PreviousExitCode)> marks)
+    {
+        var (text, parts) = CommandPartReader.Read(command);
+        return marks is [.., var last] && parts.ElementAtOrDefault(last.Part) is { } part && FollowDetector.IsFollow(text[part.Start..part.End]);
     }
 
     /// <summary>Returns whether a read follows the command's last change.</summary>
