@@ -217,7 +217,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     [Fact]
     public async Task WorkerIsKilledDuringTheDeployment_RollbackServesTheEarlierVersion()
     {
-        await StartShopAsync();
+        await StartShopAsync("docker pull -q 127.0.0.1:5000/shop:2");
         var run = await _site.SubmitAsync($"sed -i 's/shop:1/shop:2/; s/interval: 1s/interval: 1h/' compose.yaml\n{Up}");
         await _site.ApproveWithoutWaitingAsync(run);
         await ComposeFixture.RunPoller.UntilAsync(async () => await ReadVersionsAsync() == "2 1");
@@ -272,7 +272,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
             _site.ReportsDigests ? (MissingImage, "failed", "shop:9 ... manifest unknown") : (MissingImage, Waiting, "runs as typed"),
             ($"{Up} cache", "failed", "no such service: cache"),
             ("sed -i 's/shop:1/shop:${LOGIN}/' compose.yaml\n" + Up, Waiting, "not known yet"),
-            ("sed -i 's/retries: 1/retries: \"${LOGIN}\"/' compose.yaml\n" + Up, "failed", "Compose rejects"),
+            ("sed -i 's/retries: 1/retries: \"${LOGIN}\"/' compose.yaml\n" + Up, "failed", "step 2 failed"),
             ("docker compose -f build.yaml up -d", Waiting, "cannot be undone ... builds the image of job"),
             ("docker compose down -v", Waiting, "volume shop_data"),
             ("docker volume rm spare", Waiting, "volume  spare"),

@@ -57,7 +57,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData(null)]
-    [InlineData(true)]
+    [NightlyData(true)]
     public async Task Drift_DuringTheApproval_NothingIsStopped(bool? diff)
     {
         await StartSaverAsync();
@@ -96,7 +96,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("\n", "sudo sed -i s/three/3/ /srv/saver/state", "active 3")]
-    [InlineData(" && ", "sudo sed -i s/three/3/ /srv/saver/state", "active 3")]
+    [NightlyData(" && ", "sudo sed -i s/three/3/ /srv/saver/state", "active 3")]
     [InlineData("\n", "sudo find /srv/saver -name state -size 6c -delete", "active")]
     public async Task Drift_ScriptRewritesTheFile_IsNotCalledUnchanged(string separator, string command, string state)
     {

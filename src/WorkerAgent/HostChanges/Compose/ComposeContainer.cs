@@ -15,6 +15,9 @@ internal sealed record ComposeContainer(string Service, string Image, string Ima
     /// <summary>Whether <c>docker compose run</c> created it.</summary>
     internal bool IsOneOff { get; init; }
 
+    /// <summary>Whether only an unknown digest decides if it is replaced.</summary>
+    internal bool MayBeKept { get; init; }
+
     internal string[] Volumes { get; init; } = [];
 
     internal string[] Networks { get; init; } = [];

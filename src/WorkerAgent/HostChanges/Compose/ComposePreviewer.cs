@@ -65,7 +65,7 @@ internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, 
 
     /// <summary>Only the digests tell which containers are replaced, so this comes last.</summary>
     internal IEnumerable<string> ListDiffRequests() => Simulate(new(_facts)).Effects
-        .SelectMany(effect => effect.Discarded).Select(container => container.Id).OfType<string>()
+        .SelectMany(effect => effect.Discarded).OrderBy(container => container.MayBeKept).Select(container => container.Id).OfType<string>()
         .Take(isRepeated ? 0 : MaxDiffs).Select(id => Address($"diff {id}"));
 
     /// <summary>Replaces the host's answers with the lists.</summary>
@@ -84,7 +84,7 @@ internal sealed class ComposePreviewer(List<(int Index, ProbeCall Item)> calls, 
         foreach (var container in effect.Discarded)
         {
             if (project.Find("written", container.Id ?? "") is { } files)
-                effect.Notes.Add($"{container.Service} loses its files outside volumes: {files}");
+                effect.Notes.Add($"{container.Service} {(container.MayBeKept ? "may lose" : "loses")} its files outside volumes: {files}");
         }
 
         if (effect.Discarded.Count > MaxDiffs)

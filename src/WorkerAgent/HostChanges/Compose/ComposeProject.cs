@@ -16,6 +16,10 @@ internal sealed class ComposeProject
     /// <summary>Why Compose rejects the project, or null.</summary>
     internal string? Error => Find("invalid", "-");
 
+    /// <summary>The major and minor version of Compose, or null. The host reports it only if a service has dependencies.</summary>
+    internal Version? Version =>
+        Version.TryParse(string.Join('.', (Find("version", "-") ?? "").TrimStart('v').Split('.').Take(2)), out var version) ? version : null;
+
     internal IEnumerable<string> Services => ListSubjects("service");
 
     internal IEnumerable<ComposeContainer> Containers => _byKind["container"]

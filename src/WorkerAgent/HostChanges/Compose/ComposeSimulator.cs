@@ -7,6 +7,10 @@ internal sealed class ComposeSimulator(ComposeProject project)
 {
     private const int MaxReplicas = 1000;
 
+    // Early versions recreate the dependents of a recreated service, and late ones restart those that ask for it. The others vary.
+    private static readonly Version LastToRecreateDependents = new(2, 28);
+    private static readonly Version FirstToSpareDependents = new(2, 40);
+
     private readonly List<ComposeContainer> _containers = [.. project.Containers.Where(container => !container.IsOneOff)];
 
     /// <summary>The services that the current call gives new containers, or the images that it pulls.</summary>
@@ -146,8 +150,9 @@ internal sealed class ComposeSimulator(ComposeProject project)
             text += FormattableString.Invariant($", from {present.Count} to {scale} containers");
         var dependsOnDigest = id == ImageStore.UnknownId && outdated.Count > 0
             && !outdated.Exists(container => MustRecreate(call, container, wanted with { ImageId = container.ImageId }));
-        _effect.Add(dependsOnDigest ? ComposeEffect.NotKnownYet : action, text, FormatKey(service, id));
-        _effect.Discarded.AddRange(present.Except(kept));
+        var dependsOnVersion = action is ComposeEffect.Unchanged or "restart" && DependsOnVersion(call, service);
+        _effect.Add(dependsOnDigest || dependsOnVersion ? ComposeEffect.NotKnownYet : action, text, FormatKey(service, id));
+        _effect.Discarded.AddRange(present.Except(kept).Select(container => container with { MayBeKept = dependsOnDigest }));
         if (action is "create" or "recreate")
             _renewed.Add(service);
         var started = kept.Select(container => container with { IsRunning = container.IsRunning || wanted.IsRunning });
@@ -164,9 +169,15 @@ internal sealed class ComposeSimulator(ComposeProject project)
             return "scale";
         if (wanted.IsRunning && !present.TrueForAll(container => container.IsRunning))
             return "start";
-        var recreated = _effect.Discarded.Select(container => container.Service).Where(_renewed.Contains);
-        return recreated.Intersect(project.List("follows", wanted.Service), StringComparer.Ordinal).Any() ? "restart" : ComposeEffect.Unchanged;
+        return HasRecreated("follows", wanted.Service) ? "restart" : ComposeEffect.Unchanged;
     }
+
+    private bool HasRecreated(string relation, string service) => _effect.Discarded.Select(container => container.Service).Where(_renewed.Contains)
+        .Intersect(project.List(relation, service), StringComparer.Ordinal).Any();
+
+    /// <summary>In some versions, <c>--no-deps</c> also changes the hash of a service that has dependencies.</summary>
+    private bool DependsOnVersion(ComposeCall call, string service) =>
+        project.Version < FirstToSpareDependents && (HasRecreated("needs", service) || (call.Has("--no-deps") && project.Has("needs", service)));
 
     private bool MustRecreate(ComposeCall call, ComposeContainer container, ComposeContainer wanted)
     {
@@ -176,6 +187,7 @@ internal sealed class ComposeSimulator(ComposeProject project)
         return call.Has(isNamed ? "--force-recreate" : "--always-recreate-deps")
             || (container.Hash, container.ImageId) != (wanted.Hash, wanted.ImageId)
             || _renewed.Overlaps(project.List("shares", wanted.Service))
+            || (project.Version is { } version && version <= LastToRecreateDependents && HasRecreated("needs", wanted.Service))
             || !wanted.Volumes.All(container.Volumes.Contains)
             || (container.IsRunning && !wanted.Networks.All(container.Networks.Contains));
     }

@@ -130,6 +130,7 @@ say_state() {
     depth > 2 && field ~ /^(pre_start|volumes)$/ && /^ *(- )?(image: |type: image$)/ { print "fact\textra_image", name, "-" }'
   printf '%s\n' "$containers" | say_facts container
   ! has_fact volumes.name || docker volume ls -q | say_facts 'stored -'
+  ! has_fact needs || call_directly compose version --short | say_facts 'version -'
   list_hashes | say_facts hash
 }
 
