@@ -36,9 +36,13 @@ public sealed class RunAudience(
     public async ValueTask<bool> CanViewAsync(TenantId tenant, SessionId run, ImmutableArray<string> groups, CancellationToken cancellationToken) =>
         (await runs.LoadAsync(tenant, [run], cancellationToken)).CanView(Actor.ForSystem(tenant) with { Roles = groups }, run);
 
-    /// <summary>A private run is announced like any other, so that approvers hear of it, but without its output.</summary>
+    /// <summary>A private run is announced like any other, so that approvers hear of it, but without its commands and output.</summary>
     public async ValueTask<bool> IsPrivateAsync(TenantId tenant, SessionId run, CancellationToken cancellationToken) =>
         (await runs.LoadAsync(tenant, [run], cancellationToken)).IsPrivate(run);
+
+    public async ValueTask<bool> IsPrivateAsync(TenantId tenant, JsonElement payload, CancellationToken cancellationToken) =>
+        payload.TryGetProperty("session_id", out var id) && id.ValueKind == JsonValueKind.Number
+        && await IsPrivateAsync(tenant, new SessionId(id.GetInt64()), cancellationToken);
 
     private static string? ReadText(JsonElement payload, string name) =>
         payload.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;

@@ -4,7 +4,6 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
@@ -36,13 +35,6 @@ internal static class ApprovalDetailsLoader
             PriorStepOutputs = await LoadFindingsAsync(reader, request, now),
         };
     }
-
-    /// <summary>Removes the output of a private run, and the diffs that its edits consist of.</summary>
-    public static ApprovalNotificationDetails HidePrivate(ApprovalNotificationDetails details) => details with
-    {
-        Steps = [.. details.Steps.Select(step => step with { Command = FileEditCommand.Parse(step.Command)?.Label ?? step.Command })],
-        PriorStepOutputs = [],
-    };
 
     /// <summary>Adds the earlier rejections to a notification about an approval.</summary>
     public static async Task<NotificationContent> AddObjectionsAsync(

@@ -250,10 +250,9 @@ internal sealed partial class NotificationSender(
                 ? await ApprovalDetailsLoader.LoadDetailsAsync(getApprovals(), getApprovalReader(), payload.RootElement, time.GetUtcNow())
                 : null,
         };
-        if (notice.Details is { } details
-            && await getAudience().IsPrivateAsync(notification.Tenant, new(notice.Payload.GetProperty("session_id").GetInt64()), cancellationToken))
-            notice = notice with { Details = ApprovalDetailsLoader.HidePrivate(details) };
-        if (provider.Provider is SlackNotificationProvider)
+        if (await getAudience().IsPrivateAsync(notification.Tenant, notice.Payload, cancellationToken))
+            notice = PrivateRunRedactor.Redact(notice);
+        else if (provider.Provider is SlackNotificationProvider)
             notice = await getPrivateEdits().RedactAsync(notification.Tenant, notice, cancellationToken);
         var people = names.GetNames(notification.Tenant);
         notice = await ApprovalDetailsLoader.AddObjectionsAsync(getApprovalReader(), notification.Tenant, notice, people);

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Notifications.Kinds;
@@ -10,9 +9,6 @@ namespace Cavra.Actors.Silo.Notifications;
 /// <summary>Removes the commands that may write to private files from a notification, and the text that quotes them.</summary>
 internal sealed class PrivateEditRedactor(PrivateEditReader edits)
 {
-    private const string HiddenName = "(shown in Cavra)";
-    private static readonly string[] StepLists = ["failed_steps", "rolled_back_steps", "rollback_failed_steps"];
-
     /// <summary>Replaces the title of an undo, which quotes the original command, in the sentence of its request.</summary>
     public static string HideUndoTitle(string sentence, string title) =>
         sentence.Replace(title, "undo a change", StringComparison.OrdinalIgnoreCase);
@@ -38,17 +34,14 @@ internal sealed class PrivateEditRedactor(PrivateEditReader edits)
         return details with { Steps = [.. details.Steps.Select(HideStep)], PriorStepOutputs = [] };
 
         NotificationStep HideStep(NotificationStep step) =>
-            hidden.Contains(step.Number) ? step with { Name = HiddenName, Command = PrivateDiffFilter.Notice } : step;
+            hidden.Contains(step.Number) ? step with { Name = PrivateRunRedactor.HiddenName, Command = PrivateDiffFilter.Notice } : step;
     }
 
     private static JsonElement HideQuotes(NotificationContent notice)
     {
-        var payload = JsonObject.Create(notice.Payload)!;
+        var payload = PrivateRunRedactor.RemoveCommands(notice);
         if (notice.GetFieldText("runbook_id") == PlannedUndo.RunbookId && payload["sentence"] is { } sentence)
-            payload["sentence"] = HideUndoTitle($"{sentence}", $"{payload["title"]}");
-        payload.Remove("title");
-        payload.Remove("detail");
-        foreach (var step in StepLists.SelectMany(list => payload[list]?.AsArray() ?? [])) step!["name"] = HiddenName;
+            payload["sentence"] = HideUndoTitle($"{sentence}", $"{notice.Payload.GetProperty("title")}");
         return JsonElement.Parse(payload.ToJsonString());
     }
 }

@@ -100,11 +100,15 @@ internal sealed class NotificationEndpoints(
         });
     }
 
-    /// <summary>An admin manages all deliveries, but sees nothing of another team's run.</summary>
+    /// <summary>An admin manages all deliveries, but sees nothing of another team's run, and no private command.</summary>
     private async Task<NotificationView> HideRestrictedAsync(HttpContext context, NotificationView view)
     {
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        if (view.SessionId is not { } session || await audience.CanViewAsync(actor.Tenant, session, actor.Roles, context.RequestAborted))
+        if (view.SessionId is not { } session)
+            return view;
+        if (await audience.IsPrivateAsync(actor.Tenant, session, context.RequestAborted))
+            view = view with { Title = null };
+        if (await audience.CanViewAsync(actor.Tenant, session, actor.Roles, context.RequestAborted))
             return view;
 
         // The error of a failed ticket search names the ticket.

@@ -1,0 +1,29 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Notifications.Kinds;
+
+namespace Cavra.Actors.Silo.Notifications;
+
+/// <summary>Removes the commands of an ad hoc run from a notification. They are its title and the names of its steps, and errors quote them.</summary>
+internal static class PrivateRunRedactor
+{
+    public const string HiddenName = "(shown in Cavra)";
+
+    private static readonly string[] StepLists = ["failed_steps", "rolled_back_steps", "rollback_failed_steps"];
+
+    public static NotificationContent Redact(NotificationContent notice)
+    {
+        var payload = RemoveCommands(notice);
+        payload["title"] = "A private read";
+        payload.Remove("grant_problem");
+        return notice with { Payload = JsonElement.Parse(payload.ToJsonString()), Details = null };
+    }
+
+    public static JsonObject RemoveCommands(NotificationContent notice)
+    {
+        var payload = JsonObject.Create(notice.Payload)!;
+        payload.Remove("title");
+        payload.Remove("detail");
+        foreach (var step in StepLists.SelectMany(list => payload[list]?.AsArray() ?? [])) step!["name"] = HiddenName;
+        return payload;
+    }
+}
