@@ -28,6 +28,9 @@ internal sealed class ShellScriptParseState
 
     public List<ScriptCommand> Commands { get; } = [];
 
+    /// <summary>The command and process substitutions, with their delimiters.</summary>
+    public List<(int Start, string Text)> Substitutions { get; } = [];
+
     public HashSet<string> Functions { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Tracks where each function name is definitely defined.</summary>

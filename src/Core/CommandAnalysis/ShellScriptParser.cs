@@ -32,6 +32,7 @@ internal static class ShellScriptParser
         return new ParsedScript(commands, state.Functions, error)
         {
             AssignedValues = state.AssignedValues,
+            Substitutions = state.Substitutions,
             Flow = state.Flow,
             BashSyntax = state.BashSyntax,
             ExpandsPrompt = state.ExpandsPrompt,

@@ -29,8 +29,10 @@ internal sealed partial class ShellScriptReader
         if (!IsAtText("<(") && !IsAtText(">("))
             return false;
         _state.BashSyntax ??= $"{_text[_position]}(...)";
+        var start = _position;
         _position += 2;
         ReadCommands(CommandListTerminator.Parenthesis);
+        _state.Substitutions.Add((_offset + start, _text[start.._position]));
         return true;
     }
 

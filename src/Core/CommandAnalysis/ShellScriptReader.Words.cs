@@ -215,10 +215,12 @@ internal sealed partial class ShellScriptReader
 
     private void ReadSubstitution(ShellWordBuilder word, bool quoted)
     {
+        var start = _position;
         _position += 2;
         var logStart = _state.DependencyLog.Length;
         var firstCommand = _state.Commands.Count;
         ReadCommands(CommandListTerminator.Parenthesis);
+        _state.Substitutions.Add((_offset + start, _text[start.._position]));
         word.AddExpansion(CreateSubstitution(firstCommand, quoted), !quoted, _state.GetDependenciesSince(logStart));
     }
 
@@ -298,6 +300,7 @@ internal sealed partial class ShellScriptReader
         var logStart = _state.DependencyLog.Length;
         var firstCommand = _state.Commands.Count;
         new ShellScriptReader(inner.ToString(), _state, offset: _offset + start).ReadToEnd();
+        _state.Substitutions.Add((_offset + start - 1, _text[(start - 1).._position]));
         word.AddExpansion(CreateSubstitution(firstCommand, quoted), !quoted, _state.GetDependenciesSince(logStart));
     }
 

@@ -111,6 +111,9 @@ internal sealed record ParsedScript(IReadOnlyList<ScriptCommand> Commands, IRead
     /// <summary>The values assigned to variables, including loop variables.</summary>
     public IReadOnlyList<(string Name, ShellWord Value)> AssignedValues { get; init; } = [];
 
+    /// <inheritdoc cref="ShellScriptParseState.Substitutions"/>
+    public IReadOnlyList<(int Start, string Text)> Substitutions { get; init; } = [];
+
     /// <inheritdoc cref="ShellScriptParseState.BashSyntax"/>
     public string? BashSyntax { get; init; }
 

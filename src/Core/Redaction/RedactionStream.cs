@@ -176,9 +176,10 @@ public sealed partial class RedactionStream : IDisposable
     {
         ResolveUndecidedAttempts();
         ScanLines(_text.Length, isComplete: true);
+        var lastLineEnd = _bufferOffset + _text.Span.TrimEnd("\r\n"u8).Length;
         foreach (var node in (ReadOnlySpan<int>)[_secretNode, _unwrappedNode])
             if (node > 0 && _secrets!.GetNodeDepth(node) >= MinSecretPrefixLength)
-                AddMaskedRange(_bufferOffset + _secrets.FindMatchStart(node, _text.Span, _text.Length), Length);
+                AddMaskedRange(_bufferOffset + _secrets.FindMatchStart(node, _text.Span, _text.Length), lastLineEnd);
         if (_decoded.MatchedLength >= MinSecretPrefixLength)
             AddMaskedRange(_decoded.GetPartialMatchStart(Length, includeLonePercent: true), Length);
     }

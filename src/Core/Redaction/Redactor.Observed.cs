@@ -2,12 +2,14 @@ using Cavra.Actors.Redaction.Secrets;
 
 namespace Cavra.Actors.Redaction;
 
-// Masks the values that a step reads from Kubernetes Secrets while it runs.
+// Masks the values that a step reads while it runs: Kubernetes Secrets, private reads and sourced files.
 public sealed partial class Redactor
 {
-    private const string ObservedValueId = "kubernetes-secret";
-    private const string ObservedValueRule = "value:" + ObservedValueId;
     private ObservedSecretSet? _observed;
+
+    private string ObservedValueId { get; set; } = "kubernetes-secret";
+
+    private string ObservedValueRule => "value:" + ObservedValueId;
 
     /// <summary>Whether there are too many observed values to search for. The streams then mask all of their input.</summary>
     public bool IsMaskingEverything => _observed?.IsFull == true;
@@ -27,6 +29,43 @@ public sealed partial class Redactor
             if ((_observed ??= new()).Add(name, value))
                 InvalidateAutomaton();
         }
+    }
+
+    /// <summary>Masks values like <see cref="AddObservedValue"/>, even if they are ordinary words.</summary>
+    public void AddPrivateValues(IEnumerable<string> values)
+    {
+        lock (SyncRoot)
+        {
+            foreach (var value in values)
+            {
+                ObservedValueId = "private";
+                if ((_observed ??= new()).AddPrivate(Encoding.UTF8.GetBytes(value)))
+                    InvalidateAutomaton();
+            }
+        }
+    }
+
+    /// <summary>Masks all further output, because a value to mask is not known.</summary>
+    public void MaskEverything()
+    {
+        lock (SyncRoot)
+        {
+            (_observed ??= new()).IsFull = true;
+            InvalidateAutomaton();
+        }
+    }
+
+    /// <summary>Creates a redactor with the same rules and registered secrets, but without observed values.</summary>
+    public Redactor CopyRegisteredSecrets()
+    {
+        var copy = new Redactor(Rules);
+        lock (SyncRoot)
+        {
+            foreach (var registration in _registered)
+                copy.RegisterSecret(registration.Id, registration.Value.Span);
+        }
+
+        return copy;
     }
 
     /// <summary>Zeroes the observed values and stops masking them.</summary>

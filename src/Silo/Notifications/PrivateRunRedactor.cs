@@ -3,7 +3,7 @@ using Cavra.Actors.Notifications.Kinds;
 
 namespace Cavra.Actors.Silo.Notifications;
 
-/// <summary>Removes the commands of an ad hoc run from a notification. They are its title and the names of its steps, and errors quote them.</summary>
+/// <summary>Removes the commands of an ad hoc run from a notification. They are its title and step names, and errors quote them.</summary>
 internal static class PrivateRunRedactor
 {
     public const string HiddenName = "(shown in Cavra)";

@@ -17,7 +17,7 @@ internal abstract class MarkedSectionStream(Stream source, byte[] beginMarker, b
     {
         while (true)
         {
-            if (TakeOutput(buffer.Span) is var count && (count > 0 || _isSourceEnded))
+            if (TakeAllOutput(buffer.Span) is var count && (count > 0 || _isSourceEnded))
                 return count;
             _buffer.AsSpan(_start.._end).CopyTo(_buffer);
             (_start, _end) = (0, _end - _start);
@@ -34,6 +34,15 @@ internal abstract class MarkedSectionStream(Stream source, byte[] beginMarker, b
         _section.Clear();
         _buffer.AsSpan().Clear();
         base.Dispose(disposing);
+    }
+
+    /// <summary>A section can make the redactor rebuild its matcher, so one read consumes as many as possible.</summary>
+    private int TakeAllOutput(Span<byte> target)
+    {
+        var total = 0;
+        while (TakeOutput(target[total..]) is > 0 and var count)
+            total += count;
+        return total;
     }
 
     /// <summary>Copies the next ordinary output, and consumes any sections before it. Returns 0 if more input is needed.</summary>

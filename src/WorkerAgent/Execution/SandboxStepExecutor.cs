@@ -41,7 +41,7 @@ internal sealed class SandboxStepExecutor(
         using var shellState = step.Planned is { Terminal: not null } planned
             ? new ShellStateTracker(planned, step.IsRollback, step.ShellStateKey, step.Redactor)
             : null;
-        if (shellState?.OpenSecrets(step.Hosts.Select(host => host.Name).DefaultIfEmpty(ShellStates.Worker)) is { } problem)
+        if (shellState?.OpenSecrets([.. step.Hosts.Select(host => host.Name).DefaultIfEmpty(ShellStates.Worker)]) is { } problem)
             return StepExecutionResult.CreateNotRun(StepReason.CredentialError, problem);
         if (shellState?.RevealStep() is { } revealed && step.FindSecretDenialReason(revealed) is { } denial)
             return StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, denial);

@@ -46,6 +46,8 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
             mkdir -p /srv/store/config '/srv/store/old files' /srv/store/links /srv/store/front && cd /srv/store
             echo hidden1 >config/master.key; echo pool: 5 >config/app.yml; echo MAIL=hidden2 >'old files/.env'; echo pool >.env.example
             ln -s /srv/store/config/master.key links/notes.txt
+            mkdir -p /srv/named; ln 'old files/.env' /srv/named/hard; ln -s ../store/config/app.yml /srv/named/plain
+            echo hidden4 >/srv/named/values; ln -s values /srv/named/.env; ln -s .env /srv/named/chain
             printf -- '-----BEGIN PRIVATE KEY-----\nhidden3\n-----END PRIVATE KEY-----\n' >front/site.pem
             """);
         string[] commands =
@@ -54,7 +56,8 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
             "sudo grep -rv -e -l /srv/store/config", "sudo grep -rE '^[a-z]' /srv/store/front", "sudo grep -r --include='*.yml' . /srv/store",
             "cd '/srv/store/old files' && sudo grep -ri mail", "sudo grep -r -e pool -e Port /etc/ssh /srv/store", "sudo head /srv/store/links/*",
             "sudo cat /srv/store/*/*.yml", "sudo tail /srv/store/config/*", "sudo find /srv/store -type f -exec cat {} +",
-            "sudo find /srv/store -name '*.yml' -exec cat {} +",
+            "sudo find /srv/store -name '*.yml' -exec cat {} +", "sudo cat /srv/store/links/notes.txt", "sudo sed -n 2p /srv/store/front/site.pem",
+            "cd /srv/named && sudo grep MAIL hard", "sudo tail /srv/store/../named/chain", "sudo cat /srv/named/plain /srv/store/.env.example",
         ];
         foreach (var command in commands)
         {

@@ -20,7 +20,7 @@ public sealed partial class ShellSystemTests
         await using var terminal = await OpenAsync(host: host);
         var prompt = new PromptDriver(terminal, _site.Client);
 
-        var first = await prompt.PasteAsync("cd /srv/job", "source settings", "migrate one", ":submit");
+        var first = await prompt.PasteAsync("cd /srv/job", "source settings && migrate zero", "migrate one", ":submit");
         (await prompt.PasteAsync("export RAILS_ENV=production", "ls")).ShouldNotContain("queued");
         await prompt.PasteAsync("migrate two", ":submit");
         (await prompt.PasteAsync("helper", "touch late", ":submit")).ShouldContain("discarded");
@@ -29,7 +29,7 @@ public sealed partial class ShellSystemTests
         first.ShouldContain("(1 of approver)");
         prompt.Requests.ShouldBe(2);
         terminal.Screen.ShouldNotContain("hidden-value");
-        (await _site.RunOnWebAsync("cat /srv/job/seen")).ShouldBe("one hidden-value\ntwo hidden-value");
+        (await _site.RunOnWebAsync("cat /srv/job/seen")).ShouldBe("zero hidden-value\none hidden-value\ntwo hidden-value");
     }
 
     [Theory]

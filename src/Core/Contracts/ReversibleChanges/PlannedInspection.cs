@@ -54,10 +54,14 @@ public sealed record PlannedInspection
     public static bool IsAttempt(long attempt) => attempt >= FirstAttempt;
 }
 
-/// <summary>The files that a recursive or wildcard read can print.</summary>
+/// <summary>The files that a read can print.</summary>
 /// <param name="Path">An absolute path, or one that starts with <c>~</c>. It can contain <c>*</c> and <c>?</c>.</param>
 /// <param name="IsRecursive">Whether the files below it are read too.</param>
 /// <param name="Tests">The arguments of <c>find</c> that select those files.</param>
 /// <param name="Grep">The arguments of <c>grep</c> that a file's content must match, or none.</param>
 [GenerateSerializer, Alias("cavra.file-search"), Immutable]
-public sealed record FileSearch(string Path, bool IsRecursive, ImmutableArray<string> Tests, ImmutableArray<string> Grep);
+public sealed record FileSearch(string Path, bool IsRecursive, ImmutableArray<string> Tests, ImmutableArray<string> Grep)
+{
+    /// <summary>Whether the read names exactly this file.</summary>
+    [JsonIgnore] public bool IsNamedFile => !IsRecursive && !Path.AsSpan().ContainsAny('*', '?');
+}

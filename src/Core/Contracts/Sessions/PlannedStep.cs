@@ -255,6 +255,9 @@ public sealed record PlannedStep
     /// <summary>Whether the command may depend on shell state that its text does not contain.</summary>
     [JsonIgnore] public bool HasOutsideState => Terminal is not (null or { Line.ReceivesState: false });
 
+    /// <summary>Set if the step takes in or may receive private values.</summary>
+    [Id(620), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedPrivacy? Privacy { get; init; }
+
     /// <summary>Whether the worker also reports what will work on the host. Default: false.</summary>
     [Id(541), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool TestsHost { get; init; }
 

@@ -74,11 +74,17 @@ public sealed record ShellVariable(string Name)
     [Id(550), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSourced { get; init; }
 
+    /// <summary>
+    /// Whether the value comes from a private read or a sourced file. Policy sees it, but commands and their output do not show it.
+    /// </summary>
+    [Id(620), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPrivate { get; init; }
+
     /// <summary>Compares all fields, and arrays element by element.</summary>
     public bool Equals(ShellVariable? other) => other is not null
         && (Name, Value, SealedValue, Exported, Problem) == (other.Name, other.Value, other.SealedValue, other.Exported, other.Problem)
         && IsSourced == other.IsSourced && StoredValue == other.StoredValue && SetBy.AsSpan().SequenceEqual(other.SetBy.AsSpan())
-        && Items.IsDefault == other.Items.IsDefault && Items.AsSpan().SequenceEqual(other.Items.AsSpan());
+        && IsPrivate == other.IsPrivate && Items.IsDefault == other.Items.IsDefault && Items.AsSpan().SequenceEqual(other.Items.AsSpan());
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Name, Value, SealedValue);

@@ -3,6 +3,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -19,7 +20,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
     /// <summary>Returns whether an automatic rollback would cover every effect of a step that has no rollback.</summary>
     public static bool CanInferRollback(PlannedStep step, CompileRequest request) =>
         step is { Rollback: null, Irreversible: false, Omitted: null, IsDryRun: false, Hosts.IsDefaultOrEmpty: false }
-        && step.Terminal is not { Line.ReceivesState: true }
+        && step.Terminal is not { Line.ReceivesState: true } && !PrivateValues.AreUsedBy(step)
         && AnalyzeForUndo(step, request) is { Problem: null } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
         && effects.Operations.SelectMany(HostChangeItems.ListSaved).All(item => LockoutGuardPlanner.IsKnownToCluster(item, request))

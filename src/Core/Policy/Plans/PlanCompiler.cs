@@ -1,4 +1,5 @@
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Policy.Workers;
@@ -100,6 +101,7 @@ public static class PlanCompiler
         ServiceHealthRule.Apply(request, steps);
         AttendedTimeoutRule.Apply(steps);
         ReadSearchPlanner.AddInspections(request, steps);
+        PrivacyPlanner.MarkSteps(request, steps);
         return (planner, steps);
     }
 
@@ -123,7 +125,7 @@ public static class PlanCompiler
         var gatePlanner = new GatePlanner(
             [.. steps.Where(s => s.Planned is { Omitted: null, Ask: null })], steps.Count,
             new AutoApprovalEvaluator(request.Profile, request.Policy), request.Mode is not null, request.Emergency);
-        var gates = gatePlanner.PlanGates(request, mode);
+        var gates = gatePlanner.PlanGates(request, mode).Select(gate => PrivacyPlanner.HideValues(gate, steps)).ToImmutableArray();
         if (gatePlanner.HasTooManyQuorums)
             problems.Add(
                 Refusal.Create(ApiError.QuorumUnsatisfiable,
@@ -193,6 +195,7 @@ public static class PlanCompiler
             [
                 .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
                     .Concat(forLongPlan).Concat(forWorkerAccounts).Concat(forFolders).Concat(forReads)
+                    .Concat(steps.Exists(s => PrivacyPlanner.NeedsCapability(s.Planned)) ? [PlannedPrivacy.Capability] : [])
                     .Concat(WorkerPresetRules.GetRequiredCapabilities(request.Policy, request.Profile))
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             ],

@@ -3,6 +3,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Policy.Standing;
@@ -31,7 +32,9 @@ public sealed class ReadGrantPlanner(CompileRequest request)
     {
         var settings = request.Policy.GetApprovalSettings(request.Profile);
         if (settings.ShouldAutoApproveReads && requester.Source == SessionSource.Person && OnlyShowsComposeValues(plan))
-            return WithScope(plan with { PrivateTo = requester.Subject }, null);
+            return WithScope(PrivacyPlanner.MakePrivate(plan, requester), null);
+        if (requester.Source == SessionSource.Person && PrivacyPlanner.ReadsOwnValues(plan, requester))
+            plan = WithScope(PrivacyPlanner.MakePrivate(plan, requester), null);
         if (settings is not { ShouldOfferReadGrants: true, ShouldAutoApproveReads: true } || plan.RunbookId != AdHocCommand.RunbookId)
             return plan;
         var isAgent = requester is { Source: SessionSource.Agent, Owner: not null };
@@ -47,7 +50,9 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         if (!isPrivileged)
             return plan;
         var scope = FindScope(plan, gated, requester);
-        return WithScope(plan with { PrivateTo = isAgent ? null : requester.Subject }, scope is null ? null : scope with { Ticket = inTicket });
+        if (!isAgent)
+            plan = PrivacyPlanner.MakePrivate(plan, requester);
+        return WithScope(plan, scope is null ? null : scope with { Ticket = inTicket });
     }
 
     internal static SessionPlan WithScope(SessionPlan plan, GrantScope? scope)

@@ -8,10 +8,11 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Lets the hosts say whether a recursive or wildcard read would print credentials, before a grant approves it.</summary>
+/// <summary>Lets the hosts say whether a read would print credentials, as through a link or a wildcard, before a grant approves it.</summary>
 internal static class ReadSearchPlanner
 {
     private const int MaxSearches = 64;
+    private const int MaxNamedFiles = 512;
 
     public static void AddInspections(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
@@ -47,12 +48,13 @@ internal static class ReadSearchPlanner
             var facts = question.AnalyzeCommand(request.Policy);
             if (CredentialReadFinder.FindRead(question, facts, request.Policy, searches) is not null)
                 return null;
-            if (searches.Count > 0 && facts.Commands.Any(HasUncertainPaths))
+            if (searches.Exists(search => !search.IsNamedFile) && facts.Commands.Any(HasUncertainPaths))
                 return null;
         }
 
-        searches = [.. searches.DistinctBy(InspectionScript.FormatSearch)];
-        return searches.Count <= MaxSearches ? searches : null;
+        searches = [.. searches.Where(search => request.HasEleventhFormat || !search.IsNamedFile).DistinctBy(InspectionScript.FormatSearch)];
+        var namedCount = searches.Count(search => search.IsNamedFile);
+        return namedCount <= MaxNamedFiles && searches.Count - namedCount <= MaxSearches ? searches : null;
     }
 
     // A container has its own files. The resolver knows neither other users' homes, nor the parent of a link, nor ranges in braces.

@@ -11,8 +11,9 @@ namespace Cavra.Actors.Policy.SensitiveReads;
 /// </summary>
 internal sealed class CredentialReadFinder
 {
+    public const string UnknownFile = "a file whose name is known only at run time";
+
     private const int MaxPathLength = 80;
-    private const string UnknownFile = "a file whose name is known only at run time";
 
     private readonly CommandAnalysisResult _facts;
     private readonly CredentialPathMatcher _matcher;
@@ -28,7 +29,7 @@ internal sealed class CredentialReadFinder
     }
 
     /// <summary>Describes what the command reads that may contain credentials. Returns null if there is nothing.</summary>
-    /// <param name="searches">If given, receives the directories and wildcards, which are then left to the host instead of judged.</param>
+    /// <param name="searches">If given, receives the printed files for the host to check. Directories and wildcards are then not judged.</param>
     public static string? FindRead(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data, List<FileSearch>? searches = null)
     {
         try
@@ -103,6 +104,8 @@ internal sealed class CredentialReadFinder
         var all = paths.ToList();
         var open = all.FindAll(path => path.IsAbsolute && (search.IsRecursive || path.HasWildcard));
         _searches.AddRange(open.Select(path => search with { Path = ScriptPathResolver.ToHostPath(path) }));
+        var named = all.Where(path => path.IsAbsolute).Except(open);
+        _searches.AddRange(named.Select(path => new FileSearch(ScriptPathResolver.ToHostPath(path), IsRecursive: false, [], [])));
         if (all.Exists(path => path is { IsAbsolute: false, Names: not ["*"] } && (search.IsRecursive || path.HasWildcard)))
             return UnknownFile;
         return FindMatch(all.Where(path => !path.IsAbsolute || !path.HasWildcard), isRecursive: false);

@@ -13,7 +13,9 @@ internal sealed class ObservedSecretSet : IDisposable
     /// <summary>The automaton needs about 40 bytes of memory for each byte of a pattern.</summary>
     internal const int MaxPatternBytes = 3 * 1024 * 1024;
 
+    private const int MaxBytesForAllForms = 128 * 1024;
     private const int MinPasswordLength = 8;
+    private const int MaxValueBytesForAllForms = 4096;
     private const int MaxPortLength = 5;
     private static readonly string[] NameSeparators = ["=", ": ", "\":\""];
     private static readonly SearchValues<byte> WordBytes = SearchValues.Create("abcdefghijklmnopqrstuvwxyz-"u8);
@@ -22,7 +24,7 @@ internal sealed class ObservedSecretSet : IDisposable
     private readonly HashSet<string> _hashes = new(StringComparer.Ordinal);
 
     /// <summary>Whether a pattern did not fit.</summary>
-    internal bool IsFull { get; private set; }
+    internal bool IsFull { get; set; }
 
     /// <summary>Adds a value, and returns whether that added a pattern.</summary>
     internal bool Add(string name, ReadOnlySpan<byte> value)
@@ -45,6 +47,18 @@ internal sealed class ObservedSecretSet : IDisposable
             CredentialFieldSelector.SelectSecrets(text, forms.EmitCommonForms);
         }
 
+        return _patterns.Count > count;
+    }
+
+    /// <summary>Adds a value whatever it looks like. The first ones get every form, because most steps have only a few.</summary>
+    internal bool AddPrivate(ReadOnlySpan<byte> value)
+    {
+        var count = _patterns.Count;
+        using var forms = new SecretFormGenerator(AddPattern);
+        if (_bytes.Length < MaxBytesForAllForms && value.Length < MaxValueBytesForAllForms)
+            forms.EmitAllForms(value);
+        else
+            forms.EmitCommonForms(value);
         return _patterns.Count > count;
     }
 

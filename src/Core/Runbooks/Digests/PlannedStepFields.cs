@@ -31,6 +31,7 @@ public static class PlannedStepFields
         HostHealth.Capability,
         PlannedInspection.Capability,
         PlannedLine.Capability,
+        PlannedPrivacy.Capability,
         .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
     ];
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
@@ -21,6 +22,7 @@ internal sealed class PredictedShell
     public PredictedShell(ShellLineRef shell, string? directory)
     {
         _home = shell.Home;
+        Hosts = [.. shell.States.SelectMany(state => state.Hosts)];
         foreach (var values in shell.States.SelectMany(state => state.Variables).GroupBy(variable => variable.Name, StringComparer.Ordinal))
         {
             Set(values.MaxBy(value => (value.Problem is not null, value.SealedValue is not null, !value.IsSourced, value.Exported))!);
@@ -30,6 +32,9 @@ internal sealed class PredictedShell
         if (directory is not null)
             Set(new(ShellVariable.Directory) { Value = directory });
     }
+
+    /// <summary>The hosts on which earlier runs have left state.</summary>
+    public ImmutableArray<string> Hosts { get; }
 
     public IEnumerable<ShellVariable> Variables => _variables.Values;
 
@@ -83,9 +88,11 @@ internal sealed class PredictedShell
         var script = ParseSimple(command);
         var words = script?.Statements.Find(statement => !statement.IsNested)!.Command?.Words.Select(Expand).ToArray() ?? [];
         var values = script?.Assignments.ToLookup(assignment => assignment.Name, Expand, StringComparer.Ordinal);
+        var readsPrivate = Variables.Any(variable => variable.IsPrivate && block.MayRead(variable.Name));
         foreach (var name in block.Assigned.Keys.Except([ShellVariable.Directory, ShellVariableRules.PreviousDirectory, ShellVariable.Umask]))
         {
-            var variable = new ShellVariable(name) { Exported = block.Exported.Contains(name) || IsExported(name) };
+            var isPrivate = readsPrivate && block.Assigned[name] is null && !PrivateValues.IsSetting(name);
+            var variable = new ShellVariable(name) { Exported = block.Exported.Contains(name) || IsExported(name), IsPrivate = isPrivate };
             if (command.StartsWith("unset ", StringComparison.Ordinal))
                 Set(new(name));
             else if (isSecret || ShellVariableRules.IsSecretName(name))

@@ -29,7 +29,8 @@ internal sealed class PromptLinePlanner(AdHocCommand request)
         var text = isTyped ? command.Text.Trim() : "";
         var rollback = isTyped && step.Rollback is { IsAutomatic: false } ? command.Rollback!.Trim() : null;
         var needs = new LineNeeds($"{text}\n{rollback}");
-        var terminal = PlanTerminal(text, needs, shell, reference) with { State = isFirst ? reference.States : default };
+        var terminal = PlanTerminal(text, needs, shell, reference);
+        terminal = terminal with { State = isFirst ? reference.States : PredictPrivateState(terminal.Line!, shell) };
         Problem ??= isTyped ? FindProblem(text, rollback, needs, shell) : FindFileProblem(step, shell);
         if (isTyped)
             step = AddScripts(step with { Cwd = GetDirectory(shell) }, text, rollback, terminal);
@@ -43,6 +44,14 @@ internal sealed class PromptLinePlanner(AdHocCommand request)
 
     private static string GetDirectory(PredictedShell shell) =>
         AdHocRunbookBuilder.ToLiteralDirectory(shell.FindValue(ShellVariable.Directory)) ?? "/work";
+
+    /// <summary>Lets policy judge a queued line by the private values that it will receive. The real state replaces this one.</summary>
+    private static ImmutableArray<ShellState> PredictPrivateState(PlannedLine line, PredictedShell shell)
+    {
+        var known = shell.Variables.Where(variable => variable.IsPrivate && shell.IsKnown(variable))
+            .IntersectBy(line.Hidden.Select(hidden => hidden.Name), variable => variable.Name, StringComparer.Ordinal).ToImmutableArray();
+        return known.IsEmpty ? default : [new() { Hosts = shell.Hosts, Variables = known }];
+    }
 
     private static PlannedTerminal AddPrediction(PlannedTerminal terminal, string text, PredictedShell shell)
     {
@@ -109,7 +118,7 @@ internal sealed class PromptLinePlanner(AdHocCommand request)
     private static bool IsWritten(ShellVariable variable, LineNeeds needs, PredictedShell shell)
     {
         var isSourcedSetting = variable.IsSourced && (needs.ReadsEverything || (variable.Name == "PATH" && !needs.StartsNoProgram));
-        return shell.IsKnown(variable) && !isSourcedSetting;
+        return shell.IsKnown(variable) && !variable.IsPrivate && !isSourcedSetting;
     }
 
     private static ShellVariable LimitExport(ShellVariable variable, LineNeeds needs) =>

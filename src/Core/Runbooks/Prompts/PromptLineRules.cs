@@ -53,6 +53,6 @@ internal static class PromptLineRules
     private static bool IsAsExpected(ShellVariable real, ShellVariable expected, LineNeeds needs)
     {
         var isExported = ShellVariableRules.IsMachineSetting(real.Name) ? expected.Exported : real.Exported && needs.NeedsExport(real);
-        return expected.Equals(real with { Exported = isExported, IsSourced = expected.IsSourced });
+        return expected.Equals(real with { Exported = isExported, IsSourced = expected.IsSourced, IsPrivate = false });
     }
 }

@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
@@ -23,7 +24,8 @@ internal static class CommandLaunchFactory
     /// </summary>
     public static ConnectorLaunch CreateLaunch(ConnectorCall call)
     {
-        var launch = CreateLaunch(ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce));
+        var command = ValueReportScript.AddReports(call, call.Command);
+        var launch = CreateLaunch(ShellCaptureScript.AddSnapshots(command, call.SavedVariables, call.Nonce));
         if (StepFolder.FindArchive(call.Step) is not { } archive)
             return launch;
         // A subdirectory of the copy does not exist until the archive is unpacked.

@@ -45,6 +45,7 @@ public static class PreviewStepFactory
             Preview = null,
             Template = null,
             Terminal = null,
+            Privacy = null,
             HostValues = default,
             Values = default,
             Keep = default,

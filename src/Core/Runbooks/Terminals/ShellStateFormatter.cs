@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -25,6 +26,7 @@ internal static class ShellStateFormatter
     {
         if (terminal.Line is { ReceivesState: false })
             return message;
+        message = PrivateValues.Hide(terminal, message);
         var predicted = terminal.Expected.Concat(terminal.ExpectedChanges).Select(v => v.Value).ToHashSet(StringComparer.Ordinal);
         var values = new[] { terminal.State, terminal.Changes }.Where(states => !states.IsDefault).SelectMany(states => states)
             .SelectMany(state => state.Variables).SelectMany(v => ShellStates.GetPlainValues(v).Select(value => (v.Name, Value: value)))
@@ -112,7 +114,7 @@ internal static class ShellStateFormatter
         {
             { Name: ShellVariable.Directory, Value: { } directory } => $"cd {QuoteForDisplay(directory)}",
             { Name: ShellVariable.Umask, Value: { } mask } => $"umask {mask}",
-            { SealedValue: not null } => $"{target}=***",
+            { SealedValue: not null } or { IsPrivate: true } => $"{target}=***",
             { StoredValue: not null } => $"{target}=(encrypted)",
             { Items.IsDefault: false } => $"{variable.Name}=({string.Join(' ', variable.Items.Select(QuoteForDisplay))})",
             { Value: { } value } => $"{target}={QuoteForDisplay(value)}",

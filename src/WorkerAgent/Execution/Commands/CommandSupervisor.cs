@@ -2,6 +2,7 @@ using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution.Privacy;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.HostChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -27,8 +28,10 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         using var error = new RedactingOutputDecoder(
             "stderr", SandboxStepExecutor.ResultTailCharacters, step.Redactor.OpenStream(), running.Host?.Name);
         var (outSource, errorSource) = OpenOutputStreams(running);
-        await using var snapshots = running.Call is { SavedVariables.IsEmpty: false } call ? new ShellSnapshotStream(outSource, call.Nonce) : null;
-        await using var progress = ProgressMarkStream.ForCall(running.Call, snapshots ?? outSource);
+        await using var outValues = ValueReportStream.ForCall(running.Call, outSource, step.Redactor);
+        await using var errorValues = ValueReportStream.ForCall(running.Call, errorSource, step.Redactor);
+        await using var snapshots = ShellSnapshotStream.ForCall(running.Call, outValues ?? outSource);
+        await using var progress = ProgressMarkStream.ForCall(running.Call, snapshots ?? outValues ?? outSource);
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var started = running.ConnectStartedAt ?? time.GetTimestamp();
@@ -40,8 +43,8 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         var outputTask = invocation.HidesOutput || invocation.ReplaceOutput is not null ? DiscardAsync(outSource)
             : invocation.CaptureOutput?.Invoke(outSource)
                 ?? running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
-                ?? pump.PumpStreamAsync(progress ?? snapshots ?? outSource, output);
-        var errorTask = invocation.HidesOutput ? DiscardAsync(errorSource) : pump.PumpStreamAsync(errorSource, error);
+                ?? pump.PumpStreamAsync(progress ?? snapshots ?? outValues ?? outSource, output);
+        var errorTask = invocation.HidesOutput ? DiscardAsync(errorSource) : pump.PumpStreamAsync(errorValues ?? errorSource, error);
         await Task.WhenAll(outputTask, errorTask);
         var exit = await process.Completion;
         await WriteReplacementOutputAsync(invocation, exit, output, error);
@@ -49,9 +52,7 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         await inputTask;
         var stoppedGracefully = await stopTask;
         await CommandStopper.CloseStreamsAsync(process);
-        // Do not warn for Ansible: it can leave background processes running, such as persistent SSH connections.
-        if (!exit.LeftoverProcesses.IsEmpty && !running.Launch.ReportsPerHostStatus)
-            await pump.WriteStatusAsync(FormatLeftoverProcessWarning(step, exit));
+        await WriteWarningsAsync(running, exit, pump);
 
         var stop = new CommandResultEvaluator.CommandStopInfo(GetStopCause(deadline, cancellationToken), stoppedGracefully);
         var result = CommandResultEvaluator.Evaluate(running, exit, errorSource as RemoteOutputStream, stop, new(output, error, plainTail));
@@ -64,6 +65,15 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
             StdoutTail = output.GetTail(SandboxStepExecutor.ResultTailCharacters),
             StderrTail = error.GetTail(SandboxStepExecutor.ResultTailCharacters),
         };
+    }
+
+    private static async Task WriteWarningsAsync(RunningCommand running, SandboxExitStatus exit, StepOutputPump pump)
+    {
+        // Do not warn for Ansible: it can leave background processes running, such as persistent SSH connections.
+        if (!exit.LeftoverProcesses.IsEmpty && !running.Launch.ReportsPerHostStatus)
+            await pump.WriteStatusAsync(FormatLeftoverProcessWarning(running.Step, exit));
+        if (running.Step is { Planned.Privacy: not null, Redactor.IsMaskingEverything: true })
+            await pump.WriteStatusAsync("the remaining output was masked, because the command read too much private data to search for\n");
     }
 
     private static Task DiscardAsync(Stream stream) => stream.CopyToAsync(Stream.Null, CancellationToken.None);

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -22,12 +23,8 @@ internal sealed class LineChanges(PlannedStep step, Dictionary<string, ShellVari
     }
 
     /// <summary>Returns whether the value comes from a sourced file, or may have been derived from one.</summary>
-    internal bool IsConfidential(ShellVariable variable)
-    {
-        var isSetting = variable.Name is ['(', ..] or ['L', 'C', '_', ..] or "PWD" or "OLDPWD" or "PATH" or "PS1" or "LANG" or "TZ"
-            or "VIRTUAL_ENV" or "VIRTUAL_ENV_PROMPT" or "_OLD_VIRTUAL_PATH";
-        return !isSetting && _terminal.Line is { ReceivesSecrets: true } or { Sources.IsEmpty: false } && ShellStates.GetPlainValues(variable).Any();
-    }
+    internal bool IsConfidential(ShellVariable variable) => !PrivateValues.IsSetting(variable.Name)
+        && _terminal.Line is { ReceivesSecrets: true } or { Sources.IsEmpty: false } && ShellStates.GetPlainValues(variable).Any();
 
     internal IEnumerable<string> ListNotices()
     {

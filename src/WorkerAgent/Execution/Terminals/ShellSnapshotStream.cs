@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Terminals;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Terminals;
@@ -14,6 +15,9 @@ internal sealed class ShellSnapshotStream(Stream source, string nonce)
 
     /// <summary>The snapshot from the end of the script, or null if it is missing, incomplete or too large.</summary>
     internal byte[]? After { get; private set; }
+
+    internal static ShellSnapshotStream? ForCall(ConnectorCall? call, Stream output) =>
+        call is { SavedVariables.IsEmpty: false } ? new(output, call.Nonce) : null;
 
     protected override void AddSection(byte[]? section)
     {

@@ -1,4 +1,5 @@
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -15,8 +16,11 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
     private readonly SortedDictionary<string, ImmutableArray<ShellVariable>> _changes = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
 
+    /// <summary>Recognizes secrets, but not the private values that the step's own redactor also masks.</summary>
+    private Redactor? _detector;
+
     /// <summary>Decrypts the secrets for these machines and masks them in the step's output. Returns an error message, or null.</summary>
-    internal string? OpenSecrets(IEnumerable<string> machines)
+    internal string? OpenSecrets(IReadOnlyList<string> machines)
     {
         foreach (var variable in machines.SelectMany(GetSealedVariables).Distinct())
         {
@@ -30,6 +34,11 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
             {
                 redactor.RegisterSecret("$" + variable.Name, value);
             }
+            catch (SecretRefusedException error) when (error.Code == "too_many_secrets" && step.Terminal.Line is not null)
+            {
+                // A sourced file can have more settings than a step can have credentials.
+                redactor.AddPrivateValues([Reveal(variable).Value!]);
+            }
             catch (SecretRefusedException error) when (error.Code != "secret_too_short")
             {
                 return error.Message;
@@ -40,6 +49,8 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
             }
         }
 
+        if (step.Privacy is { ShowsValues: false })
+            MaskPrivateValues(machines);
         return null;
     }
 
@@ -73,7 +84,7 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
             return;
         // The first snapshot precedes the assignments that restore the state.
         foreach (var variable in restored)
-            before[variable.Name] = Reveal(variable);
+            before[variable.Name] = Reveal(variable) with { IsPrivate = false };
         var changed = new List<ShellVariable>();
         foreach (var name in savesAll ? before.Keys.Union(after.Keys, StringComparer.Ordinal) : saves)
         {
@@ -90,7 +101,7 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
         }
 
         lock (_lock)
-            _changes[machine] = ShellStates.ApplyChanges([], changed.Select(v => SealIfSecret(v, changed)));
+            _changes[machine] = ShellStates.ApplyChanges([], PrivateValues.MarkChanges(step, machine, changed.Select(v => SealIfSecret(v, changed))));
     }
 
     /// <summary>Records what a line of a shell has changed on one host, and returns the notices for its author.</summary>
@@ -100,8 +111,9 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
             return "";
         var line = new LineChanges(step, before, after);
         var changed = line.List();
+        var withSecrets = changed.Select(v => line.IsConfidential(v) ? Seal(v) : SealIfSecret(v, changed));
         lock (_lock)
-            _changes[host] = ShellStates.ApplyChanges([], changed.Select(v => line.IsConfidential(v) ? Seal(v) : SealIfSecret(v, changed)));
+            _changes[host] = ShellStates.ApplyChanges([], PrivateValues.MarkChanges(step, host, withSecrets));
         return redactor.MaskText(string.Concat(line.ListNotices()));
     }
 
@@ -126,7 +138,18 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
     {
         foreach (var value in _secrets.Values)
             Array.Clear(value);
+        _detector?.Dispose();
     }
+
+    private void MaskPrivateValues(IEnumerable<string> machines)
+    {
+        // A Kubernetes step observes the values of Secrets while it runs, and those must be sealed.
+        _detector = step.Cluster is null ? redactor.CopyRegisteredSecrets() : null;
+        var received = machines.SelectMany(machine => TerminalStepBinder.GetVariables(step, machine, isRollback)).Where(PrivateValues.IsHidden);
+        redactor.AddPrivateValues(received.Select(Reveal).SelectMany(ShellStates.GetPlainValues).SelectMany(PrivateValues.ListParts));
+    }
+
+    private bool ContainsSecret(string text) => (_detector ?? redactor).ContainsSecret(text);
 
     private IEnumerable<ShellVariable> GetSealedVariables(string machine) =>
         TerminalStepBinder.GetVariables(step, machine, isRollback).Where(v => v.SealedValue is not null);
@@ -156,6 +179,6 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
     private bool IsSecret(ShellVariable variable) => ShellStates.GetPlainValues(variable).Any(value =>
         ShellVariableRules.IsSecretName(variable.Name) || ShellVariableRules.IsAssignedFromSecretSource(step.Command.Argv[0], variable.Name)
         // The redaction rules would take PWD for a password.
-        || redactor.ContainsSecret(variable.Name is ShellVariable.Directory or "OLDPWD" ? value : $"{variable.Name}={value}")
-        || redactor.ContainsSecret(value));
+        || ContainsSecret(variable.Name is ShellVariable.Directory or "OLDPWD" ? value : $"{variable.Name}={value}")
+        || ContainsSecret(value));
 }

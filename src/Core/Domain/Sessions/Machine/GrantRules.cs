@@ -30,7 +30,7 @@ internal static class GrantRules
         return ListUsableGrants(session, step, context).All(grant => grant.GrantId != used.GrantId);
     }
 
-    /// <summary>Returns whether the hosts have found no credentials among the files of a recursive or wildcard read.</summary>
+    /// <summary>Returns whether the hosts have found no credentials among the files of a read.</summary>
     public static bool HasPassedSearches(Session session, int step) =>
         session.Plan.Steps[step - 1].Inspection is not { Searches.IsDefault: false }
         || session.Steps[step - 1].Inspection is { State: StepState.Succeeded };

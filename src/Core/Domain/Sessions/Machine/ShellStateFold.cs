@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
@@ -28,6 +29,10 @@ internal static class ShellStateFold
     /// <summary>Removes carried values from an event's explanations, which policy rules can quote and which are not encrypted.</summary>
     public static SessionEvent HideValuesInMessages(Session session, SessionEvent e)
     {
+        if (e is SessionPaused { Detail: not null } paused)
+            return paused with { Detail = HidePrivateValues(session, paused.Detail) };
+        if (e is SessionFailed { Detail: not null } failed)
+            return failed with { Detail = HidePrivateValues(session, failed.Detail) };
         if (e is not (RunEnded { Detail: not null } or PolicyDecided { Rules.IsEmpty: false })
             || session.Plan.Steps.ElementAtOrDefault(e.Step.GetValueOrDefault() - 1)?.Terminal is not { } terminal)
             return e;
@@ -92,6 +97,9 @@ internal static class ShellStateFold
     public static string? ValidateRollbackState(Session session, PlannedStep step) => step.Terminal is null ? null
         : (step.Hosts.IsDefaultOrEmpty ? [ShellStates.Worker] : StepHostFold.SelectHostsForCommand(session, step, isRollback: true))
             .Select(machine => TerminalStepBinder.ValidateState(step, machine, isRollback: true)).FirstOrDefault(problem => problem is not null);
+
+    private static string HidePrivateValues(Session session, string message) =>
+        session.Plan.Steps.Aggregate(message, (text, step) => PrivateValues.Hide(step.Terminal, text));
 
     private static IEnumerable<string> GetActiveMachines(Session session, PlannedStep step) =>
         ShellStates.GetMachines(step).Except(WaveRules.GetFailedHosts(session, step), StringComparer.Ordinal);

@@ -32,6 +32,8 @@ public static class InspectionScript
         var path = Quote(search.Path.TrimStart('~')).Replace("*", "'*'", StringComparison.Ordinal).Replace("?", "'?'", StringComparison.Ordinal);
         // The path resolver's name for the home directory can also be a real one.
         var paths = search.Path.StartsWith('~') ? $"\"$home\"{path} /home/user{path}" : path;
+        if (search.IsNamedFile)
+            return $"check_named {paths}\n";
         var below = search.IsRecursive ? $"find_files \"$@\" -mindepth 1 {string.Join(' ', search.Tests.Select(Quote))}" : ":";
         var matching = search.Grep.IsEmpty ? "cat" : $"each_file grep -l {string.Join(' ', search.Grep.Select(Quote))} --";
         return $"list_below() {{ {below}; }}\nselect_matching() {{ {matching}; }}\nset +f\nsearch {paths}\n";
@@ -78,7 +80,12 @@ public static class InspectionScript
             {version.Load("inspection-read")}{string.Concat(inspection.Searches.Select(FormatSearch))}say searched
             """;
         var accounts = inspection.Accounts.DefaultIfEmpty(host.User);
-        return $"search_program={Quote(program)}\n" + string.Concat(accounts.Select(account => $"check_as {Quote(account)} \"$search_program\"\n"));
+        return $"search_program={Quote(program)}\n" + string.Concat(accounts.Select(FormatCheck));
+
+        // Where sudo allows only certain programs, the login user follows the links that it can see.
+        string FormatCheck(string account) => inspection.Searches.All(search => search.IsNamedFile)
+            ? $"run_as {Quote(account)} \"$search_program\" || run_as \"$login\" \"$search_program\"\n"
+            : $"check_as {Quote(account)} \"$search_program\"\n";
     }
 
     private static string ToExpression(string pattern) => "/" + string.Concat(pattern.Trim('/').Select(character => character switch

@@ -3,6 +3,7 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -52,7 +53,8 @@ public static class ProbeScript
             text = text.Insert(call.Site.Start!.Value, FormattableString.Invariant($"cavra_call_{index} "));
         }
 
-        return ReplaceCommand(step, functions.Append(PromptHooks.AddCalls(step, ProgressMarkScript.AddMarks(step, text))).ToString());
+        text = ValueReportScript.AddReports(step, ProgressMarkScript.AddMarks(step, text));
+        return ReplaceCommand(step, functions.Append(PromptHooks.AddCalls(step, text)).ToString());
     }
 
     private static string FormatLibrary(IEnumerable<ProbeCall> calls, PlannedStep step, HostScriptVersion version)

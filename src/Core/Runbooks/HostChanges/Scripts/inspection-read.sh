@@ -36,6 +36,32 @@ search() {
   [ -z "$found" ] || say credential "$found"
 }
 
+# Lists the names that a file is reached through, and its hard links.
+list_names() {
+  local name="$1" target directory
+  while [ -L "$name" ] && target=$(readlink "$name"); do
+    case $target in /*) name=$target ;; *) name=${name%/*}/$target ;; esac
+    printf '%s\n' "$(realpath "${name%/*}/")/${name##*/}"
+  done
+  name=$(realpath "$1") || return
+  printf '%s\n' "$name"
+  [ -n "$(find "$name" -maxdepth 0 -type f -links +1)" ] || return 0
+  for directory in "${name%/*}/" "${name%/*/*}/" "$(stat -c %m "$name")"; do
+    timeout 2 find "$directory" -xdev -samefile "$name" -exec realpath {} \;
+  done
+}
+
+# check_named PATH...
+check_named() {
+  local path files found
+  for path do
+    [ -e "$path" ] || continue
+    files=$(list_names "$path")
+    found=$(list_suspects | head -n 1 | tr -d '[:cntrl:]')
+    [ -z "$found" ] || say credential "$found"
+  done
+}
+
 for program in find xargs realpath grep; do
   has "$program" || fail "$program is not installed"
 done

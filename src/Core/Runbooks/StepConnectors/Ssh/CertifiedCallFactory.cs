@@ -64,6 +64,7 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
         var call = new ConnectorCall(step, PerHostOutputResolver.GetCommandForHost(step, host.Name, isRollback), host, nonce)
         {
             Become = isRollback ? step.Rollback?.Become : step.Become,
+            IsRollback = isRollback,
             IsGuarded = step.Guard is not null && !isRollback,
         };
         return purpose == CertifiedCall.Step ? TerminalStepBinder.AddState(call, isRollback) : call;

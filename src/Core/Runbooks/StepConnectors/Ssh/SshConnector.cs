@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks.HostChanges.Containers;
 using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.Terminals;
@@ -119,7 +120,7 @@ public sealed class SshConnector : StepConnector
         var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
         if (call.Command.Edit is { } edit)
             command = FileEditScript.Build(edit, call.Scripts);
-        command = PromptHooks.AddCalls(call.Step, ProgressMarkScript.AddMarks(call, command));
+        command = PromptHooks.AddCalls(call.Step, ValueReportScript.AddReports(call, ProgressMarkScript.AddMarks(call, command)));
         call = call with { SudoCredential = TypedSudoScript.FindCredential(call) };
         var adHoc = AdHocShellScript.FromCall(call);
         var input = BuildInputScript(call with { Command = command }, become, marks, adHoc);

@@ -1,0 +1,78 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Privacy;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Privacy;
+
+/// <summary>Marks the steps that take in or may receive private values (ADR 48).</summary>
+internal static class PrivacyPlanner
+{
+    public static void MarkSteps(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
+    {
+        if (!request.HasEleventhFormat)
+            return;
+        var carried = new HashSet<string>(StringComparer.Ordinal);
+        for (var index = 0; index < steps.Count; index++)
+        {
+            var (step, source) = steps[index];
+            if (step is { Omitted: null, IsDryRun: false, Action: StepAction.Run } && StepConnectorRegistry.GetForStep(step).SupportsScripts)
+                steps[index] = (MarkStep(request, step, step.Terminal is null ? new(StringComparer.Ordinal) : carried), source);
+        }
+    }
+
+    public static bool NeedsCapability(PlannedStep step) => step.Privacy is not null
+        || (step.Inspection is { Searches.IsDefault: false } inspection && inspection.Searches.Any(search => search.IsNamedFile));
+
+    /// <summary>Returns whether the run only reads, and uses private values that its requester has read before.</summary>
+    public static bool ReadsOwnValues(SessionPlan plan, Actor requester) =>
+        plan.Steps.All(step => step.IsProvenReadOnly && HasOnlyOwnValues(step, requester)) && plan.Steps.Any(PrivateValues.AreUsedBy);
+
+    /// <summary>Hides the run from viewers, so that its output needs no masks.</summary>
+    public static SessionPlan MakePrivate(SessionPlan plan, Actor requester)
+    {
+        return plan with { PrivateTo = requester.Subject, Steps = [.. plan.Steps.Select(ShowValues)] };
+
+        PlannedStep ShowValues(PlannedStep step) =>
+            step.Privacy is { } privacy && HasOnlyOwnValues(step, requester) ? step with { Privacy = privacy with { ShowsValues = true } } : step;
+    }
+
+    /// <summary>The reason why a step is not a proven read can quote its arguments.</summary>
+    public static PlannedGate HideValues(PlannedGate gate, List<(PlannedStep Planned, RunbookStep Step)> steps)
+    {
+        foreach (var step in gate.StepNumbers.Select(number => steps[number - 1].Planned).Where(step => step.Privacy is not null))
+            gate = gate with { Rules = [.. gate.Rules.Select(rule => rule with { Reason = PrivateValues.Hide(step.Terminal, rule.Reason) })] };
+        return gate;
+    }
+
+    // Several people can share the variables of a notebook.
+    private static bool HasOnlyOwnValues(PlannedStep step, Actor requester) =>
+        step.Terminal is not { Suppliers.IsDefault: false } terminal || terminal.Suppliers.All(supplier => supplier.Person == requester.Person);
+
+    private static PlannedStep MarkStep(CompileRequest request, PlannedStep step, HashSet<string> privateNames)
+    {
+        if (request.Runbook.RunbookId == AdHocCommand.RunbookId)
+            privateNames.UnionWith(PrivateValues.ListReceived(step).Where(PrivateValues.IsHidden).Select(variable => variable.Name));
+        var mayReceive = step.HasOutsideState && privateNames.Count > 0;
+        var sites = SelectSites(step.Command, PolicyQuestion.ForStep);
+        var rollbackSites = step.Rollback is { Automatic: false, Ask: null } rollback
+            ? SelectSites(rollback.Command, PolicyQuestion.ForRollback)
+            : [];
+        if (!mayReceive && sites.IsEmpty && rollbackSites.IsEmpty)
+            return step;
+        // A mask would corrupt what the step's author passes on.
+        var showsValues = !step.Outputs.IsDefaultOrEmpty || !step.Keep.IsDefaultOrEmpty;
+        return step with { Privacy = new() { Sites = sites, RollbackSites = rollbackSites, ShowsValues = showsValues } };
+
+        ImmutableArray<int> SelectSites(StepCommand command, Func<PlannedStep, EnvironmentProfile, PolicyQuestion?> createQuestion)
+        {
+            var script = ValueSiteFinder.GetScript(command);
+            var found = ValueSiteFinder.Find(script);
+            return found.IsEmpty ? [] : new PrivateSiteSelector(request, createQuestion(step, request.Profile)!, privateNames).Select(script, found);
+        }
+    }
+}
