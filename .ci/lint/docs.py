@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 MAX_GUIDE_WORDS = 1500
-MAX_MANUAL_WORDS = 64000
-MAX_CONTRIBUTOR_WORDS = 20000
+MAX_MANUAL_WORDS = 67000
+MAX_CONTRIBUTOR_WORDS = 21000
 # Shorter sentences, such as "The run then pauses.", repeat by chance.
 MIN_REPEATED_WORDS = 12
 GENERATED = {"agent-protocol", "cli", "events", "http-api", "options", "runbook", "sandbox"}

@@ -43,7 +43,7 @@ public sealed class QueueGrouperTests
     private static SessionPlan Compile(AdHocCommand[] lines, int groupedLines = 0)
     {
         var runbook = AdHocRunbookBuilder.BuildRunbook(lines[0] with { Then = [.. lines[1..]] }, out _)!;
-        var request = TeamPlanFixture.CreateRequest(["{command: ls}"]);
-        return TeamPlanFixture.Compile(request with { Runbook = QueueGrouper.Group(runbook, groupedLines), ApproveOnce = true, InfersRollbacks = true });
+        var request = TeamPlanFixture.CreateRequest(["{command: ls}"]) with { ApproveOnce = true, InfersRollbacks = true };
+        return TeamPlanFixture.Compile(request with { Runbook = QueueGrouper.Group(runbook, groupedLines) });
     }
 }
