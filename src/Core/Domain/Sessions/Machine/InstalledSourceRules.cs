@@ -1,4 +1,3 @@
-using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 

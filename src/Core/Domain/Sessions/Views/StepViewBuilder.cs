@@ -40,17 +40,7 @@ public static class StepViewBuilder
         ExecutionMs = row.ExecutionMs,
         StartedAt = row.StartedAt,
         CompletedAt = row.CompletedAt,
-        Rollback = planned.Rollback is not { } rollback ? null : new()
-        {
-            Command = planned.GetDisplayRollback()!.Command,
-            Ask = rollback.Question,
-            Conditions = rollback.Conditions.IsDefault ? [] : rollback.Conditions,
-            State = row.State == StepState.RolledBack ? StepState.Succeeded : null,
-            Outcome = row.State == StepState.RolledBack ? StepOutcome.Succeeded : null,
-            Digest = planned.RollbackDigest,
-            Become = rollback.Become,
-            Automatic = rollback.Automatic,
-        },
+        Rollback = planned.Rollback is { } rollback ? BuildRollbackView(planned, rollback, row) : null,
         Targets = planned.Targets,
         ActionBudget = planned.ActionBudget,
         Digest = planned.Digest,
@@ -65,5 +55,17 @@ public static class StepViewBuilder
         Undo = planned.Undo,
         Database = planned.Database,
         Fields = PlannedStepFields.GetDisplayValues(planned),
+    };
+
+    private static RollbackView BuildRollbackView(PlannedStep planned, RollbackAction rollback, StepRow row) => new()
+    {
+        Command = planned.GetDisplayRollback()!.Command,
+        Ask = rollback.Question,
+        Conditions = rollback.Conditions.IsDefault ? [] : rollback.Conditions,
+        State = row.State == StepState.RolledBack ? StepState.Succeeded : null,
+        Outcome = row.State == StepState.RolledBack ? StepOutcome.Succeeded : null,
+        Digest = planned.RollbackDigest,
+        Become = rollback.Become,
+        Automatic = rollback.Automatic,
     };
 }
