@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -44,6 +45,16 @@ internal sealed class HealthQuestion(ApiCommandContext call, Func<string, List<s
         return exitCode;
     }
 
+    /// <summary>An undo also reverses the hosts that have finished without a failure.</summary>
+    internal static void PrintUndoneHosts(ApiCommandContext call, SessionView run)
+    {
+        var hosts = run.Steps.Where(step => step.Rollback.Exists).SelectMany(step => step.Hosts)
+            .Where(host => host.Outcome is "succeeded" or "failed").Select(host => host.Host).Distinct(StringComparer.Ordinal).ToList();
+        var failed = run.Steps.SelectMany(step => step.Hosts).Where(host => host.State == "failed").Select(host => host.Host);
+        if (hosts.Except(failed, StringComparer.Ordinal).Any() && run.Directives.All(directive => directive.IrreversibleStep is null))
+            call.Printer.PrintStatus($"an undo covers {RangeListFormatter.FormatNames(hosts)}");
+    }
+
     private static bool IsOpen(SessionView run) => run.Directives.Any(directive => directive.IsHealthCheck);
 
     private static async Task<SessionView> KeepAsync(ApiCommandContext call, SessionView paused)
@@ -66,6 +77,7 @@ internal sealed class HealthQuestion(ApiCommandContext call, Func<string, List<s
         var failed = run.Steps.Last(step => step.State == "failed").Hosts.Where(host => host.State == "failed").ToList();
         var skipped = failed.Exists(host => host.Health.HasSkippedChanges) ? ", and the rest of the line did not run" : "";
         call.Printer.PrintStatus($"the health check failed on {string.Join(", ", failed.Select(host => host.Host))}{skipped}");
+        PrintUndoneHosts(call, run);
         var reasons = run.Steps.SelectMany(step => step.Hosts).Select(host => host.Health.KeepReason).ToList();
         if (reasons.Contains("new_image"))
             call.Printer.PrintStatus("Warning: the new image may have migrated its data, which an undo does not restore");

@@ -15,8 +15,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     private readonly HashSet<long> _diffSteps = [.. session.Steps.Where(step => IsDiff(session, step)).Select(step => step.StepNumber)];
     private readonly OutputLineAssembler _output = new();
     private readonly HashSet<(int Step, string Reason)> _hostFailures = [];
-    private readonly int _queueHostWidth = session.Steps.Where(step => step.LineStep is not null)
-        .SelectMany(step => step.Hosts).Select(host => host.Host.Length).DefaultIfEmpty().Max();
+    private readonly int _queueHostWidth = MeasureQueueHosts(session);
 
     private bool _hasBinaryOutput;
     private bool _isTruncated;
@@ -115,6 +114,14 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
         if (_isMasked) PrintStatus("secrets in the output were masked");
         return _hasBinaryOutput || _isTruncated;
+    }
+
+    /// <summary>A queue and its undo have separate steps for each host, whose output still needs the host's name.</summary>
+    private static int MeasureQueueHosts(SessionView session)
+    {
+        var hosts = session.Steps.Where(step => step.LineStep is not null || session.RunbookId == Sessions.PlannedUndo.RunbookId)
+            .SelectMany(step => step.Hosts).Select(host => host.Host).ToHashSet(StringComparer.Ordinal);
+        return hosts.Count > 1 ? hosts.Max(host => host.Length) : 0;
     }
 
     // Among the steps of commands, only generated previews have an ID.

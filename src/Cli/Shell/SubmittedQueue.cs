@@ -112,7 +112,10 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
         canContinue &= run.Steps.All(step => step.Rollback.Outcome.Length == 0);
         List<string> choices = [.. new[] { canContinue ? "continue" : null, "stop", undo is null ? null : "undo" }.OfType<string>()];
         var cause = statement is null && failed.ExitCode is { } code ? $" with exit code {code}" : "";
-        call.Printer.PrintStatus($"`{statement?.Text ?? failed.Name}` failed{cause}");
+        var outcome = statement is null && failed.Outcome == "not_run" ? "did not start" : $"failed{cause}";
+        call.Printer.PrintStatus($"`{statement?.Text ?? failed.Name}` {outcome}");
+        if (undo is not null)
+            HealthQuestion.PrintUndoneHosts(call, run);
         if (undo is { IrreversibleStep: not null })
             call.Printer.PrintStatus($"undo: {undo.Effect}");
         if (choices.Count == 1)
@@ -163,8 +166,8 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
     private async Task ReportAsync(SessionView run, List<StepView> steps)
     {
         var hasEnded = run.State is "completed" or "failed" or "cancelled";
-        foreach (var (entry, _) in _entries.Zip(steps).Where(pair => hasEnded && pair.Second.StartedAt is null && !_kept.Contains(pair.First)))
-            queue.Print(call, entry, "not run: ");
+        foreach (var (entry, step) in _entries.Zip(steps).Where(pair => hasEnded && pair.Second.StartedAt is null && !_kept.Contains(pair.First)))
+            queue.Print(call, entry, step.LineStep is null ? "not run: " : $"not run on {step.Hosts[0].Host}: ");
         var edits = _kept.Select(entry => entry.Edit).OfType<PendingEdit>().ToList();
         if (edits.Count > 0 && steps.Exists(step => step.ExitCode == FileEditScript.UnchangedExitCode))
         {

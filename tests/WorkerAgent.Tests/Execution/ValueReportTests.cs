@@ -90,6 +90,7 @@ public sealed class ValueReportTests : IDisposable
         using var process = Process.Start(new ProcessStartInfo(shell, ["-c", ValueReportScript.AddReports(call, step.Command).Argv[0]])
         {
             WorkingDirectory = _folder.FullName,
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         })!;

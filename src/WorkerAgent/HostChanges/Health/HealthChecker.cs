@@ -30,8 +30,9 @@ internal sealed class HealthChecker(StepCommandRunner commands, CommandInvocatio
 
         var seconds = HealthScript.GetGraceSeconds(_step);
         await invocation.Pump.WriteStatusAsync($"{invocation.Host!.Name}: the health check failed; repeating it for up to {seconds} s\n");
-        var deadline = time.GetUtcNow().AddSeconds(seconds);
-        while (WouldRollBackRunningService(examined) && time.GetUtcNow() < deadline && !cancellationToken.IsCancellationRequested)
+        var start = time.GetTimestamp();
+        while (WouldRollBackRunningService(examined) && time.GetElapsedTime(start).TotalSeconds < seconds
+            && !cancellationToken.IsCancellationRequested)
         {
             await Task.Delay(CheckInterval, time, CancellationToken.None);
             if (await RunCheckAsync(isHidden: true) is { Outcome: StepOutcome.Succeeded })

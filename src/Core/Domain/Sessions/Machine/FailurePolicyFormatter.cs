@@ -62,6 +62,7 @@ internal static class FailurePolicyFormatter
     private static string DescribeAction(Session session, PlannedStep step, int firstReversible, int firstBarrier) => step.OnFailure switch
     {
         OnFailure.Continue => "lets the run continue",
+        _ when step is { OnUnhealthy: OnUnhealthy.Ask, HostChange: null } && step.Number > firstReversible => "pauses the run and keeps the changes",
         OnFailure.Rollback when step.Number >= firstBarrier => "rolls back only to the last irreversible change, and pauses there",
         OnFailure.Rollback when step.Number >= firstReversible => "rolls back the changes",
         OnFailure.Fail => "ends the run and keeps the changes",
