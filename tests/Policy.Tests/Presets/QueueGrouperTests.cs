@@ -20,17 +20,6 @@ public sealed class QueueGrouperTests
         QueueGrouper.CountLines(Compile([OnBothHosts("touch a"), new("touch b") { Hosts = ["web-1"] }, OnBothHosts("touch c")])).ShouldBe(0);
 
     [Fact]
-    public void EditOfATemplate_KeepsItsText()
-    {
-        const string Edit = "#!cavra edit /srv/a.j2\n# version: 0123456789abcdef\n@@ -1 +1 @@\n-a\n+{{host.name}}\n";
-
-        var plan = Compile([OnBothHosts(Edit), OnBothHosts("ls")], groupedLines: 2);
-
-        plan.Steps.Where(step => step.LineNumber == 1).Select(step => (step.QueueHost, step.Command.Argv[0]))
-            .ShouldBe([("web-1", Edit), ("web-2", Edit)]);
-    }
-
-    [Fact]
     public void ChangesToSsh_ShareOneGuardOnEachHost()
     {
         var plan = Compile([OnBothHosts("sudo sed -i s/yes/no/ /etc/ssh/sshd_config"), OnBothHosts("sudo systemctl reload ssh")], groupedLines: 2);

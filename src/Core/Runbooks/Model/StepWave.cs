@@ -31,7 +31,7 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     /// <summary>The number of failed hosts after which no more steps of the group start. Set during planning.</summary>
     internal int StopAfter { get; init; } = 1;
 
-    /// <summary>Whether the steps are the lines of a queue, in which <c>{{host.name}}</c> is plain text.</summary>
+    /// <summary>Whether the steps are the lines of a queue.</summary>
     internal bool IsQueue { get; init; }
 
     /// <summary>The field that holds the steps of a group.</summary>
@@ -108,9 +108,8 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     }
 
     /// <summary>Returns the host values that a step refers to, such as <c>host.address</c>.</summary>
-    internal static IEnumerable<string> GetHostReferences(RunbookStep step) => step.Wave is { IsQueue: true }
-        ? []
-        : InputTemplateParser.GetReferencedNames(StepTemplateRewriter.GetTemplatedStrings(step))
+    internal static IEnumerable<string> GetHostReferences(RunbookStep step) =>
+        InputTemplateParser.GetReferencedNames(StepTemplateRewriter.GetTemplatedStrings(step))
             .Where(n => n.StartsWith(HostPrefix, StringComparison.Ordinal))
             .Concat(step.When is { } when ? StepCondition.GetHostReferences(when) : [])
             .Distinct(StringComparer.Ordinal);
