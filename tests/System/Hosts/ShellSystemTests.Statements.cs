@@ -67,7 +67,8 @@ public sealed partial class ShellSystemTests
         var path = Path.Combine(_site.Installation.Data.Root, "outputs.zip");
         await _site.RunCliAsync("evidence", "get", $"{run}", "-o", path);
         using var bundle = ZipFile.OpenRead(path);
-        var reports = bundle.Entries.Where(entry => entry.Name != "plan.json").Select(entry => new StreamReader(entry.Open()).ReadToEnd()).ToList();
+        // That file has the plan as it was made, before any host had an output.
+        var reports = bundle.Entries.Where(entry => entry.Name != "policy.json").Select(entry => new StreamReader(entry.Open()).ReadToEnd()).ToList();
         reports.ShouldContain(text => text.Contains("mark do release-1", StringComparison.Ordinal));
         reports.ShouldAllBe(text => !text.Contains("steps.oldest.name", StringComparison.Ordinal));
     }
