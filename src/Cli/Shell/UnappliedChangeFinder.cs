@@ -14,7 +14,7 @@ internal static class UnappliedChangeFinder
         // A single command that failed is retyped, not repeated.
         if (changes is [{ Edit: null, Upload: null }] && run.Steps.Any(step => step.Outcome == "failed"))
             return [];
-        // Once its hosts differ, the queue fits none of them. Its reads and assignments can run again.
+        // Submitting it again would repeat any change that remains on a host. Reads and assignments can be repeated.
         if (steps[0].LineStep is not null)
             return steps.TrueForAll(step => HasNoEffect(step) || IsRead(step)) ? changes : [];
         // The server joins some SQL statements into one step.
