@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Bench.Scenarios;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 IScenario[] defaults =
 [

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.CommandAnalysis.Tests;

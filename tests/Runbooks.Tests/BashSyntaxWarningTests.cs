@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 
 namespace Cavra.Actors.Runbooks.Tests;
 

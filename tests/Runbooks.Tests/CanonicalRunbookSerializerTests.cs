@@ -1,4 +1,6 @@
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Runbooks.Tests;
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;

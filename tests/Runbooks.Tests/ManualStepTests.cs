@@ -4,6 +4,7 @@ using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.Tests;

@@ -1,7 +1,7 @@
 using Cavra.Actors.Operations;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Tests;

@@ -1,4 +1,5 @@
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Testing.Documents;
 

@@ -2,6 +2,7 @@ using System.Reflection;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.Tests.Uses;

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Sessions;

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Hosts.FileEdits;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
 

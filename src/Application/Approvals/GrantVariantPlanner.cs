@@ -9,6 +9,7 @@ using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

@@ -3,10 +3,10 @@ using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.Credentials;

@@ -1,6 +1,7 @@
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Operations;
@@ -8,7 +9,6 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Notebooks;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,12 +1,12 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Comments;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

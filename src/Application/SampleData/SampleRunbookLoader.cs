@@ -3,7 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Microsoft.Extensions.Logging;
 

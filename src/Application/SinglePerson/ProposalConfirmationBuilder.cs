@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Access;
+using Cavra.Actors.Hosts.Diffs;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.SinglePerson;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;

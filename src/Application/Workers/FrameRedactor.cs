@@ -1,6 +1,6 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 

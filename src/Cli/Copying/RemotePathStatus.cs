@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Copying;

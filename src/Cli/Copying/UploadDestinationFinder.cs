@@ -1,6 +1,6 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Copying;

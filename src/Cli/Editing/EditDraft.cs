@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Text.Unicode;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Installation.Files;
-using Cavra.Actors.Runbooks.FileEdits;
 
 namespace Cavra.Actors.Cli.Editing;
 

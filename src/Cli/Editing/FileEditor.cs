@@ -1,8 +1,8 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks.FileEdits;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Hosts.Diffs;
+using Cavra.Actors.Hosts.FileEdits;
 
 namespace Cavra.Actors.Cli.Editing;
 

@@ -1,6 +1,6 @@
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Editing;

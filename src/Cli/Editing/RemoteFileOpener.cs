@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Editing;

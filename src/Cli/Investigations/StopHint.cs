@@ -1,6 +1,6 @@
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Cli.Investigations;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 

@@ -5,6 +5,7 @@ using Cavra.Actors.Client.Models;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Wire;

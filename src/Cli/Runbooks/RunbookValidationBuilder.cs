@@ -1,6 +1,6 @@
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 
 namespace Cavra.Actors.Cli.Runbooks;
 

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Wire;
 using ApprovalAuthorityFormatter = Cavra.Actors.Approvals.ApprovalAuthorityFormatter;
 

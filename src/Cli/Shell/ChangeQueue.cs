@@ -3,9 +3,10 @@ using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Shell;

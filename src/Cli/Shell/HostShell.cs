@@ -1,7 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Runbooks.Prompts;
+using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Shell;

@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Commands;
 
 namespace Cavra.Actors.Cli.Shell;
 

@@ -2,8 +2,8 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.FileEdits;
-using Cavra.Actors.Runbooks.Prompts;
+using Cavra.Actors.Hosts.FileEdits;
+using Cavra.Actors.Hosts.Prompts;
 
 namespace Cavra.Actors.Cli.Shell;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Cli.Sources;
 

@@ -1,7 +1,7 @@
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Terminal;

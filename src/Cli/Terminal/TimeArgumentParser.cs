@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Cli.Terminal;
 

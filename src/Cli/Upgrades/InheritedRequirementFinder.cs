@@ -2,7 +2,6 @@ using Cavra.Actors.Client;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

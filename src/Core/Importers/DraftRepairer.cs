@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 
 namespace Cavra.Actors.Importers;
 

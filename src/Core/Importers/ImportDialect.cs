@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Reading;
 using YamlDotNet.Core;
 

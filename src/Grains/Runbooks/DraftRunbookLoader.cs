@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Wire;

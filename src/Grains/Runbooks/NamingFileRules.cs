@@ -1,5 +1,5 @@
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Runbooks;

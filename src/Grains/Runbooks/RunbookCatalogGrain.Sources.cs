@@ -3,6 +3,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;

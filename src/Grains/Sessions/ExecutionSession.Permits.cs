@@ -1,9 +1,9 @@
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Wire;

@@ -1,7 +1,7 @@
 using System.Net;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.Configuration;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Runbooks.Hosts;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Settings;
 

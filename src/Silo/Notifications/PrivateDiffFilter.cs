@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Hosts.FileEdits;
 
 namespace Cavra.Actors.Silo.Notifications;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Reflection;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Configuration;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Domain.Workers;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Silo.Settings;
 

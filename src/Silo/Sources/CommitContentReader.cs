@@ -5,7 +5,7 @@ using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Galaxy;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;

@@ -2,6 +2,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;

@@ -1,5 +1,5 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Sandbox;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Copying;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

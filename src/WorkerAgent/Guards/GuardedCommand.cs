@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Guards;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.HostChanges;

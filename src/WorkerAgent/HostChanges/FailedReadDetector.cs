@@ -1,5 +1,5 @@
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

@@ -1,5 +1,5 @@
 using System.Text.Unicode;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Hosts.Diffs;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;

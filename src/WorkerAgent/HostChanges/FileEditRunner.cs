@@ -1,5 +1,5 @@
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

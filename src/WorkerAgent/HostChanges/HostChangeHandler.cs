@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

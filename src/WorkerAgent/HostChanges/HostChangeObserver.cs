@@ -1,9 +1,11 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using static Cavra.Actors.Runbooks.HostChanges.HostOperationKind;
+using static Cavra.Actors.Hosts.Operations.HostOperationKind;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

@@ -1,8 +1,8 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

@@ -1,6 +1,6 @@
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
-using static Cavra.Actors.Runbooks.HostChanges.HostOperationKind;
+using static Cavra.Actors.Hosts.Operations.HostOperationKind;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 

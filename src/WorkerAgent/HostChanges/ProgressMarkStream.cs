@@ -1,5 +1,5 @@
-using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;

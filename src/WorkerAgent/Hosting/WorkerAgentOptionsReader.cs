@@ -117,7 +117,7 @@ public static class WorkerAgentOptionsReader
     {
         if (text is null)
             return null;
-        return Cavra.Actors.Runbooks.Model.DurationFormat.TryParse(text, out var duration) && duration > TimeSpan.Zero
+        return Cavra.Actors.Runbooks.Reading.DurationFormat.TryParse(text, out var duration) && duration > TimeSpan.Zero
             ? duration
             : throw new WorkerStartupException($"{name}: '{text}' is not a duration (5s, 1m30s, 00:00:05)");
     }

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Cli.Tests.Editing;

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.AdHoc;
 
 namespace Cavra.Actors.Cli.Tests.Investigations;
 

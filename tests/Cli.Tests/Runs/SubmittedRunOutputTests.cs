@@ -1,5 +1,5 @@
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Hosts.FileEdits;
 
 namespace Cavra.Actors.Cli.Tests.Runs;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Hosts;

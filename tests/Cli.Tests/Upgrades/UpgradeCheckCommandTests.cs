@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

@@ -1,6 +1,6 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.CommandAnalysis.Tests.Reading;

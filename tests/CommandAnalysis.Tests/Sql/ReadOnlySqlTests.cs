@@ -1,7 +1,7 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 

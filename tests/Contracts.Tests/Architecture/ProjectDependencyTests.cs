@@ -26,10 +26,11 @@ public class ProjectDependencyTests
         ["Redaction"] = [],
         ["Assurance"] = ["Contracts"],
         ["CommandAnalysis"] = ["Contracts"],
-        ["Runbooks"] = ["Contracts", "CommandAnalysis"],
-        ["Importers"] = ["Contracts", "CommandAnalysis", "Runbooks"],
-        ["Policy"] = ["Contracts", "CommandAnalysis", "Runbooks"],
-        ["Domain"] = ["Contracts", "CommandAnalysis", "Runbooks", "Policy"],
+        ["Hosts"] = ["Contracts", "CommandAnalysis"],
+        ["Runbooks"] = ["Contracts", "CommandAnalysis", "Hosts"],
+        ["Importers"] = ["Contracts", "CommandAnalysis", "Hosts", "Runbooks"],
+        ["Policy"] = ["Contracts", "CommandAnalysis", "Hosts", "Runbooks"],
+        ["Domain"] = ["Contracts", "CommandAnalysis", "Hosts", "Runbooks", "Policy"],
         ["Grains.Abstractions"] = ["Contracts", "Assurance"],
         ["Application"] = [.. Core, "Grains.Abstractions", "Credentials", "Evidence", "Installation", "VaultIntegration"],
         ["Grains"] = [.. Core, "Grains.Abstractions", "Application"],
@@ -54,6 +55,9 @@ public class ProjectDependencyTests
 
         // Connects a worker to a silo's gateway.
         [GrainClient] = "Cluster.Tests",
+
+        // Its readers are checked through the plans that they lead to.
+        ["Hosts"] = "Policy.Tests",
 
         // Runs in the compiler, and its output is the client.
         ["Client.Generator"] = "Client.Tests",

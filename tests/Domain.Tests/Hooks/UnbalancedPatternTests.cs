@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Hooks.Rules;
 using Cavra.Actors.Hooks;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Tests;
 

@@ -5,6 +5,7 @@ using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;

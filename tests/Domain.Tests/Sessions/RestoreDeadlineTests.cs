@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Domain.Tests.Sessions.HostStepTestData;
 using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;

@@ -1,7 +1,9 @@
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
@@ -132,7 +134,7 @@ public sealed class SessionShellStateTests
         var frame = SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!);
         var bound = TerminalStepBinder.BindState(planned, frame.ShellState, frame.ShellChanges, StepOrigin.FromPlan(scenario.Current.Plan));
         bound.RollbackDigest.ShouldBe(frame.Digest);
-        TerminalStepBinder.GetCommandWithState(bound, isRollback: true).Argv.ShouldBe(["cd '/work/cache' || exit\nrm stale"]);
+        StepShellState.GetCommandWithState(bound, isRollback: true).Argv.ShouldBe(["cd '/work/cache' || exit\nrm stale"]);
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Inputs;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Commands;

@@ -1,5 +1,5 @@
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Kubernetes.KubePlanFixture;
 

@@ -1,5 +1,6 @@
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy.Pages;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Policy.Tests.Pages;

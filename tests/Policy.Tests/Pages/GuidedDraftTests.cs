@@ -2,6 +2,8 @@ using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Sessions;

@@ -1,5 +1,5 @@
 using Cavra.Actors.Policy.Pages;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 
 namespace Cavra.Actors.Policy.Tests.Pages;
 

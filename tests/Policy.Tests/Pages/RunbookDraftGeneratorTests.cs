@@ -1,4 +1,6 @@
 using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Policy.Tests.Pages;

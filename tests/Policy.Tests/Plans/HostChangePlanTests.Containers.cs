@@ -1,6 +1,6 @@
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;

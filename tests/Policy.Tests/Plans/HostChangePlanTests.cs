@@ -1,8 +1,9 @@
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

@@ -1,7 +1,7 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Hosts;
 

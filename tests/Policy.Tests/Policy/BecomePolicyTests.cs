@@ -1,6 +1,6 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 

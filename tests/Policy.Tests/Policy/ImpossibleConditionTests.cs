@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Tests.Uses;

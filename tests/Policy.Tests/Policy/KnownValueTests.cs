@@ -1,10 +1,10 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Plans.ProductionPlanFixture;
 

@@ -1,8 +1,9 @@
+using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Presets;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Copying;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

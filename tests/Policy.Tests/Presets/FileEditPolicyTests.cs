@@ -1,8 +1,10 @@
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.FileEdits;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

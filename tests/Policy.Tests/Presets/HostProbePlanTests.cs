@@ -1,9 +1,10 @@
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

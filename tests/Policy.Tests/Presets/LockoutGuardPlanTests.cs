@@ -1,9 +1,9 @@
+using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Presets;

@@ -2,6 +2,7 @@ using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

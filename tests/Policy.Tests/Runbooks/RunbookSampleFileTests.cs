@@ -2,6 +2,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Commands;
 using static Cavra.Actors.Presets.TeamPlanFixture;
 
 namespace Cavra.Actors.Spelling;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 namespace Cavra.Actors.Runbooks.Tests.HostChanges;
@@ -61,7 +61,7 @@ public sealed class HostScriptVersionTests
     }
 
     private static string GetRecordPath(int level) =>
-        Path.Combine(Testing.RepositoryPaths.Root, $"src/Core/Runbooks/HostChanges/Released/{level}.txt");
+        Path.Combine(Testing.RepositoryPaths.Root, $"src/Core/Hosts/Scripts/Released/{level}.txt");
 
     private static string GetForcedCommand(string use)
     {

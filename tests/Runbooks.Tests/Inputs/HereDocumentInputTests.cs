@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Tests.Inputs;

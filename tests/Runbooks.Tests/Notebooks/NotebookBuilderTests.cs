@@ -1,6 +1,6 @@
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Pages;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Notebooks;
 
 namespace Cavra.Actors.Runbooks.Tests.Notebooks;

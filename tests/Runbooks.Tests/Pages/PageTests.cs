@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

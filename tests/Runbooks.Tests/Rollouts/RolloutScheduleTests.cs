@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Properties;

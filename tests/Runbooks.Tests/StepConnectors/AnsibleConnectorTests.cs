@@ -1,5 +1,7 @@
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ansible;
@@ -121,7 +123,7 @@ public sealed class AnsibleConnectorTests
         withFolders.Steps[0].Folder.ShouldBeNull();
         var reloaded = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(withFolders)).Runbook!;
         reloaded.Steps[1].Folder.ShouldBe(stored);
-        CanonicalRunbookSerializer.GetFolderDigests(CanonicalRunbookSerializer.ToJson(withFolders)).ShouldBe([stored.Sha256!]);
+        RunbookLoader.GetFolderDigests(CanonicalRunbookSerializer.ToJson(withFolders)).ShouldBe([stored.Sha256!]);
     }
 
     [Fact]

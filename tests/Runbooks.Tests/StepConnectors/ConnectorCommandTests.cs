@@ -1,7 +1,7 @@
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.StepConnectors.Http;
 using Cavra.Actors.Runbooks.StepConnectors.Mcp;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.StepConnectors;

@@ -2,9 +2,9 @@ using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;

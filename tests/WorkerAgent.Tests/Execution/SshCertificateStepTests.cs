@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Credentials;
@@ -225,7 +225,7 @@ public sealed partial class SshCertificateStepTests(SandboxFixture sandbox, SshC
             var target = planned!.Hosts[0];
             var login = target.ConnectionChain.Single(h => h.Name == request.Login);
             var call = request.Call == CertifiedCall.Files ? ArtifactFetchCallBuilder.CreateCall(planned.Planned!, target, request.Nonce)
-                : TerminalStepBinder.AddState(
+                : StepShellState.AddState(
                     new ConnectorCall(planned.Planned!, planned.Command, target, request.Nonce) { Become = planned.Planned!.Become },
                     isRollback: false);
             var certificate = CertificateHostsFixture.CreateCertificate(

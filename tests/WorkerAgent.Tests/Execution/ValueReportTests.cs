@@ -1,8 +1,8 @@
 using System.Diagnostics;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.Privacy;
-using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Privacy;
 

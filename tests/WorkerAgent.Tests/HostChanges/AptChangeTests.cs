@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Health;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks.HostChanges.Health;
-using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
-using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.HostChanges;

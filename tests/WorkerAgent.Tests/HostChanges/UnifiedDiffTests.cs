@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Hosts.Diffs;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;

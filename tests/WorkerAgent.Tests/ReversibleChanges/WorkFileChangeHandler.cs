@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Hosts.Diffs;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Execution.Folders;

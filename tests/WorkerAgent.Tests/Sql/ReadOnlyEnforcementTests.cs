@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Sandbox;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Postgres;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Copying;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

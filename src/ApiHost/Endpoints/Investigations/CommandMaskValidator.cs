@@ -1,8 +1,8 @@
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;

@@ -1,6 +1,6 @@
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;

@@ -1,9 +1,11 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;

@@ -10,7 +10,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
 

@@ -1,6 +1,6 @@
 using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;

@@ -16,6 +16,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>Ends a read that a client makes for its own use, which drafts leave out.</summary>
     public const string HelperComment = " # asked by cavra";
 
+    /// <summary>The rollback that restores what the command changed.</summary>
+    public const string AutoRollback = "auto";
+
     public const int MaxCommandsPerSession = 20;
 
     public const int MaxTextLength = 32 * 1024;

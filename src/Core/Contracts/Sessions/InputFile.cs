@@ -33,6 +33,9 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
     /// <summary>The directory in which steps find their input files.</summary>
     public const string Folder = "/run/cavra/files";
 
+    /// <summary>The directory in which a command finds its copy of the step's folder.</summary>
+    public const string StepFolderPath = "/run/cavra/folder";
+
     /// <summary>
     /// The file's path as seen by the step. Characters that a program might interpret specially are replaced with underscores.
     /// </summary>

@@ -1,5 +1,6 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Domain.Schedules;

@@ -1,5 +1,5 @@
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Rollouts;
 
 namespace Cavra.Actors.Importers.Ansible;
 

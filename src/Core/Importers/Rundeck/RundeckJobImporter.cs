@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;

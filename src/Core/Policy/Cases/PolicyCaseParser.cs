@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;

@@ -1,10 +1,11 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using static Cavra.Actors.Policy.Pages.DraftText;

@@ -1,5 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

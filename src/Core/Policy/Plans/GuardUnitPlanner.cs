@@ -1,5 +1,5 @@
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

@@ -1,11 +1,15 @@
+using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
+using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -124,13 +128,13 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             : decision;
 
     public static HostCommandEffects Analyze(PlannedStep step, PolicyData policy) =>
-        HostCommandAnalyzer.Analyze(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false), policy.Tools);
+        HostCommandAnalyzer.Analyze(step, StepShellState.GetCommandWithState(step, isRollback: false), policy.Tools);
 
     public static HostCommandEffects AnalyzeForUndo(PlannedStep step, CompileRequest request)
     {
         if (!request.AllowsTreeUndo)
             return Analyze(step, request.Policy);
-        var effects = HostCommandAnalyzer.AnalyzeForUndo(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false), request.Policy.Tools);
+        var effects = HostCommandAnalyzer.AnalyzeForUndo(step, StepShellState.GetCommandWithState(step, isRollback: false), request.Policy.Tools);
         var isTooNew = !request.HasTenthFormat && effects.Operations.Any(operation => operation.IsContainer);
         return isTooNew ? Analyze(step, request.Policy) : effects;
     }
@@ -176,7 +180,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             return $"{vital.Target} {HostPaths.ProtectedReason}";
         if (items.FirstOrDefault(IsInvalidListedPath) is { } invalid)
             return $"{invalid.Target} under 'files' is not a plain absolute path";
-        var used = items.Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service).Select(HostChangeScript.FormatItem).ToList();
+        var used = items.Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service).Select(HostChangeItems.FormatItem).ToList();
         if (step.Template?.Needs.FirstOrDefault(name => used.Exists(text => text.Contains(name, StringComparison.Ordinal))) is { } output)
             return $"a path or service depends on {output}, which is known only at run time";
         if (!allowsLateStop && FindLateStop(effects) is { } lateStop)

@@ -1,8 +1,9 @@
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Guards;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -98,7 +99,7 @@ internal static class LockoutGuardPlanner
             "not all servers and workers are upgraded",
         { Rollback.Automatic: true } or { Undo: not null } => null,
         { Template.Rollback: not null } => "the host would run its rollback without the outputs of steps",
-        _ when step.Terminal is { Line.ReceivesState: true } || !TerminalStepBinder.GetVariables(step, null, isRollback: true).IsEmpty =>
+        _ when step.Terminal is { Line.ReceivesState: true } || !StepShellState.GetVariables(step, null, isRollback: true).IsEmpty =>
             "the host would run its rollback without shell variables",
         { Files.IsDefaultOrEmpty: false } => "the host would run its rollback without the step's files",
         _ when step.Credentials.Any(credential => credential.Env is not null) => "the host would have to store the step's credentials",

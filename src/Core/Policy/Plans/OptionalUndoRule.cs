@@ -1,5 +1,5 @@
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

@@ -1,7 +1,8 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;

@@ -1,7 +1,7 @@
 using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;

@@ -1,10 +1,12 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Guards;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Prompts;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;

@@ -1,5 +1,4 @@
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;

@@ -2,6 +2,10 @@ using Cavra.Actors.Access;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Grants;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
@@ -11,9 +15,6 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
-using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
@@ -110,7 +111,7 @@ public sealed class ReadGrantPlanner(CompileRequest request)
 
     // A notebook's variables can differ between hosts.
     internal static IEnumerable<PlannedStep> ListVariants(PlannedStep step) =>
-        step.Terminal is { State.IsDefaultOrEmpty: false } ? TerminalStepBinder.SplitByState(step).Prepend(step) : [step];
+        step.Terminal is { State.IsDefaultOrEmpty: false } ? StepShellState.SplitByState(step).Prepend(step) : [step];
 
     private bool NeedsOnlyReadApproval(PlannedStep step) =>
         step is { Critical: false, Decision: { Verdict: Verdict.RequireApproval, TwoKey: false } }

@@ -1,8 +1,8 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

@@ -1,7 +1,8 @@
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

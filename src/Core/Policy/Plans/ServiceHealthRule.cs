@@ -1,8 +1,7 @@
+using Cavra.Actors.Hosts.Guards;
+using Cavra.Actors.Hosts.Health;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Containers;
-using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

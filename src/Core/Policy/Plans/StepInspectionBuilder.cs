@@ -1,9 +1,9 @@
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Policy.SensitiveReads;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;

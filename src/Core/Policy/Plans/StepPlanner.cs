@@ -1,11 +1,12 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
-using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Targets;
@@ -121,7 +122,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             return null;
         int GetStrictness(PolicyQuestion? question) =>
             question is null ? 0 : DecisionStrictnessComparer.GetStrictnessLevel(PolicyEvaluator.Evaluate(question, request.Policy));
-        var levels = TerminalStepBinder.SplitByState(planned)
+        var levels = StepShellState.SplitByState(planned)
             .Select(s => (GetStrictness(PolicyQuestion.ForStep(s, request.Profile)), GetStrictness(PolicyQuestion.ForRollback(s, request.Profile))));
         return levels.Distinct().Count() > 1 || ShellStateVerifier.FindDenial(planned, request.Profile, request.Policy) is not null
             ? "The policy decision for this block differs between hosts, because earlier blocks set different variable values on them. Run the block on each host separately."
@@ -286,7 +287,7 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
     {
         // Restricting a database client changes its arguments, which a host's sudo rules for a runbook can name exactly.
         planned = planned with { EnforceReadOnly = request.Runbook.RunbookId == AdHocCommand.RunbookId };
-        var hostVariants = planned.Terminal is { State.IsDefaultOrEmpty: false } ? TerminalStepBinder.SplitByState(planned) : [];
+        var hostVariants = planned.Terminal is { State.IsDefaultOrEmpty: false } ? StepShellState.SplitByState(planned) : [];
         return hostVariants.Prepend(planned).All(variant => ReadOnlyStepAnalyzer.IsPrivilegedRead(variant, request.Profile, request.Policy));
     }
 

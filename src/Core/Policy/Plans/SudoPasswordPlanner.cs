@@ -1,7 +1,7 @@
+using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;

@@ -1,5 +1,6 @@
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;

@@ -1,7 +1,7 @@
 using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;

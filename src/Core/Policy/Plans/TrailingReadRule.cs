@@ -1,7 +1,8 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -30,5 +31,5 @@ internal static class TrailingReadRule
 
     private static bool EndsWithRead(PlannedStep step) =>
         step is { Rollback.Automatic: true, HostChange: { } change } && step.Command.Edit is null
-        && TrailingReadAnalyzer.HasTrailingRead(TerminalStepBinder.GetCommandWithState(step, isRollback: false), change.Items);
+        && TrailingReadAnalyzer.HasTrailingRead(StepShellState.GetCommandWithState(step, isRollback: false), change.Items);
 }

@@ -1,9 +1,11 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 

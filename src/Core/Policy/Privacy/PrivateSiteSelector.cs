@@ -2,13 +2,13 @@ using System.Collections.Frozen;
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Spelling;
+using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Prompts;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Privacy;
-using Cavra.Actors.Runbooks.Prompts;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Privacy;

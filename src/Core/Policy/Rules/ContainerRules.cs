@@ -1,6 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy.SensitiveReads;
-using Cavra.Actors.Runbooks.HostChanges.Containers;
 
 namespace Cavra.Actors.Policy.Rules;
 

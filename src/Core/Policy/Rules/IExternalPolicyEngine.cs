@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -36,7 +36,7 @@ public sealed class ExternalPolicyDecisions
     {
         var questions = ImmutableArray.CreateBuilder<((int Step, bool IsRollback) Key, PolicyQuestion Question)>();
         // The block of a notebook can start with different variables on each host.
-        foreach (var step in plan.Steps.SelectMany(TerminalStepBinder.SplitByState))
+        foreach (var step in plan.Steps.SelectMany(StepShellState.SplitByState))
         {
             questions.Add(((step.Number, false), PolicyQuestion.ForStep(step, plan.EnvironmentProfile)));
             if (PolicyQuestion.ForRollback(step, plan.EnvironmentProfile) is { } rollback)

@@ -6,6 +6,7 @@ using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;

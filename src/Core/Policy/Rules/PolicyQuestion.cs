@@ -1,11 +1,11 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.SensitiveReads;
-using Cavra.Actors.Runbooks.FileEdits;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -97,7 +97,7 @@ public sealed record PolicyQuestion
         // An undo starts no program of the user's. Rules about accounts and targets, and all requirements, still apply.
         Command = step.Undo is not null
             ? new() { Argv = ["true"] }
-            : StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, TerminalStepBinder.GetCommandWithState(step, isRollback: false)),
+            : StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, StepShellState.GetCommandWithState(step, isRollback: false)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become),
         BecomePrograms = GetBecomePrograms(step),
@@ -126,7 +126,7 @@ public sealed record PolicyQuestion
     public static PolicyQuestion? ForRollback(PlannedStep step, EnvironmentProfile profile) => step.Rollback?.Automatic != false ? null : new()
     {
         Profile = profile,
-        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, TerminalStepBinder.GetCommandWithState(step, isRollback: true)),
+        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, StepShellState.GetCommandWithState(step, isRollback: true)),
         IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
         BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Rollback?.Become),
         EquivalentScript = FileEditEffects.GetEquivalentScript(step.Rollback!.Command),

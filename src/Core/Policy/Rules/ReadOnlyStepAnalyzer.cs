@@ -2,8 +2,8 @@ using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -20,7 +20,7 @@ public static class ShellStateVerifier
         // A notebook's block is planned with the real state of its first machine instead of a prediction.
         var baseline = terminal with { State = terminal.Scope is null ? default : terminal.State, Changes = default };
         var planned = Classify(step with { Terminal = baseline }, profile, data);
-        foreach (var actual in TerminalStepBinder.SplitByState(step).Select(variant => Classify(variant, profile, data)))
+        foreach (var actual in StepShellState.SplitByState(step).Select(variant => Classify(variant, profile, data)))
         {
             var change = planned.Proofs.Zip(actual.Proofs).Any(proof => proof.First && !proof.Second) ? "is no longer proven to be read-only"
                 : actual.Radius > planned.Radius ? "has a larger blast radius"

@@ -1,7 +1,8 @@
-using Cavra.Actors.Runbooks.Copying;
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
+using Cavra.Actors.Hosts.Copying;
+using Cavra.Actors.Hosts.Guards;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -121,7 +122,7 @@ public static class PlannedStepFields
 
         if (step.Inspection is { } inspection)
         {
-            digest.WriteString("inspection").WriteStrings([.. inspection.Items.Select(HostChangeScript.FormatItem)]);
+            digest.WriteString("inspection").WriteStrings([.. inspection.Items.Select(HostChangeItems.FormatItem)]);
             digest.WriteStrings(inspection.Accounts).WriteBoolean(inspection.IsBinding).WriteBoolean(inspection.ChecksUndo);
             if (!inspection.Searches.IsDefault) digest.WriteStrings([.. inspection.Searches.Select(InspectionScript.FormatSearch)]);
         }

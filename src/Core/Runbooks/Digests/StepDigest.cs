@@ -1,6 +1,6 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Digests;

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;

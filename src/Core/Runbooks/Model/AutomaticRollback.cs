@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks.Model;
 public static class AutomaticRollback
 {
     /// <summary>The value of a step's <c>rollback</c> field. It is also displayed in place of a rollback command.</summary>
-    public const string Keyword = "auto";
+    public const string Keyword = AdHocCommand.AutoRollback;
 
     /// <summary>The <c>rollback</c> of an ad hoc command that asks, in any environment, for the one that Cavra infers in prod.</summary>
     public const string OptionalKeyword = "auto-if-possible";

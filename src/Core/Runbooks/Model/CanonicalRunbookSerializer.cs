@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Runbooks.Inputs;
-using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Model;
@@ -25,11 +24,6 @@ public static class CanonicalRunbookSerializer
                 use.TryGetProperty("through", out var through) ? [.. through.EnumerateArray().Select(id => id.GetString()!)] : [])),
         ];
     }
-
-    /// <summary>Returns the digests of the folder archives that the steps in this canonical JSON refer to.</summary>
-    public static ImmutableArray<string> GetFolderDigests(string canonicalJson) =>
-        !canonicalJson.Contains($"\"{StepFolder.Field}\":", StringComparison.Ordinal) ? []
-        : RunbookLoader.LoadStored(canonicalJson).Runbook is { } runbook ? StepFolder.GetStoredDigests(runbook) : [];
 
     /// <summary>Computes the runbook's digest: the SHA-256 hash of its canonical JSON, as lowercase hex.</summary>
     public static string ComputeDigest(Runbook runbook) => ComputeDigestFromJson(ToJson(runbook));

@@ -1,4 +1,5 @@
 using System.Text.Encodings.Web;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Runbooks.Model;
 

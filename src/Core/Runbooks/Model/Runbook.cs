@@ -1,4 +1,3 @@
-using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;

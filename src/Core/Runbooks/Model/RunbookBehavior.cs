@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks.Rollouts;
 
 namespace Cavra.Actors.Runbooks.Model;
 

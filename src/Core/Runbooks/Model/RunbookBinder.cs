@@ -1,6 +1,5 @@
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;

@@ -1,6 +1,4 @@
-using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
@@ -11,6 +9,9 @@ namespace Cavra.Actors.Runbooks.Model;
 /// </summary>
 public sealed record RunbookStep
 {
+    /// <summary>Names grow when the steps of a used runbook are included.</summary>
+    internal const int MaxStoredNameLength = 512;
+
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(5);
 
     public string Name { get; internal set; } = "";

@@ -1,12 +1,11 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -2,7 +2,6 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;

@@ -16,7 +16,7 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
     public const string Field = "folder";
 
     /// <summary>The directory in which a command finds its copy of the folder.</summary>
-    public const string CopyPath = "/run/cavra/folder";
+    public const string CopyPath = InputFile.StepFolderPath;
 
     /// <summary>The capability of a worker that supports folders on command steps, and folders that are transferred in parts.</summary>
     public const string Capability = "folder-copies";

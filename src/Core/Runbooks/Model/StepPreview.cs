@@ -1,7 +1,6 @@
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.ReversibleChanges;
-using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;

@@ -1,6 +1,5 @@
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepData;
 
@@ -41,7 +40,7 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     internal const string HostPrefix = "host.";
 
     private static readonly ValueShape WaveTextShape = new TextShape(
-        "A setting of this step's rolling update.", StoredRunbookSchemaDefinition.MaxNameLength);
+        "A setting of this step's rolling update.", RunbookStep.MaxStoredNameLength);
 
     /// <summary>The schema of the <c>wave</c> field in canonical JSON.</summary>
     internal static readonly ValueShape StoredShape = new ObjectShape("The rolling update that the step belongs to.",

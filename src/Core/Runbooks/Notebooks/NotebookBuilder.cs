@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks.Pages;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Notebooks;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks.Terminals;

@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks.Pages;
-using Cavra.Actors.Runbooks.Terminals;
 
 namespace Cavra.Actors.Runbooks.Notebooks;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Investigations;
-using Cavra.Actors.Runbooks.Terminals;
 
 namespace Cavra.Actors.Runbooks.Notebooks;
 

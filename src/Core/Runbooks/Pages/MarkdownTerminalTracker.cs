@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Pages;

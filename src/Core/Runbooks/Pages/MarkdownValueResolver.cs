@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Pages;

@@ -1,5 +1,3 @@
-using Cavra.Actors.Runbooks.Model;
-
 namespace Cavra.Actors.Runbooks.Reading;
 
 /// <summary>

@@ -1,5 +1,5 @@
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;

@@ -1,7 +1,8 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Privacy;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Hosts.Calls;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
@@ -25,7 +26,7 @@ public abstract class StepConnector
     public virtual bool HandlesMultipleHosts => false;
 
     /// <summary>Whether the command can be a shell script, and can therefore share shell variables with other steps.</summary>
-    internal virtual bool SupportsScripts => false;
+    internal bool SupportsScripts => ShellConnectors.Contains(Name);
 
     /// <summary>Whether the command does its work in processes on the worker, and not on a host or a remote service.</summary>
     internal virtual bool RunsOnWorker => false;

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Runbooks.StepConnectors.Command;
 using Cavra.Actors.Runbooks.StepConnectors.Database;
@@ -15,10 +16,10 @@ namespace Cavra.Actors.Runbooks.StepConnectors;
 public static class StepConnectorRegistry
 {
     /// <summary>The connector for a step that specifies neither a connector nor hosts.</summary>
-    public const string Default = "command";
+    public const string Default = ShellConnectors.Command;
 
     /// <summary>The connector for a step that specifies hosts but no connector.</summary>
-    public const string DefaultWithHosts = "ssh";
+    public const string DefaultWithHosts = ShellConnectors.Ssh;
 
     public static ImmutableArray<StepConnector> All { get; } =
     [

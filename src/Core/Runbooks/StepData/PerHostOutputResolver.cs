@@ -1,5 +1,5 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepData;
@@ -34,7 +34,7 @@ public static class PerHostOutputResolver
 
     /// <summary>Returns one copy of the step for each distinct per-host command, so that policy can evaluate every variant.</summary>
     public static IEnumerable<PlannedStep> GetDistinctCommandVariants(PlannedStep step) =>
-        SplitByHostValues(step).SelectMany(TerminalStepBinder.SplitByState);
+        SplitByHostValues(step).SelectMany(StepShellState.SplitByState);
 
     private static IEnumerable<PlannedStep> SplitByHostValues(PlannedStep step) => step.HostValues.IsDefault ? [step]
         : step.HostValues.Select(v => v.Host).Select(host => step with

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;

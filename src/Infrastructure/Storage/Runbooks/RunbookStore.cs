@@ -3,7 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Journal;
 using Cavra.Actors.Storage.Rows;
@@ -156,7 +156,7 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
             document.CanonicalJson,
             document.CreatedAt.UtcDateTime,
             document.CreatedBy,
-            CanonicalRunbookSerializer.GetFolderDigests(document.CanonicalJson).ToArray(),
+            RunbookLoader.GetFolderDigests(document.CanonicalJson).ToArray(),
             document.AllowsStandardProfile,
             document.NamingFile
         );
@@ -193,7 +193,7 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
                 tenant.Value, SelectColumn(d => d.RunbookId), SelectColumn(d => d.Version), SelectColumn(d => d.Digest), SelectColumn(d => d.Source),
                 SelectColumn(d => d.ContentType),
                 SelectColumn(d => d.CanonicalJson), SelectColumn(d => JsonSerializer.Serialize(d.Origin, WireJson.Options)),
-                SelectColumn(d => JsonSerializer.Serialize(CanonicalRunbookSerializer.GetFolderDigests(d.CanonicalJson), WireJson.Options)),
+                SelectColumn(d => JsonSerializer.Serialize(RunbookLoader.GetFolderDigests(d.CanonicalJson), WireJson.Options)),
                 retirement.At.UtcDateTime, retirement.By, retiredIds.ToArray(), restoredIds.ToArray(), retirement.Reason,
                 SelectColumn(d => d.AllowsStandardProfile),
             ],

@@ -1,5 +1,5 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Sandbox;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;

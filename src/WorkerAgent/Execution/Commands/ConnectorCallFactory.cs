@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -27,6 +27,6 @@ internal static class ConnectorCallFactory
             PerHostCommands = lines is null || step.Planned!.HostValues.IsDefault ? default
                 : [.. lines.Hosts.Select(h => PerHostOutputResolver.GetCommandForHost(step.Planned, h.Name, step.IsRollback))],
         };
-        return TerminalStepBinder.AddState(call, step.IsRollback);
+        return StepShellState.AddState(call, step.IsRollback);
     }
 }

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Commands;

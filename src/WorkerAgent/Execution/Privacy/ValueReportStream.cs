@@ -1,7 +1,7 @@
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.Privacy;
-using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Privacy;
 

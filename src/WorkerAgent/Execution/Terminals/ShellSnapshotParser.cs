@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
-using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Terminals;

@@ -1,5 +1,5 @@
-using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Terminals;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Terminals;
 

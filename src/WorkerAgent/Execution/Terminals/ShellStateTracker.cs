@@ -1,5 +1,6 @@
+using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -77,7 +78,7 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
         if (ShellSnapshotParser.ParseSnapshot(first) is not { } before || ShellSnapshotParser.ParseSnapshot(last) is not { } after
             || (savesAll && !isSuccess && !isNotebook))
             return;
-        var restored = TerminalStepBinder.GetVariables(step, machine, isRollback: false);
+        var restored = StepShellState.GetVariables(step, machine, isRollback: false);
         // Any successful `cd` sets OLDPWD. Without it, the script stopped because the directory to restore no longer exists.
         if (isNotebook && !isSuccess && (savesAll || saves.Contains(ShellVariable.Directory)) && restored.Any(v => v.Name == ShellVariable.Directory)
             && after.GetValueOrDefault("OLDPWD")?.Value is null)
@@ -145,14 +146,14 @@ internal sealed class ShellStateTracker(PlannedStep step, bool isRollback, ReadO
     {
         // A Kubernetes step observes the values of Secrets while it runs, and those must be sealed.
         _detector = step.Cluster is null ? redactor.CopyRegisteredSecrets() : null;
-        var received = machines.SelectMany(machine => TerminalStepBinder.GetVariables(step, machine, isRollback)).Where(PrivateValues.IsHidden);
+        var received = machines.SelectMany(machine => StepShellState.GetVariables(step, machine, isRollback)).Where(PrivateValues.IsHidden);
         redactor.AddPrivateValues(received.Select(Reveal).SelectMany(ShellStates.GetPlainValues).SelectMany(PrivateValues.ListParts));
     }
 
     private bool ContainsSecret(string text) => (_detector ?? redactor).ContainsSecret(text);
 
     private IEnumerable<ShellVariable> GetSealedVariables(string machine) =>
-        TerminalStepBinder.GetVariables(step, machine, isRollback).Where(v => v.SealedValue is not null);
+        StepShellState.GetVariables(step, machine, isRollback).Where(v => v.SealedValue is not null);
 
     private ShellVariable Reveal(ShellVariable variable) => variable.SealedValue is { } sealedValue
         ? variable with { Value = Encoding.UTF8.GetString(_secrets[(variable.Name, sealedValue)]), SealedValue = null }

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Compose;

@@ -1,7 +1,6 @@
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Containers;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 

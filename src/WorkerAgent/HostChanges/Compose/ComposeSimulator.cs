@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges.Containers;
+using Cavra.Actors.Hosts.Commands;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Compose;
 

@@ -1,5 +1,5 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.HostChanges.Health;
+using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

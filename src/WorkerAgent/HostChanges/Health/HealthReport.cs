@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges.Health;
+using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Health;

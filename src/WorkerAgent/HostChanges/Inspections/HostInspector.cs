@@ -1,8 +1,7 @@
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -70,7 +69,7 @@ internal sealed class HostInspector(
 
     private Task<HostReport> AskHostAsync(CancellationToken cancellationToken)
     {
-        var command = TerminalStepBinder.GetCommandWithState(_change, isRollback: false);
+        var command = StepShellState.GetCommandWithState(_change, isRollback: false);
         var hints = new HostUseHints(_change.HostChange ?? new(), HostCommandAnalyzer.AnalyzeSaved(_change, command));
         var request = _step.IsPreview && !RechecksProject ? "diff" : hints.Text;
         return new HostScriptClient(commands, invocation).InspectAsync(_change, request, cancellationToken);

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

@@ -1,5 +1,6 @@
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Policy.SensitiveReads;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;

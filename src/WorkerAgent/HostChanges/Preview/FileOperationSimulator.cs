@@ -1,5 +1,6 @@
-using Cavra.Actors.Runbooks.FileEdits;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.FileEdits;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Paths;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;
 

@@ -1,5 +1,6 @@
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
+using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Guards;

@@ -1,5 +1,5 @@
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 

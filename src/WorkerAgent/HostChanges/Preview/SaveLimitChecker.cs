@@ -1,5 +1,5 @@
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Preview;

@@ -1,4 +1,5 @@
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Probes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Probes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

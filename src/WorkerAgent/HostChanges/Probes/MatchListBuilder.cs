@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Hosts.Diffs;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 

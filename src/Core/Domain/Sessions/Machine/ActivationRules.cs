@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 

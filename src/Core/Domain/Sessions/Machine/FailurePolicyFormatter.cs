@@ -1,6 +1,6 @@
+using Cavra.Actors.Hosts.Health;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges.Containers;
-using Cavra.Actors.Runbooks.HostChanges.Health;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,6 +1,6 @@
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.Prompts;
-using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Hosts.Guards;
+using Cavra.Actors.Hosts.Prompts;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

@@ -1,5 +1,5 @@
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

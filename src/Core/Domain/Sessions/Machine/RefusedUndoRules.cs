@@ -1,5 +1,5 @@
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

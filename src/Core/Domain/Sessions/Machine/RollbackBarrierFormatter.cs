@@ -1,4 +1,5 @@
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

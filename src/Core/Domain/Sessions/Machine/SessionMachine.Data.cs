@@ -1,7 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.StepChecks;
-using Cavra.Actors.Runbooks.Guards;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.Privacy;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.IO.Enumeration;
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

@@ -1,8 +1,8 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

@@ -1,6 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 

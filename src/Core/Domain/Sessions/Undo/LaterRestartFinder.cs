@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Containers;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;

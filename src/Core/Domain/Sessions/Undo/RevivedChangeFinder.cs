@@ -1,6 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;

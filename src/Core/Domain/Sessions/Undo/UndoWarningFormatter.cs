@@ -1,7 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.AdHoc;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
 

@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Runbooks.FileEdits;
-using Cavra.Actors.Runbooks.HostChanges;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.FileEdits;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;

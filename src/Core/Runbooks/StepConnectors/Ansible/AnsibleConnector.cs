@@ -1,6 +1,8 @@
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 

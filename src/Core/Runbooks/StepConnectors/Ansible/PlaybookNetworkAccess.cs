@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
@@ -16,13 +17,10 @@ public sealed class HostConnector : StepConnector
     public const string ServicesCapability = "host-access:services";
 
     /// <inheritdoc/>
-    public override string Name => "host";
+    public override string Name => ShellConnectors.Host;
 
     /// <inheritdoc/>
     internal override bool SupportsFolder => true;
-
-    /// <inheritdoc/>
-    internal override bool SupportsScripts => true;
 
     /// <inheritdoc/>
     internal override bool RunsOnWorker => true;

@@ -1,10 +1,11 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges;
-using Cavra.Actors.Runbooks.HostChanges.Inspections;
-using Cavra.Actors.Runbooks.HostChanges.Probes;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Probes;
+using Cavra.Actors.Hosts.Scripts;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
@@ -67,13 +68,13 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
             IsRollback = isRollback,
             IsGuarded = step.Guard is not null && !isRollback,
         };
-        return purpose == CertifiedCall.Step ? TerminalStepBinder.AddState(call, isRollback) : call;
+        return purpose == CertifiedCall.Step ? StepShellState.AddState(call, isRollback) : call;
     }
 
     private ConnectorCall CreateCheckCall(PlannedStep check, PlannedHost host)
     {
         var call = new ConnectorCall(check, check.Command, host, nonce) { Become = check.Become };
-        return isRollback ? call : TerminalStepBinder.AddState(call, isRollback: false);
+        return isRollback ? call : StepShellState.AddState(call, isRollback: false);
     }
 
     private PlannedStep? CreateProbedStep(PlannedStep step, HostScriptVersion version) => (step, purpose) switch

@@ -1,5 +1,7 @@
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Scripts;
+using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Runbooks.HostChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -38,6 +40,10 @@ internal sealed record PrivilegeEscalation(
                 && (!call.SecretVariables.IsEmpty || call.Step.Credentials.Any(IsSecretVariable)),
         }
         : null;
+
+    /// <summary>Returns the ID of the password for each sudo in the call's own text, or null if it needs none.</summary>
+    internal static string? FindTypedSudoCredential(ConnectorCall call) =>
+        call.Host is { SudoCredential: { } id } && FromCall(call) is null && TypedSudoScript.MentionsSudo(call.Command) ? id : null;
 
     /// <summary>
     /// Whether the command runs in a shell as the target user. Otherwise its exact arguments are passed to sudo, so that a host can allow

@@ -1,5 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Runbooks.Guards;
+using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

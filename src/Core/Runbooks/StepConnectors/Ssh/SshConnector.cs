@@ -1,15 +1,18 @@
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Runbooks.Copying;
-using Cavra.Actors.Runbooks.FileEdits;
-using Cavra.Actors.Runbooks.Guards;
-using Cavra.Actors.Runbooks.HostChanges.Containers;
-using Cavra.Actors.Runbooks.HostChanges.TrailingReads;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Copying;
+using Cavra.Actors.Hosts.FileEdits;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Prompts;
+using Cavra.Actors.Hosts.Sudo;
+using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Privacy;
-using Cavra.Actors.Runbooks.Prompts;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -41,13 +44,10 @@ public sealed class SshConnector : StepConnector
     private static readonly ImmutableArray<string> SlowLoginOptions = ["-o", "ServerAliveCountMax=720"];
 
     /// <inheritdoc/>
-    public override string Name => "ssh";
+    public override string Name => ShellConnectors.Ssh;
 
     /// <inheritdoc/>
     internal override bool SupportsFolder => true;
-
-    /// <inheritdoc/>
-    internal override bool SupportsScripts => true;
 
     /// <inheritdoc/>
     public override bool RequiresHosts => true;
@@ -121,7 +121,7 @@ public sealed class SshConnector : StepConnector
         if (call.Command.Edit is { } edit)
             command = FileEditScript.Build(edit, call.Scripts);
         command = PromptHooks.AddCalls(call.Step, ValueReportScript.AddReports(call, ProgressMarkScript.AddMarks(call, command)));
-        call = call with { SudoCredential = TypedSudoScript.FindCredential(call) };
+        call = call with { SudoCredential = PrivilegeEscalation.FindTypedSudoCredential(call) };
         var adHoc = AdHocShellScript.FromCall(call);
         var input = BuildInputScript(call with { Command = command }, become, marks, adHoc);
         var legacyInput = (host.Certificate, adHoc) switch

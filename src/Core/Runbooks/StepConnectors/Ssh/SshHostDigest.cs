@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;

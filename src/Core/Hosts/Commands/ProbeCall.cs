@@ -1,0 +1,141 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Hosts.Commands;
+
+/// <summary>The ways in which one command can change what a later one matches.</summary>
+[Flags]
+internal enum HostImpacts
+{
+    None = 0,
+    Content = 1,
+    Deletion = 2,
+    Metadata = 4,
+    Service = 8,
+    Signal = 16,
+    Unknown = 32,
+}
+
+/// <param name="PathStart">The text with which every affected path starts.</param>
+internal sealed record HostImpact(HostImpacts Kind, string PathStart = "")
+{
+    /// <summary>Whether this deletes the matches of a wildcard or a search, which does not rely on an earlier deletion.</summary>
+    public bool IsCleanup { get; init; }
+
+    public bool Overlaps(string start) =>
+        start.StartsWith(PathStart, StringComparison.Ordinal) || PathStart.StartsWith(start, StringComparison.Ordinal);
+}
+
+/// <summary>One call of a program whose matches a host can list. <c>probe.sh</c> describes the functions.</summary>
+/// <param name="Action">What happens to the matches, such as <c>delete</c>.</param>
+/// <param name="Unit">What the matches are, as a plural noun.</param>
+/// <param name="Script">The name of the script that defines the functions.</param>
+public sealed record ProbeCall(
+    string Action, string Unit, string Script, string Function, ImmutableArray<ProbeWord> Arguments, MatchEnforcement Enforcement)
+{
+    /// <summary>Whether a limited call also needs a new approval if its list has changed.</summary>
+    public bool IsAlsoCompared { get; init; }
+
+    /// <summary>Whether a limited call may continue on the host after its step was stopped.</summary>
+    public bool SurvivesStop { get; init; }
+
+    /// <summary>Tells approvers how the limited call differs from the typed one.</summary>
+    public string? LimitNote { get; init; }
+
+    /// <summary>Whether the call changes paths without wildcards, together with everything in them.</summary>
+    public bool HasNamedTrees { get; init; }
+
+    /// <summary>Whether the call changes nothing but such trees.</summary>
+    public bool HasOnlyTrees { get; init; }
+
+    /// <summary>Set if the worker makes the list from the facts about a Compose project.</summary>
+    public ComposeCall? Compose { get; init; }
+
+    /// <summary>Whether an earlier part of the command may change more than the state of a service.</summary>
+    public bool FollowsChanges { get; init; }
+
+    /// <summary>Whether an earlier part of the command can change the list.</summary>
+    public bool IsDisturbed { get; init; }
+
+    /// <summary>The code that enters the call's directory from that of its step.</summary>
+    public string Directory => Site.EnterDirectory + Site.EnterInnerDirectory;
+
+    internal bool UsesDocker { get; init; }
+
+    public bool IsSignal => Impacts is [{ Kind: HostImpacts.Signal }];
+
+    /// <summary>The value of <c>$mode</c> in the script. It is no argument, because those must stay as release 1.0.0 sends them.</summary>
+    internal string? Mode { get; init; }
+
+    /// <summary>What the rest of the command changes.</summary>
+    internal ImmutableArray<HostImpact> LaterImpacts { get; init; } = [];
+
+    /// <summary>Whether the list is enforced whatever runs before the call.</summary>
+    internal bool IsIndependent { get; init; }
+
+    /// <summary>Whether the call names everything that it affects, so that it needs no list on its own.</summary>
+    internal bool IsObvious { get; init; }
+
+    /// <summary>Whether the arguments are expanded after switching users. They then appear neither in sudo's log nor in the process list.</summary>
+    internal bool IsExpandedAsAccount { get; init; }
+
+    internal ImmutableArray<HostImpact> Impacts { get; init; } = [new(HostImpacts.Unknown)];
+
+    /// <summary>The known kinds of change that can alter the list.</summary>
+    internal HostImpacts DependsOn { get; init; }
+
+    /// <summary>The texts with which the listed paths start.</summary>
+    internal ImmutableArray<string> PathStarts { get; init; } = [""];
+
+    internal ProbeSite Site { get; init; } = new();
+
+    /// <summary>Returns whether the rest of the command or run may rely on this deletion or signal having reached every match.</summary>
+    public bool HasDependents(IEnumerable<PlannedStep> laterSteps, string host)
+    {
+        var changes = laterSteps.Where(step => step is { IsProvenReadOnly: false, IsDryRun: false });
+        if (IsSignal)
+            return !LaterImpacts.IsEmpty || changes.Any();
+        if (Impacts is not [{ Kind: HostImpacts.Deletion }, ..])
+            return false;
+        var stepImpacts = changes.Where(step => !step.Hosts.IsDefault && step.Hosts.Any(other => other.Name == host))
+            .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts);
+        return LaterImpacts.Concat(stepImpacts).Any(impact => !impact.IsCleanup);
+    }
+
+    public bool DependsOnStep(PlannedStep step) => ProbeAnalyzer.Analyze(step.Command).Impacts.Any(IsDisturbedBy);
+
+    internal bool IsDisturbedBy(HostImpact impact) =>
+        !IsIndependent && (DependsOn | HostImpacts.Unknown).HasFlag(impact.Kind) && PathStarts.Any(impact.Overlaps);
+}
+
+/// <summary>Where a call is in its script, and how it gets its directory and user.</summary>
+internal sealed record ProbeSite
+{
+    /// <summary>The offset of the call's first word, or null if it cannot be replaced.</summary>
+    public int? Start { get; init; }
+
+    /// <summary>The <c>cd</c> commands before the call, each followed by <c>&amp;&amp;</c>.</summary>
+    public string EnterDirectory { get; init; } = "";
+
+    /// <summary>The same for the commands inside <c>sh -c</c>.</summary>
+    public string EnterInnerDirectory { get; init; } = "";
+
+    /// <summary><c>sudo</c>, <c>doas</c> or null.</summary>
+    public string? BecomeProgram { get; init; }
+
+    public string? Account { get; init; }
+
+    /// <inheritdoc cref="TypedCall.KeepsEnvironment"/>
+    public bool KeepsEnvironment { get; init; }
+}
+
+/// <summary>The calls in a command that have a list.</summary>
+/// <param name="Text">The command as a script.</param>
+/// <param name="HasOtherChanges">Whether another part of the command may change more than the state of a service.</param>
+public sealed record ProbedCommand(string Text, ImmutableArray<ProbeCall> Calls, bool HasOtherChanges)
+{
+    public bool SwitchesUser => Calls.Any(call => call.Site.Account is not null);
+
+    internal ImmutableArray<HostImpact> Impacts { get; init; } = [new(HostImpacts.Unknown)];
+
+    internal bool NeedsList => Calls.Any(call => !call.IsObvious);
+}

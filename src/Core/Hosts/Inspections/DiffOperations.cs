@@ -1,0 +1,33 @@
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Sessions;
+using static Cavra.Actors.Hosts.Operations.HostOperationKind;
+
+namespace Cavra.Actors.Hosts.Inspections;
+
+/// <summary>Selects the operations of a command whose result an inspection can calculate.</summary>
+public static class DiffOperations
+{
+    /// <summary>The action of an item that only the host can resolve to paths.</summary>
+    internal const string MatchAction = "match";
+
+    public static ImmutableArray<HostOperation> List(PlannedStep step)
+    {
+        var effects = HostCommandAnalyzer.AnalyzeForUndo(step, step.Command, []);
+        return effects.IsExpandedOnHost
+            ? effects.Operations.RemoveAll(operation => operation.Kind is not (Edit or Write or MakeDirectory or Touch))
+            : effects.Operations;
+    }
+
+    /// <summary>Returns whether the operation puts lines into a file. An editor's patch is its own diff.</summary>
+    internal static bool WritesText(HostOperation operation) =>
+        operation is { Kind: Edit or Write, Edit: null, Content: { Text.Length: > 1 } or { Files.IsEmpty: false } or { Filters.IsEmpty: false } };
+
+    internal static IEnumerable<HostChangeItem> ListItems(HostOperation operation)
+    {
+        var read = HostChangeItems.ListRead(operation);
+        if (!operation.IsExpandedOnHost)
+            return HostChangeItems.ListSaved(operation).Concat(read);
+        return read.Select(item => item.Action == "read" ? item with { Action = MatchAction } : item).Append(new(MatchAction, operation.Target));
+    }
+}

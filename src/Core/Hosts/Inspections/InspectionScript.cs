@@ -1,0 +1,135 @@
+using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
+using Cavra.Actors.Hosts.Scripts;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Hosts.Inspections;
+
+/// <summary>Builds the script of an inspection from the plan alone, so that a login certificate covers it (<c>inspection.sh</c>).</summary>
+public static class InspectionScript
+{
+    /// <param name="step">The change to inspect.</param>
+    public static PlannedStep CreateStep(PlannedStep step, PlannedHost host, HostScriptVersion? version = null)
+    {
+        version ??= HostScriptVersion.Current;
+        var library = FormattableString.Invariant($"login={Quote(host.User)} max_bytes={HostPaths.MaxSavedBytes} max_items={HostPaths.MaxItems}\n");
+        var script = $$"""
+            library={{Quote(library + version.Load("files", "units", "protection"))}}
+            method={{host.BecomeMethod.ToWireName()}} has_password={{(host.SudoCredential is null ? "" : "yes")}}
+            eval "$library"
+            {{version.Load("inspection")}}{{(step.TestsHost ? "run_key=test\n" + version.Load("journal", "host-test") : FormatRequests(step, host, version))}}
+            main 2>/dev/null
+            say end
+            """;
+        return HostChangeScript.CreateStep(step with { HostChange = null }, "", host, isRollback: false) with
+        {
+            Command = new() { Argv = [script], Shell = true },
+            Become = null,
+        };
+    }
+
+    /// <summary>Returns the code that checks the files of one search (<c>inspection-read.sh</c>).</summary>
+    public static string FormatSearch(FileSearch search)
+    {
+        var path = Quote(search.Path.TrimStart('~')).Replace("*", "'*'", StringComparison.Ordinal).Replace("?", "'?'", StringComparison.Ordinal);
+        // The path resolver's name for the home directory can also be a real one.
+        var paths = search.Path.StartsWith('~') ? $"\"$home\"{path} /home/user{path}" : path;
+        if (search.IsNamedFile)
+            return $"check_named {paths}\n";
+        var below = search.IsRecursive ? $"find_files \"$@\" -mindepth 1 {string.Join(' ', search.Tests.Select(Quote))}" : ":";
+        var matching = search.Grep.IsEmpty ? "cat" : $"each_file grep -l {string.Join(' ', search.Grep.Select(Quote))} --";
+        return $"list_below() {{ {below}; }}\nselect_matching() {{ {matching}; }}\nset +f\nsearch {paths}\n";
+    }
+
+    private static string Quote(string text) => ShellQuoting.QuoteAlways(text);
+
+    private static string FormatRequests(PlannedStep step, PlannedHost host, HostScriptVersion version) => $$"""
+        ask_sudo() {
+        {{string.Concat(SudoCall.List(step, host).Select(FormatCall))}}:
+        }
+        describe_change() {
+        {{FormatDiff(step.Inspection!, host, version)}}:
+        }
+        check_change() {
+        {{FormatSearches(step.Inspection!, host, version)}}{{FormatUndoCheck(step, host, version)}}{{FormatHostChecks(step, host, version)}}:
+        }
+        """;
+
+    private static string FormatCall(SudoCall call, int position)
+    {
+        var words = string.Join(' ', call.Words.Select(Quote));
+        return FormattableString.Invariant($"check_command {position} {Quote(call.Account)} {(call.IsExact ? "exact" : "program")} {words}\n");
+    }
+
+    private static string FormatDiff(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
+    {
+        if (inspection.Items.IsEmpty)
+            return "";
+        var items = inspection.Items.Select(
+            item => item.Action == DiffOperations.MatchAction ? $"match_item {Quote(item.Target)}\n" : $"item {HostChangeItems.FormatItem(item)}\n");
+        var program = $"{version.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
+        var reader = Quote(inspection.Accounts.FirstOrDefault(host.User));
+        return $"diff_program={Quote(program)}\nrun_as {reader} \"$diff_program\" || run_as \"$login\" \"$diff_program\"\n";
+    }
+
+    private static string FormatSearches(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
+    {
+        if (inspection.Searches.IsDefault)
+            return "";
+        var program = $"""
+            credentials={Quote(string.Join('|', inspection.CredentialFiles.Select(pattern => ToExpression(pattern) + "(/|$)")))}
+            public={Quote(string.Join('|', PlannedInspection.PublicNames.Select(pattern => ToExpression(pattern) + "$")))}
+            {version.Load("inspection-read")}{string.Concat(inspection.Searches.Select(FormatSearch))}say searched
+            """;
+        var accounts = inspection.Accounts.DefaultIfEmpty(host.User);
+        return $"search_program={Quote(program)}\n" + string.Concat(accounts.Select(FormatCheck));
+
+        // Where sudo allows only certain programs, the login user follows the links that it can see.
+        string FormatCheck(string account) => inspection.Searches.All(search => search.IsNamedFile)
+            ? $"run_as {Quote(account)} \"$search_program\" || run_as \"$login\" \"$search_program\"\n"
+            : $"check_as {Quote(account)} \"$search_program\"\n";
+    }
+
+    private static string ToExpression(string pattern) => "/" + string.Concat(pattern.Trim('/').Select(character => character switch
+    {
+        '*' => "[^/]*",
+        '?' => "[^/]",
+        '.' or '[' or '\\' or '(' or ')' or '+' or '{' or '|' or '^' or '$' => $"\\{character}",
+        _ => $"{character}",
+    }));
+
+    private static string FormatUndoCheck(PlannedStep step, PlannedHost host, HostScriptVersion version)
+    {
+        if (step is not { Inspection.ChecksUndo: true, HostChange: { } change })
+            return "";
+        var account = Quote(change.Account ?? host.User);
+        // The reason may name the files that the requester has typed, but not those that a pattern finds.
+        var program = $$"""
+            run_key=inspection login={{account}}
+            {{HostChangeScript.FormatSaveOptions(step)}}{{version.Load("journal", "items", "save")}}{{version.Trees}}
+            {{version.Load("check", "inspection-check")}}{{(step.Guard is null ? "" : version.GuardedProtection)}}
+            {{HostChangeScript.FormatItems(change, host, version)}}
+            check_store
+            (check "$hints") | sed -n 's/^error/unsaved/p'
+            """;
+        return $"check_as {account} {Quote(program)}\n";
+    }
+
+    private static string FormatHostChecks(PlannedStep step, PlannedHost host, HostScriptVersion version)
+    {
+        var functions = "run_key=inspection\n" + version.Load("journal", "inspection-check");
+        var accounts = step.Inspection!.Accounts.Add(host.User);
+        var script = "";
+        if (step.Guard is { IsOptional: false } && accounts.Contains("root"))
+            script += $"run_as root {Quote(functions + "check_guard")} || say unguarded \"$method allows $login no shell as root\"\n";
+        if (step.Copy is { Upload: { } file } copy && accounts.Contains(step.Become ?? host.User))
+        {
+            var call = FormattableString.Invariant($"check_upload {Quote(copy.Path)} {file.Size}");
+            script += $"run_as {Quote(step.Become ?? host.User)} {Quote(functions + call)}\n";
+        }
+
+        return script;
+    }
+}

@@ -1,0 +1,72 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+
+namespace Cavra.Actors.Hosts.Paths;
+
+/// <summary>
+/// Reads paths that only a host can complete. They start with <c>/</c>, <c>.</c> (where commands start), <c>~</c> (the login user's home) or
+/// <c>~USER</c>, and every wildcard character in them is a wildcard.
+/// </summary>
+internal static partial class PathPatternReader
+{
+    public const string StartDirectory = ".";
+
+    private const string SpecialCharacters = "*?[\\";
+
+    public static bool HasWildcard(string path) => path.AsSpan().ContainsAny("*?[");
+
+    /// <summary>Returns null if the word has any other unknown part.</summary>
+    /// <param name="account">The user of the shell that expands the word.</param>
+    public static ShellWord? ReadWord(UnexpandedWord word, string? account, Func<UnexpandedWord, ShellWord> expandConstant)
+    {
+        var text = new StringBuilder();
+        foreach (var piece in word.Pieces)
+        {
+            var isHome = piece is { Kind: ShellWordPieceKind.Unknown, Symbol: "~" }
+                or { Kind: ShellWordPieceKind.Variable, Text: "HOME", IsAssigned: false };
+            if (isHome && text.Length == 0)
+                text.Append('~').Append(account);
+            else if (piece is { Kind: ShellWordPieceKind.Pattern, Symbol: not null })
+                text.Append(piece.Symbol);
+            else if (expandConstant(new([piece])) is { Dynamic: false } constant && IsPlain(constant.Text, text, account))
+                text.Append(constant.Text);
+            else
+                return null;
+        }
+
+        var pattern = text.ToString();
+        var hasOtherBrackets = PortableBracketRegex().Replace(pattern, "").Contains('[', StringComparison.Ordinal);
+        return hasOtherBrackets ? null : new ShellWord(pattern) { IsPattern = true };
+    }
+
+    /// <summary>Returns null if the word cannot be written as such a path.</summary>
+    public static string? ToPath(ShellWord word, string? directory)
+    {
+        if (!word.IsPattern && word.Text.AsSpan().ContainsAny(SpecialCharacters))
+            return null;
+        var path = word.Text;
+        if (!path.StartsWith('/') && !(word.IsPattern && path.StartsWith('~')))
+        {
+            if (directory is null || directory.AsSpan().ContainsAny(SpecialCharacters))
+                return null;
+            path = $"{directory}/{path}";
+        }
+
+        var start = path.Split('/')[0];
+        if (HasWildcard(start) || HostPaths.Normalize("/" + path[start.Length..]) is not { } rest)
+            return null;
+        return start.Length > 0 && rest == "/" ? start : start + rest;
+    }
+
+    private static bool IsPlain(string text, StringBuilder before, string? account)
+    {
+        if (text.AsSpan().ContainsAny(SpecialCharacters) || (before.Length == 0 && text.StartsWith('~')))
+            return false;
+        return text is "" or ['/', ..] || !before.Equals($"~{account}".AsSpan());
+    }
+
+    // Shells and locales disagree about ^, classes and ranges of letters.
+    [GeneratedRegex(@"\[!?(?:[0-9]-[0-9]|[A-Za-z0-9._])+\]", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex PortableBracketRegex();
+}

@@ -1,0 +1,298 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts.Copying;
+using Cavra.Actors.Hosts.FileEdits;
+using Cavra.Actors.Hosts.Prompts;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Loading;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Notebooks;
+using Cavra.Actors.Runbooks.Pages;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Runbooks.AdHoc;
+
+/// <summary>Builds a runbook from ad hoc commands, with one step per command. The result is validated like any other runbook.</summary>
+public static class AdHocRunbookBuilder
+{
+    private const int MaxNameLength = 200;
+
+    // Maps each step field to the request field that its errors are reported under.
+    private static readonly (string Step, string Request)[] RequestFieldMap =
+    [
+        ("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback"),
+        ("cluster", "cluster"), ("namespace", "namespace"), ("database", "database"), ("max_rows", "max_rows"), ("cwd", "cwd"), ("guard", "guard"),
+    ];
+
+    /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
+    public static Runbook? BuildRunbook(AdHocCommand command, out Refusal? refusal, int formatLevel = FormatLevel.Newest)
+    {
+        refusal = null;
+        // Reject angle-bracket placeholders, which a shell would parse as two redirections.
+        var placeholder = command.Database is not null ? null : command.Block is null
+            ? MarkdownPlaceholderParser.FindSingleWord(string.Join('\n', command.GetAllCommands().Select(ToSearchedText)))
+            : NotebookPlaceholders.FindUnfilled(command.Text) ?? NotebookPlaceholders.FindUnfilled(command.Rollback ?? "");
+        if (placeholder is not null)
+            return FailValidation("command",
+                $"{placeholder} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
+        var loaded = RunbookLoader.Load(BuildRunbookJson(command, formatLevel), RunbookFormat.Json);
+        if (loaded.Runbook is { } runbook)
+            return CompleteSteps(runbook, command, formatLevel, out refusal);
+        var errors = loaded.Problems
+            .GroupBy(p => MapToRequestField(p.Path))
+            .ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).Distinct().ToImmutableArray(), StringComparer.Ordinal);
+        refusal = Refusal.Create(ApiError.ValidationFailed, string.Join(" ", errors.SelectMany(e => e.Value.Select(m => $"{e.Key}: {m}")))) with
+        {
+            Errors = errors,
+        };
+        return null;
+    }
+
+    private static Runbook? CompleteSteps(Runbook runbook, AdHocCommand request, int formatLevel, out Refusal? refusal)
+    {
+        var lines = new PromptLinePlanner(request);
+        var steps = runbook.Steps.Zip(request.GetAllCommands(), (step, command) =>
+        {
+            step = MarkRollback(RestoreForeignTemplates(step, command, formatLevel), command) with
+            {
+                CanExtendTimeout = request.IsAttended && command.Timeout is null,
+                TestsHost = request.TestsHost && formatLevel >= FormatLevel.Tenth,
+            };
+            if (command.Copy is { } copy)
+                step = step with { Copy = copy, Command = new() { Argv = FileCopyCommand.ListArguments(copy) } };
+            return lines.AddState(step, command);
+        }).ToImmutableArray();
+        refusal = lines.Problem is { } problem ? Refusal.Create(ApiError.StateNotKept, problem) : null;
+        return refusal is null ? runbook with { RunbookId = AdHocCommand.RunbookId, Steps = steps } : null;
+    }
+
+    /// <summary>
+    /// Escapes other tools' templates, such as Docker's <c>{{json .Config}}</c>, by adding a dot after the braces. An ad hoc command has no
+    /// inputs, but runbook validation would report these templates as misspelled inputs.
+    /// </summary>
+    private static string HideForeignTemplates(string text)
+    {
+        var hidden = new StringBuilder();
+        foreach (var part in InputTemplateParser.Parse(text))
+        {
+            hidden.Append(part switch
+            {
+                TemplatePart.UnknownTemplate foreign => foreign.Text.Replace("{{", "{{.", StringComparison.Ordinal),
+                TemplatePart.InputReference input => text.Substring(input.Index, input.Length),
+                _ => ((TemplatePart.LiteralText)part).Text,
+            });
+        }
+
+        return hidden.ToString();
+    }
+
+    /// <summary>An edit's label stands in for it, because the lines of a file are neither shell code nor templates.</summary>
+    private static string ToValidatedText(string text) => FileEditCommand.Parse(text)?.Label ?? text;
+
+    /// <summary>At a prompt, a quoted tag such as <c>&lt;h1&gt;</c> is text.</summary>
+    private static string ToSearchedText(AdHocCommand command) =>
+        command.Shell is null ? ToValidatedText(command.Text) : PromptScript.RemoveQuoted(ToValidatedText(command.Text));
+
+    private static RunbookStep MarkRollback(RunbookStep step, AdHocCommand command)
+    {
+        if (step.Rollback is not { } rollback)
+            return step with { InfersRollback = command.IsRollbackDefault };
+        var isOptional = command.Rollback == AutomaticRollback.OptionalKeyword || (command.IsRollbackDefault && rollback.IsAutomatic);
+        return step with { Rollback = rollback with { IsOptional = isOptional, IsDefault = command.IsRollbackDefault } };
+    }
+
+    private static bool IsReplacedForValidation(string text) => InputTemplateParser.HasTemplate(text) || FileEditCommand.Parse(text) is not null;
+
+    private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command, int formatLevel)
+    {
+        if (IsReplacedForValidation(command.Text)) step = step with { Command = ToStepCommand(command.Text, command, formatLevel) };
+        return command.Rollback is { } rollback && IsReplacedForValidation(rollback)
+            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command, formatLevel) } }
+            : step;
+    }
+
+    /// <summary>
+    /// Maps a path in the generated runbook to the request field, for example <c>steps[2].rollback</c> to <c>then[1].rollback</c>.
+    /// </summary>
+    private static string MapToRequestField(string path)
+    {
+        var field = RequestFieldMap.FirstOrDefault(f => path.Contains($"].{f.Step}", StringComparison.Ordinal)).Request ?? "command";
+        var end = path.IndexOf(']', StringComparison.Ordinal);
+        return end > 0 && int.TryParse(path.AsSpan("steps[".Length, end - "steps[".Length), CultureInfo.InvariantCulture, out var stepIndex)
+            && stepIndex > 0
+            ? string.Create(CultureInfo.InvariantCulture, $"then[{stepIndex - 1}].{field}")
+            : field;
+    }
+
+    private static Runbook? FailValidation(string field, string message, out Refusal? refusal)
+    {
+        refusal = Refusal.Create(ApiError.ValidationFailed, $"{field}: {message}") with
+        {
+            Errors = ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty.Add(field, [message]),
+        };
+        return null;
+    }
+
+    /// <summary>
+    /// Converts command text to its runbook form. Plain words become an argument list, which every profile allows. Anything else becomes a
+    /// script that stops at the first failure or unset variable.
+    /// </summary>
+    public static (IReadOnlyList<string>? Words, string Script) ParseCommandText(string text) => PlainCommandParser.Parse(text) is { } words
+        ? (words, "")
+        : (null, (text.StartsWith("#!", StringComparison.Ordinal) ? "" : "set -eu\n") + text.Trim());
+
+    internal static StepCommand ToStepCommand(string text)
+    {
+        var (words, script) = ParseCommandText(text);
+        return words is null ? new() { Argv = [script], Shell = true } : new() { Argv = [.. words] };
+    }
+
+    private static StepCommand ToHostCommand(string text, int formatLevel)
+    {
+        var command = ToStepCommand(text);
+        if (text.StartsWith("#!", StringComparison.Ordinal) || (!command.Shell && !BashFeatureFinder.IsBashBuiltin(command.Argv)))
+            return command;
+        if (formatLevel >= FormatLevel.Ninth)
+            return new() { Argv = [AdHocScript.Header + text.Trim()], Shell = true };
+        // An older worker cannot fall back to sh on a host without bash.
+        if (BashFeatureFinder.Find(text) is null)
+            return command;
+        return new() { Argv = ["#!/usr/bin/env bash\nset -eu\n" + text.Trim()], Shell = true };
+    }
+
+    /// <summary>A notebook's block runs as it would in a terminal: in its own shell, and without stopping at the first failure.</summary>
+    private static StepCommand ToStepCommand(string text, AdHocCommand source, int formatLevel)
+    {
+        if (source.Database is not null)
+            return new() { Argv = [text] };
+        if (FileEditCommand.Parse(text) is not null)
+            return new() { Argv = [text], Shell = true };
+        if (source.Block is not { } block)
+            return source.Hosts.IsDefaultOrEmpty ? ToStepCommand(text) : ToHostCommand(text, formatLevel);
+        if (MarkdownTerminalTracker.CreateCommand(text, block.Shell) is { Shell: false } plain)
+            return plain;
+        var shebang = block.Shell == "sh" || text.StartsWith("#!", StringComparison.Ordinal) ? "" : $"#!/usr/bin/env {block.Shell}\n";
+        return new() { Argv = [shebang + text], Shell = true };
+    }
+
+    /// <summary>Formats the command as a single-line display name, truncated if necessary.</summary>
+    public static string FormatStepName(string text)
+    {
+        var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var line = string.Join(' ', lines.Select((part, index) => index == lines.Length - 1 ? part : EndLine(part)))
+            .Replace("{{", "{ {", StringComparison.Ordinal).Replace("{{", "{ {", StringComparison.Ordinal).Replace('\t', ' ');
+        return line.Length <= MaxNameLength ? line : line[..(MaxNameLength - 4)] + " ...";
+    }
+
+    private static string EndLine(string line)
+    {
+        // After a semicolon, the next line would look like part of a comment.
+        if (line.StartsWith('#') || line.Contains(" #", StringComparison.Ordinal))
+            return line + " ↵";
+        return line is [.., not '\\', ';'] ? line : line + ";";
+    }
+
+    private static string GetTitleText(AdHocCommand command) => command.Copy is { } copy ? FileCopyCommand.FormatTitle(copy) : JoinSqlLines(command);
+
+    // In SQL, a line break does not end a statement. It does end a comment, and what follows must not look commented out.
+    private static string JoinSqlLines(AdHocCommand command) => command.Database is null ? ToValidatedText(command.Text) : string.Join(
+        command.Text.Contains("--", StringComparison.Ordinal) || command.Text.Contains('#', StringComparison.Ordinal) ? " ↵ " : " ",
+        command.Text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
+
+    private static string BuildRunbookJson(AdHocCommand command, int formatLevel)
+    {
+        using var buffer = new MemoryStream();
+        using (var json = new Utf8JsonWriter(buffer))
+        {
+            json.WriteStartObject();
+            json.WriteString("runbook_id", "rb-" + AdHocCommand.RunbookId);
+            json.WriteString("title", FormatStepName(string.Join('\n', command.GetAllCommands().Select(GetTitleText))) is { Length: > 0 } title
+                ? title
+                : "empty");
+            json.WriteStartArray("steps");
+            foreach (var stepCommand in command.GetAllCommands())
+                WriteStep(json, stepCommand, formatLevel);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        return Encoding.UTF8.GetString(buffer.ToArray());
+    }
+
+    private static void WriteStep(Utf8JsonWriter json, AdHocCommand command, int formatLevel)
+    {
+        json.WriteStartObject();
+        json.WriteString("name", FormatStepName(GetTitleText(command)) is { Length: > 0 } line ? line : "empty");
+        WriteCommand(json, command.Text, command, formatLevel);
+        WriteOptionalString(json, "terminal", command is { Block: not null, Database: null } ? "notebook" : null);
+        WriteOptionalString(json, "database", command.Database);
+        if (command.MaxRows is { } maxRows)
+            json.WriteNumber("max_rows", maxRows);
+        if (!command.Hosts.IsDefaultOrEmpty)
+        {
+            json.WriteStartArray("hosts");
+            foreach (var host in command.Hosts)
+                json.WriteStringValue(host);
+            json.WriteEndArray();
+        }
+
+        WriteOptionalString(json, "cwd", ToLiteralDirectory(command.Cwd));
+        WriteOptionalString(json, "cluster", command.Cluster);
+        WriteOptionalString(json, "namespace", command.Namespace);
+        WriteOptionalString(json, "become", command.Become);
+        WriteOptionalString(json, "timeout", command.Timeout);
+        if (command.IsGuarded)
+            json.WriteBoolean("guard", true);
+        if (command.Rollback is AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword)
+        {
+            json.WriteString("rollback", AutomaticRollback.Keyword);
+        }
+        else if (command.Rollback is { } rollback)
+        {
+            json.WriteStartObject("rollback");
+            WriteCommand(json, rollback, command, formatLevel);
+            json.WriteEndObject();
+        }
+
+        if (command.NoRollback is { } reason)
+        {
+            json.WriteBoolean("irreversible", true);
+            json.WriteString("description", "Nothing undoes it: " + reason);
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static void WriteCommand(Utf8JsonWriter json, string text, AdHocCommand source, int formatLevel)
+    {
+        if (source.Database is not null)
+        {
+            json.WriteString("sql", HideForeignTemplates(text));
+            return;
+        }
+
+        var command = ToStepCommand(HideForeignTemplates(ToValidatedText(text)), source, formatLevel);
+        if (command.Shell)
+        {
+            json.WriteString("command", command.Argv[0]);
+            json.WriteBoolean("shell", true);
+            return;
+        }
+
+        json.WriteStartArray("command");
+        foreach (var word in command.Argv)
+            json.WriteStringValue(word);
+        json.WriteEndArray();
+    }
+
+    /// <summary>In a runbook, these directories stand for the login directory and the step's folder, so they need another spelling.</summary>
+    internal static string? ToLiteralDirectory(string? directory) =>
+        directory is not null && (directory == "/work" || StepFolder.IsInCopy(directory)) ? "/." + directory : directory;
+
+    private static void WriteOptionalString(Utf8JsonWriter json, string name, string? value)
+    {
+        if (value is not null)
+            json.WriteString(name, value);
+    }
+}

@@ -1,0 +1,95 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Hosts;
+
+/// <summary>Plans changes to files and services on hosts. <c>HostChangePlanner</c> checks the command once its inputs are known.</summary>
+internal sealed class HostChangeKind : ChangeKind
+{
+    /// <summary>A change to the login user's own keys needs root for its lockout guard.</summary>
+    private static readonly string[] PrivilegeHints = ["sudo", "doas", ".ssh", "authorized_"];
+
+    public override string ObjectsName => "files and services";
+
+    public override string PreviewCapability => PlannedHostChange.Capability;
+
+    public override string PreviewDescription => "auto (difference for each file)";
+
+    public override string PreviewStepDescription => "this step only reads the files, and the worker calculates the change";
+
+    /// <summary>Returns whether the step has an automatic preview or rollback on hosts.</summary>
+    public static bool IsUsedBy(RunbookStep step) =>
+        step is { Rollback.IsAutomatic: true } or { Preview.IsAuto: true } or { Inspection.IsBinding: true } && IsOnHosts(step);
+
+    /// <summary>Returns whether the saved copies may belong to another user although the step has no <c>become</c>.</summary>
+    public static bool MaySwitchUser(RunbookStep step) => step is not { Undo: null, Guard: null, TestsHost: false } || (IsUsedBy(step)
+        && step.Command.Argv.Concat(step.Files).Any(text => PrivilegeHints.Any(hint => text.Contains(hint, StringComparison.Ordinal))));
+
+    public static bool IsOnHosts(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true };
+
+    public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
+        runbook.EnumerateAllSteps().Any(entry => IsUsedBy(entry.Step)) ? new(FormatLevel.Eighth, "'auto' on hosts") : default;
+
+    public override bool AppliesTo(RunbookStep step) => IsOnHosts(step);
+
+    public override bool AppliesTo(PlannedStep step) => StepConnectorRegistry.GetForStep(step).RequiresHosts;
+
+    public override string? FindPreviewProblem(RunbookStep step) =>
+        IsPlaybook(step) ? "`preview: auto` cannot predict a playbook. Write a preview command with --check and --diff."
+        : step.Wave is { } wave && !step.Hosts.SequenceEqual(wave.Hosts)
+            ? "In a rolling update, only steps that run on the hosts being updated can have a preview."
+            : null;
+
+    public override string? FindRollbackProblem(RunbookStep step) => IsPlaybook(step) && step.Files.IsEmpty
+        ? "Cavra cannot tell which files a playbook changes. List them under 'files', or write a rollback command."
+        : null;
+
+    public override string? FindIrreversibleAction(AnalyzedCommand command) => null;
+
+    public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command) => [];
+
+    public override RunbookStep RestrictToPreview(RunbookStep step) =>
+        step with { IsDryRun = true, Become = null, Credentials = [], Targets = [] };
+
+    public override PlannedStep RestrictToPreview(PlannedStep step) =>
+        step with { IsDryRun = true, Become = null, Credentials = [.. step.Credentials.Where(credential => credential.Env is null)] };
+
+    public override Reversal GetReversal(PlannedStep step) => step.HostChange switch
+    {
+        null => Reversal.Unknown,
+        { IsPartial: true } => Reversal.Partial,
+        _ when HostChangeItems.IsUndoUnchecked(step) => Reversal.Partial,
+        var change when HostChangeItems.ListServices(change).Any() => Reversal.State,
+        _ => Reversal.Exact,
+    };
+
+    public override bool IsRestoredPerHost => true;
+
+    public override string? GetUndoScope(PlannedStep step) => step.HostChange?.Account;
+
+    /// <summary>
+    /// A service takes all of its host's earlier steps with it. Other steps keep their place, so that a load balancer still drains a server
+    /// before it is restored.
+    /// </summary>
+    public override bool MustKeepUndoOrder(PlannedStep step) => step.HostChange is { HasServices: false };
+
+    public override bool IsInterruptedByUndo(PlannedStep step) =>
+        step.HostChange is { } change && change.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "restart" or "start" });
+
+    public override IEnumerable<string> ListRestoredObjects(PlannedStep step) =>
+        step.HostChange!.Items.Where(item => item.IsChangedPath).Select(item => item.Target);
+
+    public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part) => undo with
+    {
+        Connector = StepFieldSchemas.GetDefaultConnector(part.Hosts),
+        Hosts = part.Hosts,
+        Become = part.Steps[0].HostChange?.Account,
+    };
+
+    private static bool IsPlaybook(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { SupportsScripts: false };
+}

@@ -1,0 +1,92 @@
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+
+namespace Cavra.Actors.Runbooks.Loading;
+
+/// <summary>
+/// Adds the fields that an author can omit: the ID and its prefix, the title, step names and <c>shell</c>. It runs before validation, so a
+/// short runbook has the same canonical JSON as its long form, and earlier releases can read it. Malformed values are left for validation.
+/// </summary>
+internal static class ShortFormExpander
+{
+    private const int MaxNameLength = 80;
+
+    /// <param name="defaultId">The ID of a document that declares none, or null.</param>
+    public static RawMap ExpandRunbook(RawMap root, string? defaultId)
+    {
+        root = AddPrefix(AddText(root, "runbook_id", defaultId), "runbook_id");
+        root = AddText(root, "title", FormatTitle(root.GetText("runbook_id") ?? ""));
+        return Rewrite(root, field => field.Name is "prechecks" or "steps" or "postchecks" ? ExpandSteps(field.Value) : field.Value);
+    }
+
+    private static RawNode ExpandSteps(RawNode steps) =>
+        steps is RawList list ? list with { Items = [.. list.Items.Select(item => item is RawMap step ? ExpandStep(step) : item)] } : steps;
+
+    private static RawMap ExpandStep(RawMap step)
+    {
+        // The other connectors take only lists of arguments.
+        var runsScripts = step.GetText("connector") is not { } name || StepConnectorRegistry.FindByName(name) is { SupportsScripts: true };
+        step = Rewrite(AddPrefix(step, "use"), field => field switch
+        {
+            { Name: StepWave.Field } => ExpandSteps(field.Value),
+            { Name: "rollback" or StepPreview.Field, Value: RawMap inner } when runsScripts => AddShell(inner),
+            _ => field.Value,
+        });
+        step = runsScripts ? AddShell(step) : step;
+        return step["name"] is null ? AddText(step, "name", FormatStepName(step)) : step;
+    }
+
+    private static RawMap AddShell(RawMap map) =>
+        map["command"] is RawScalar command && map["shell"] is null && map["ask"] is null && map["use"] is null && map[StepWave.Field] is null
+            ? map with { Fields = [.. map.Fields, new(command.Mark, "shell", RawNodeFactory.CreateTrue(command.Mark))] }
+            : map;
+
+    private static RawMap AddText(RawMap map, string name, string? text) => text is null || map[name] is not null ? map
+        : map with { Fields = [.. map.Fields, new(map.Mark, name, RawNodeFactory.CreateString(map.Mark, text))] };
+
+    private static RawMap AddPrefix(RawMap map, string name) => Rewrite(map, field =>
+        field.Name == name && field.Value is RawScalar { Scalar: ScalarKind.Text } id
+            ? id with { Text = RunbookIds.Normalize(id.Text) }
+            : field.Value);
+
+    private static RawMap Rewrite(RawMap map, Func<RawField, RawNode> getValue) =>
+        map with { Fields = [.. map.Fields.Select(field => field with { Value = getValue(field) })] };
+
+    /// <summary>Turns <c>rb-restart-web</c> into "Restart web".</summary>
+    private static string FormatTitle(string id)
+    {
+        var words = id.StartsWith(RunbookIds.Prefix, StringComparison.Ordinal) ? id[RunbookIds.Prefix.Length..] : "";
+        words = words.Replace('-', ' ').Replace('_', ' ');
+        return words.Length == 0 ? "Runbook" : Shorten(char.ToUpperInvariant(words[0]) + words[1..], hasMore: false) ?? "Runbook";
+    }
+
+    private static string FormatStepName(RawMap step)
+    {
+        if (step.GetText("use") is { } id)
+            return FormatTitle(id);
+        if (step[StepWave.Field] is not null)
+            return "Rolling update";
+        var text = step.GetText("ask") ?? step.GetText("sql") ?? string.Join(' ', new RawMapReader(step).GetStringOrList("command"));
+        var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        // Shebangs, comments and shell options look alike in every script.
+        var content = step["ask"] is null ? Array.FindAll(lines, l => l[0] != '#' && !l.StartsWith("set -", StringComparison.Ordinal)) : lines;
+        return content is [var first, ..] ? Shorten(first.TrimEnd('\\'), hasMore: content.Length > 1) ?? "Step" : "Step";
+    }
+
+    /// <summary>Returns the text as one short line, or null if it is not valid as a name. Its own field reports that problem.</summary>
+    private static string? Shorten(string text, bool hasMore)
+    {
+        var line = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+        if (line.Length > MaxNameLength)
+        {
+            (line, hasMore) = (line[..(char.IsHighSurrogate(line[MaxNameLength - 1]) ? MaxNameLength - 1 : MaxNameLength)], true);
+            if (line.LastIndexOf("{{", StringComparison.Ordinal) is > 0 and var open && open > line.LastIndexOf("}}", StringComparison.Ordinal))
+                line = line[..open];
+        }
+
+        return line.Length == 0 || UnsafeCharacterValidator.ValidateText(line, multiline: false) is not null ? null
+            : hasMore ? line.TrimEnd() + " ..." : line;
+    }
+}
