@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Identity;
@@ -38,7 +39,7 @@ public sealed class VaultPreflightChecker(IConfiguration configuration, IRegistr
             .Where(credential => credential.Scope == plan.Environment && credential.Source != CredentialSource.Local)
             .Select(credential => credential.CredentialId);
         var needs = plan.Steps.SelectMany(step => step.Credentials).Select(use => use.Id).Intersect(inVault, StringComparer.Ordinal).ToList();
-        var logins = plan.Steps.Where(step => !step.Hosts.IsDefault).SelectMany(step => step.Hosts).SelectMany(host => host.ConnectionChain);
+        var logins = plan.Steps.SelectMany(step => step.AllHosts).SelectMany(host => host.ConnectionChain);
         if (configuration["VAULT:SSH_ROLE"] is { Length: > 0 } && logins.Any(login => login.Certificate)) needs.Add("SSH certificates");
         return needs;
     }

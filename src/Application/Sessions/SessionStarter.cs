@@ -66,6 +66,7 @@ public sealed class SessionStarter(
             Actor = request.Actor,
             TicketId = request.TicketId,
             Plan = planned.Plan!,
+            Estimates = planned.Estimates,
             UseWorkers = useWorkers,
             BreakGlass = emergency?.Item?.BreakGlassId ?? breakGlassId,
             Origin = startRequest.Origin,

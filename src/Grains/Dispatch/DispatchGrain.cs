@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Dispatch;
 using Cavra.Actors.Domain.Workers;
@@ -141,6 +142,6 @@ internal sealed partial class DispatchGrain(
     private static DispatchReply HandOutOffer(WorkerOffer offer)
     {
         offer.IsFetched = true;
-        return new(offer.Worker, offer.Transport, 0, StopsBetweenHosts: offer.StopsBetweenHosts, Release: offer.Release);
+        return new(offer.Worker, offer.Transport, 0, Refusal: null, offer.StopsBetweenHosts, offer.Release, offer.CanEstimate);
     }
 }

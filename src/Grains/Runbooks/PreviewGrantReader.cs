@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Grants;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
@@ -17,7 +19,7 @@ internal static class PreviewGrantReader
     {
         if (policy.Settings is not { ShouldOfferReadGrants: true, CanPreviewWithPrivileges: false })
             return [];
-        if (request is not { Command: not null, Actor.Source: SessionSource.Person } || !InspectionPlanner.ReadsBeforeApproval(runbook))
+        if (request is not { Command: not null, Actor.Source: SessionSource.Person } || !PrivilegedPreviewRule.MayNeedGrant(runbook))
             return [];
         var filter = new GrantFilter { Holder = request.Actor.Subject, OpenAt = now };
         var page = await store.ListAsync(request.Actor.Tenant, filter, MaxGrants, null, CancellationToken.None);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
@@ -100,9 +101,7 @@ internal sealed class SessionPlanner(
             request = request with { Command = FollowSplitter.Split(request.Command!) };
         var runbook = AdHocRunbookBuilder.BuildRunbook(await JoinRowChangesAsync(request.Command!, registryStamp), out var invalid, format.Level);
         if (runbook is null) return new() { Problems = [invalid!] };
-        var planner = new CommandPlanner(tenant, policy, threads, format.Level, (own, commands) =>
-            PlanRunbookAsync(own, CatalogEntry.FromUnsavedRunbook(commands, request.Command!.Text, time.GetUtcNow())!, registryStamp));
-        return await planner.PlanAsync(request, runbook);
+        return await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow())!, registryStamp);
     }
 
     /// <summary>Plans a run of a runbook.</summary>
@@ -235,8 +234,8 @@ internal sealed class SessionPlanner(
             return cached;
         var compileRequest = await CreateCompileRequestAsync(request, entry, policyData, key);
         var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
-        if (request is { Command: not null, Emergency: null } && compiled.Plan is { } plan && CanHavePrivateReads(policyData))
-            compiled = compiled with { Plan = await OfferReadGrantAsync(compileRequest, plan, request) };
+        if (request.Command is not null)
+            compiled = await CompleteCommandAsync(compileRequest, compiled, request);
         var approvers = await access.FilterApproversAsync(tenant, subjects.GetSubjects(tenant), compiled.Plan);
         var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, approvers);
         if (canCacheReply) plans.AddReply(key, reply);
@@ -256,7 +255,7 @@ internal sealed class SessionPlanner(
             compileRequest = compileRequest with
             {
                 ExternalDecisions = await ExternalPolicyDecisions.QueryEngineAsync(
-                secondEvaluator, compiled.Plan, compileRequest.Policy, CancellationToken.None)
+                secondEvaluator, compiled, compileRequest.Policy, CancellationToken.None)
             };
             compiled = await RunCompilerAsync(compileRequest);
         }
@@ -308,6 +307,9 @@ internal sealed class SessionPlanner(
             HasTenthFormat = format.Level >= FormatLevel.Tenth,
             HasEleventhFormat = format.Level >= FormatLevel.Eleventh,
             HasExternalPolicy = secondEvaluator.IsConfigured,
+            InspectsChanges = format.Level >= FormatLevel.Tenth && !request.Shadow,
+            DeclinesDiff = request.Command is { DeclinesDiff: true },
+            IsHostByHost = request.Command is { IsHostByHost: true } && format.Level >= FormatLevel.Eleventh,
             OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },
             SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,
             InputsJson = request.InputsJson,
@@ -322,13 +324,28 @@ internal sealed class SessionPlanner(
             FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
         };
 
-    private async Task<SessionPlan> OfferReadGrantAsync(CompileRequest compileRequest, SessionPlan plan, PlanRequest request)
+    /// <summary>Offers a grant for privileged reads, and adds the numbered steps that the caller's release expects.</summary>
+    private async Task<CompiledPlan> CompleteCommandAsync(CompileRequest compileRequest, CompiledPlan compiled, PlanRequest request)
     {
+        compiled = await OfferReadGrantAsync(compileRequest, compiled, request);
+        if (!request.Command!.ShouldShowDiff || format.Level < FormatLevel.Ninth)
+            return compiled;
+        var isInline = request.Command.InlinesPreviews && compileRequest.InspectsChanges;
+        return await new PreviewStepAdapter(compileRequest, isInline, CompileAdaptedAsync).AddStepsAsync(compiled);
+
+        async Task<CompiledPlan> CompileAdaptedAsync(CompileRequest adapted) =>
+            await OfferReadGrantAsync(adapted, await CompilePlanAsync(adapted, request, cache: null), request);
+    }
+
+    private async Task<CompiledPlan> OfferReadGrantAsync(CompileRequest compileRequest, CompiledPlan compiled, PlanRequest request)
+    {
+        if (request.Emergency is not null || compiled.Plan is not { } plan || !CanHavePrivateReads(compileRequest.Policy))
+            return compiled;
         plan = await threads.RunAsync(tenant, () => new ReadGrantPlanner(compileRequest).Apply(plan, request.Actor, request.TicketId));
         if (plan.GrantScope is not { Ticket.Command: null })
-            return plan;
+            return compiled with { Plan = plan };
         var named = await grants.ListTicketHostsAsync(request.Actor, request.TicketId, TicketGrantPlanner.MaxAddedHosts, CancellationToken.None);
-        return await threads.RunAsync(tenant, () => TicketGrantPlanner.AddTargets(compileRequest, plan, named));
+        return compiled with { Plan = await threads.RunAsync(tenant, () => TicketGrantPlanner.AddTargets(compileRequest, plan, named)) };
     }
 
     private bool CanHavePrivateReads(PolicyData data) => format.Level >= FormatLevel.Tenth

@@ -49,10 +49,11 @@ internal sealed partial class ExecutionSession
         if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Stop: null } attempt || attempt.Key != key)
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
         if (await _stored.RefuseIfGrantEndedAsync() is { } ended) return new() { Refusal = ended };
-        var step = session.Plan.Steps[run.StepNumber - 1];
+        var estimated = EstimateRules.FindRunning(session)?.ApplyTo(session.Plan.Steps[run.StepNumber - 1]);
+        var step = estimated ?? session.Plan.Steps[run.StepNumber - 1];
         if (StepTarget.ForStep(step).SshDestinations.FirstOrDefault(h => h.Name == host) is not { } plannedHost)
             return new() { Refusal = Refusal.Create(ApiError.NoSuchHost, "the step does not run on this host") };
-        var inspected = PreviewStepFactory.FindInspected(step, session.Plan.Steps);
+        var inspected = estimated ?? PreviewStepFactory.FindInspected(step, session.Plan.Steps);
         // The command itself is not approved yet, so no certificate may allow it.
         if (attempt.IsInspection) step = PreviewStepFactory.CreateFromStep(step);
         var check = run.IsRollback ? HostChangeRules.FindCheckToRepeat(session, step) : HealthScript.CreateCheckStep(step);

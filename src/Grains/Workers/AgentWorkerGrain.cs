@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Domain.Journal;
@@ -157,9 +158,10 @@ internal sealed class AgentWorkerGrain(
         }
 
         _tracker.AddDeadline(now + timing.ReservationTimeout);
+        var capabilities = Status.Registration?.Capabilities ?? [];
         return Task.FromResult(
             new ReserveReply(true, Status.Channel?.Transport ?? default, Status.Load, null, Status.Slots[reservation.Assignment].ReservationNumber,
-                Status.Registration?.Capabilities.Contains(Rollout.StopCapability) == true, Status.Registration?.Version)
+                capabilities.Contains(Rollout.StopCapability), Status.Registration?.Version, capabilities.Contains(StepEstimate.Capability))
         );
     }
 

@@ -9,6 +9,9 @@ public interface IStepPolicy
     /// <summary>Returns the reason that the step or its rollback must not run on this worker, or null if it may run.</summary>
     string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback);
 
+    /// <summary>Returns whether the read of an estimate may run without an approval.</summary>
+    bool AllowsEstimate(AssignFrame assignment, PlannedStep read);
+
     /// <summary>Checks a step again with the secrets in its shell state decrypted. The reason never contains a value.</summary>
     string? GetSecretDenialReason(AssignFrame assignment, PlannedStep revealed, bool isRollback);
 }

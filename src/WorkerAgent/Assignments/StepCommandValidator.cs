@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -43,6 +45,13 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
             return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, stateProblem));
         if (policy.GetDenialReason(assignment, step, command.IsRollback) is { } denialReason)
             return (null, StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, denialReason));
+        if (command.Estimate is { } estimate)
+        {
+            if (!IsHarmless(assignment, step, estimate))
+                return (null, StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, "the worker's policy allows no read before the approval"));
+            step = estimate.ApplyTo(step);
+        }
+
         if (SandboxProfile.FindByName(step.SandboxProfile) is not { } profile)
             return (null, StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"unknown sandbox profile {step.SandboxProfile}"));
         if (step.Writable.Select(paths.ValidatePath).FirstOrDefault(refusal => refusal is not null) is { } refusal)
@@ -53,7 +62,7 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
             return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, $"invalid timeout of {command.TimeoutS} s"));
         var execution = BuildStepExecution(step, command, profile, workFolder);
         if (PlannedInspection.IsAttempt(command.Attempt))
-            execution = HostInspector.ToInspection(execution);
+            execution = ToInspection(execution);
         return (execution with
         {
             Hosts = hosts,
@@ -81,6 +90,8 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
     {
         if (PlannedInspection.IsAttempt(command.Attempt))
             return HasInspection(step, command) && !command.IsRollback ? null : $"step {step.Number} has no inspection";
+        if (command.Estimate is not null)
+            return "an estimate needs the attempt number of an inspection";
         if (command.ApprovalToken is not { } token)
             return NeedsApproval(assignment, step, command) ? "the plan requires approval, but the command was sent without an approval" : null;
         var expected = ApprovalBinding.ComputeToken(
@@ -96,7 +107,25 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
     }
 
     private static bool HasInspection(PlannedStep step, CommandFrame command) =>
-        step.InspectsItself || (command.ChangeScope?.Recheck is not null && step is { HostChange: not null, Preview.IsAuto: true });
+        step.InspectsItself
+        || (command.Estimate is not null && step.Preview is null)
+        || (command.ChangeScope?.Recheck is not null && step is { HostChange: not null, Preview.IsAuto: true });
+
+    /// <summary>No digest covers an estimate, so the worker asks its own policy about the read.</summary>
+    private bool IsHarmless(AssignFrame assignment, PlannedStep step, StepEstimate estimate)
+    {
+        var listsOwnCommand = estimate.HostChange?.Probe is not { } probe || probe.Command.Equals(step.Command);
+        return listsOwnCommand && policy.AllowsEstimate(assignment, InspectionReadRule.CreateRead(step, estimate.Inspection.Command));
+    }
+
+    /// <summary>Replaces the execution of a step's command with that of its inspection, on all hosts at once.</summary>
+    private static StepExecution ToInspection(StepExecution command)
+    {
+        var inspection = PreviewStepFactory.CreateFromStep(command.Planned!);
+        if (inspection.Rollout is not null)
+            inspection = inspection with { Rollout = new(inspection.Hosts.Length, inspection.Hosts.Length, 0) };
+        return command with { Planned = inspection, Command = inspection.Command, PreviewedStep = command.Planned, Expect = new(0, null) };
+    }
 
     /// <summary>Rollbacks carry no approval. With <c>final_only</c>, a step is approved after it runs, unless it needs two approvals.</summary>
     private static bool NeedsApproval(AssignFrame assignment, PlannedStep step, CommandFrame command) =>

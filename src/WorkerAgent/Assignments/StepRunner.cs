@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
@@ -42,6 +43,9 @@ internal sealed partial class StepRunner(
     {
         using var logScope = logger.BeginScope(new StepLogScope(assignment, step, command));
         execution.ReceivedTimestamp = time.GetTimestamp();
+        // The limit includes the wait for a slot.
+        if (command.Estimate is not null)
+            execution.StopSource.CancelAfter(StepEstimate.Timeout);
         if (await RunWhenSlotIsFreeAsync(assignment, step, command, execution) is not { } end
             || (execution.IsAbandoned && end.Reason == StepReason.Cancelled))
             return;

@@ -32,6 +32,10 @@ public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data, bool foll
         WorkerPolicyChecker.FindSecretDenialReason(
             revealed, GetPolicy(assignment), assignment.EnvironmentProfile, assignment.ValidationMode, isRollback);
 
+    /// <inheritdoc/>
+    public bool AllowsEstimate(AssignFrame assignment, PlannedStep read) =>
+        InspectionReadRule.Allows(read, assignment.EnvironmentProfile, GetPolicy(assignment));
+
     private PolicyData GetPolicy(AssignFrame assignment)
     {
         if (followsServer && assignment.Policy is { } text)

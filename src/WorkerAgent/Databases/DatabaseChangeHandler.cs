@@ -23,6 +23,13 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
 
     public bool CanHandle(StepExecution step) => step.Planned?.Database is not null;
 
+    public Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        // The server's messages can quote values, and nobody has approved a read.
+        var withoutResult = invocation with { Step = invocation.Step with { SaveResultPage = _ => Task.CompletedTask } };
+        return RunAsync(withoutResult, (context, token) => new SqlPrechecker(context).InspectAsync(token), cancellationToken);
+    }
+
     public Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
         RunAsync(invocation, ChangeRowsAsync, cancellationToken);
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -6,6 +7,7 @@ using Cavra.Actors.WorkerAgent.Guards;
 using Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
@@ -21,20 +23,23 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         step is { Planned: { HostChange: not null } or { Inspection: not null, IsDryRun: true }, Hosts.IsEmpty: false, ChangeScope.RunKey: var key }
         && ListRunKeys(step.Planned.Undo).DefaultIfEmpty(key).All(HostChangeScript.IsValidRunKey);
 
-    public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    public async Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        var result = await ShowEffectAsync(invocation, cancellationToken);
-        return result with { FollowsStop = new PendingChanges(invocation.Step, invocation.Host!.Name).FollowsStop };
+        var inspector = new HostInspector(commands, invocation, new(launcher, invocation.Step, time, label), _inspections);
+        var result = await inspector.InspectAsync(cancellationToken);
+        if (invocation.Step.Planned!.Inspection!.IsEstimate)
+            return result;
+        return MarkIfFollowsStop(result, invocation);
     }
+
+    public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        MarkIfFollowsStop(await ShowEffectAsync(invocation, cancellationToken), invocation);
+
+    private static StepExecutionResult MarkIfFollowsStop(StepExecutionResult result, CommandInvocation invocation) =>
+        result with { FollowsStop = new PendingChanges(invocation.Step, invocation.Host!.Name).FollowsStop };
 
     private async Task<StepExecutionResult> ShowEffectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        if (invocation.Step.Planned!.Inspection is not null)
-        {
-            var inspector = new HostInspector(commands, invocation, new(launcher, invocation.Step, time, label), _inspections);
-            return await inspector.InspectAsync(cancellationToken);
-        }
-
         if (invocation.Step.Planned!.HostChange!.Probe is not null)
             return await new HostProbeRunner(commands, invocation).PreviewAsync(cancellationToken);
         var result = await CalculatePreviewAsync(invocation, cancellationToken);

@@ -26,6 +26,13 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
 
     public bool CanHandle(StepExecution step) => step.Kube is not null;
 
+    public async Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        if (!invocation.Step.Planned!.Inspection!.IsBinding)
+            await invocation.WriteOutputAsync("Warning: the result is not known yet, because an earlier step may change the same objects.\n");
+        return await PreviewAsync(invocation, cancellationToken);
+    }
+
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
         var step = invocation.Step;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -146,6 +147,7 @@ internal sealed class ChangeRunner(
             return await (invocation.Step switch
             {
                 { IsRollback: true, SavedObjects: not null } => handler.RestoreAsync(invocation, cancellationToken),
+                { Planned: { IsDryRun: true, Inspection: not null } } => handler.InspectAsync(invocation, cancellationToken),
                 { Planned.IsDryRun: true } => handler.PreviewAsync(invocation, cancellationToken),
                 _ => handler.ApplyAsync(invocation, cancellationToken),
             });

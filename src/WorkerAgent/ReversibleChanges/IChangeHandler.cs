@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -5,13 +6,16 @@ using Cavra.Actors.WorkerAgent.Execution.Commands;
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 /// <summary>
-/// Previews, applies and restores one kind of reversible change (ADR 37). <see cref="ChangeRunner"/> decides which of them to call. A method
+/// Inspects, previews, applies and restores one kind of reversible change (ADR 37). <see cref="ChangeRunner"/> decides which of them to call. A method
 /// throws <see cref="StepStartException"/> if it cannot begin.
 /// </summary>
 internal interface IChangeHandler
 {
     /// <summary>Returns whether all of the step's commands must run through this handler.</summary>
     bool CanHandle(StepExecution step);
+
+    /// <summary>Performs the step's <see cref="PlannedStep.Inspection"/>. Nobody has approved the command, so it must have no effect.</summary>
+    Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken);
 
     /// <summary>
     /// Finds out what the command would change, without changing it. The output is the text for approvers, and

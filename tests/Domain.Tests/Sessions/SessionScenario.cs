@@ -45,6 +45,8 @@ internal sealed class SessionScenario
     /// <summary>Whether the offered workers can pause a step between hosts.</summary>
     public bool StopsBetweenHosts { get; init; }
 
+    public bool CanEstimate { get; set; }
+
     public string? WorkerRelease { get; set; }
     public bool HasNinthFormat { get; set; } = true;
 
@@ -94,7 +96,7 @@ internal sealed class SessionScenario
 
     public SessionScenario OfferWorker(WorkerId? worker = null)
     {
-        ApplyInput(new SessionInput.WorkerOffered(worker ?? WorkerA, TransportChannel.Websocket, StopsBetweenHosts, WorkerRelease))
+        ApplyInput(new SessionInput.WorkerOffered(worker ?? WorkerA, TransportChannel.Websocket, StopsBetweenHosts, WorkerRelease, CanEstimate))
             .ShouldBeOfType<SessionDecision.Accepted>();
         return this;
     }

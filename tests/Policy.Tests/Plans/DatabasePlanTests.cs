@@ -134,15 +134,14 @@ public sealed class DatabasePlanTests
             .Then.IsEmpty.ShouldBe(isJoined);
 
     [Fact]
-    public void Check_InProdUnderStrict_IsNotAdded()
+    public async Task Check_InProdUnderStrict_IsNotAdded()
     {
         var runbook = AdHocRunbookBuilder.BuildRunbook(new("VACUUM t") { Database = "live", NoRollback = "none" }, out _)!;
         var request = CreateRequest("sql: SELECT 1") with { Runbook = runbook, Profile = EnvironmentProfile.ProdStandard, ApproveOnce = true };
-        var plain = PlanCompiler.Compile(request).Plan!;
 
-        var withCheck = PlanCompiler.Compile(request with { Runbook = SqlCheckPlanner.AddCheck(runbook, plain)! }).Plan!;
+        var plan = await Actors.Presets.TeamPlanFixture.CompileWithPreviewStepsAsync(request);
 
-        SqlCheckPlanner.IsFree(plain, withCheck).ShouldBeFalse();
+        plan.Steps.ShouldHaveSingleItem();
     }
 
     private static AdHocCommand CreateCommand(string first, string second) =>

@@ -26,15 +26,11 @@ public sealed class AdHocChangeTests
     [InlineData("poolctl drain > /srv/state", null, false)]
     [InlineData("kubectl scale deployment web --replicas=3", "prod-eu", true)]
     [InlineData("kubectl exec web -- touch /ready", "prod-eu", false)]
-    public void Diff_IsAddedOnlyIfItIsStableAndCostsNoApproval(string text, string? cluster, bool isAdded)
+    public async Task Diff_IsAddedOnlyIfItIsStableAndCostsNoApproval(string text, string? cluster, bool isAdded)
     {
-        var request = CreateRequest(new(text) { Cluster = cluster }, Chosen);
-        var plain = TeamPlanFixture.Compile(request);
+        var plan = await TeamPlanFixture.CompileWithPreviewStepsAsync(CreateRequest(new(text) { Cluster = cluster }, Chosen));
 
-        var runbook = CommandDiffPlanner.AddPreviews(request.Runbook, plain, Chosen);
-
-        var previewed = runbook is null ? null : TeamPlanFixture.Compile(request with { Runbook = runbook });
-        (previewed is not null && CommandDiffPlanner.HasSameApprovals(plain, previewed)).ShouldBe(isAdded);
+        plan.Steps.Length.ShouldBe(isAdded ? 2 : 1);
     }
 
     [Theory]

@@ -65,18 +65,15 @@ public sealed class HostProbePlanTests
     }
 
     [Fact]
-    public void Queue_WithUnknownProgram_KeepsThePreviewsThatCostNoApproval()
+    public async Task Queue_WithUnknownProgram_KeepsThePreviewsThatCostNoApproval()
     {
         var request = CreateRequest(
             TeamPlanFixture.Team, "sed -i s/4/8/ /srv/a.conf", "sudo kill 4312", "poolctl drain", "sed -i s/4/8/ /srv/b.conf", "rm /srv/c/*");
-        var plain = TeamPlanFixture.Compile(request);
-        var all = CommandDiffPlanner.AddPreviews(request.Runbook, plain, request.Policy)!;
 
-        var kept = CommandDiffPlanner.RemoveCostlyPreviews(all, TeamPlanFixture.Compile(request with { Runbook = all }))!;
+        var plan = await TeamPlanFixture.CompileWithPreviewStepsAsync(request);
 
-        kept.Steps.Select(step => step.Preview is not null).ShouldBe([true, false, false, true, true]);
-        var plan = TeamPlanFixture.Compile(request with { Runbook = kept });
-        CommandDiffPlanner.HasSameApprovals(plain, plan).ShouldBeTrue();
+        plan.Steps.Where(step => !step.IsDryRun).Select(step => step.Preview is not null).ShouldBe([true, false, false, true, true]);
+        plan.Gates.Count(gate => !gate.Automatic).ShouldBe(1);
         plan.Steps.Take(2).Select(diff => diff.Outputs[0].Ignore.IsEmpty).ShouldBe([true, false]);
         plan.Steps[^1].HostChange!.Probe!.EstimatedCalls.ShouldHaveSingleItem();
     }

@@ -35,6 +35,15 @@ internal static class TeamPlanFixture
         return compiled.Plan!;
     }
 
+    /// <summary>Compiles an ad hoc request that has <c>"diff": true</c>.</summary>
+    public static async Task<SessionPlan> CompileWithPreviewStepsAsync(CompileRequest request)
+    {
+        var adapter = new PreviewStepAdapter(request, isInline: false, adapted => Task.FromResult(PlanCompiler.Compile(adapted)));
+        var compiled = await adapter.AddStepsAsync(PlanCompiler.Compile(request));
+        compiled.Problems.Select(problem => problem.ToString()).ShouldBeEmpty();
+        return compiled.Plan!;
+    }
+
     /// <summary>Formats the manual gates as in <c>2,3 by 1 of approver</c>, separated by semicolons.</summary>
     public static string DescribeApprovals(SessionPlan plan) =>
         string.Join("; ", plan.Gates.Where(gate => !gate.Automatic).Select(gate => $"{string.Join(',', gate.StepNumbers)} by {gate.Quorum}"));

@@ -88,6 +88,8 @@ public sealed class ReadOnlyPathTests(SandboxFixture sandbox) : IClassFixture<Sa
     /// <summary>Simulates a policy that wrongly classifies a command as read-only.</summary>
     private sealed class AllowAllStepPolicy : IStepPolicy
     {
+        public bool AllowsEstimate(AssignFrame assignment, PlannedStep read) => true;
+
         public string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback) => null;
 
         public string? GetSecretDenialReason(AssignFrame assignment, PlannedStep revealed, bool isRollback) => null;

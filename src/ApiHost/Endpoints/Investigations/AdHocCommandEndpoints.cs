@@ -106,7 +106,7 @@ internal sealed partial class AdHocCommandEndpoints(
         var followUps = body.ReadObjectList(
             "then", "Additional commands to run afterward in the same run. One approval covers all of them", ReadFollowUpCommand);
         var command = ReadCommand(body) with { Then = followUps };
-        var shouldShowDiff = body.Flag("diff", "True gives the diff a step of its own, before the command. False omits it. By default, only changes on hosts get one, without a step");
+        var shouldShowDiff = body.Flag("diff", "True gives the diff a step of its own, before the command. False omits it. By default, a change is inspected without a step");
         var isReadOnly = body.Flag("read_only", "Refuse with not_read_only unless every command is proven to only read") == true;
         command = command with { ShouldShowDiff = shouldShowDiff == true && !isReadOnly, RequiresProvenRead = isReadOnly };
         var pauses = body.Flag("pause_on_failure", "Pause at a failed command instead of ending the run, unless a guard or a failed test rolls it back");

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Cavra.Actors.Runbooks;
@@ -46,7 +47,7 @@ public sealed record AccessScope(ImmutableArray<string> Runbooks, ImmutableArray
 
     private static IEnumerable<(string Kind, string Name)> ListTargets(PlannedStep step)
     {
-        foreach (var host in step.Hosts.IsDefault ? [] : step.Hosts)
+        foreach (var host in step.AllHosts)
             yield return (AccessTarget.HostKind, host.Name);
         if (step.Cluster is { } cluster)
             yield return (AccessTarget.ClusterKind, cluster.Name);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -51,4 +52,4 @@ public sealed record DispatchRequest
 [GenerateSerializer, Alias("cavra.dispatch-reply"), Immutable]
 public sealed record DispatchReply(
     WorkerId? Worker, TransportChannel Transport, int QueuePosition, Refusal? Refusal = null, bool StopsBetweenHosts = false,
-    string? Release = null);
+    string? Release = null, bool CanEstimate = false);

@@ -1,8 +1,9 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>What a step's hosts reported before its approval.</summary>
+/// <summary>What a step's target reported before its approval.</summary>
 [GenerateSerializer, Alias("cavra.inspection-view"), Immutable]
 public sealed record InspectionView
 {
@@ -20,6 +21,9 @@ public sealed record InspectionView
 
     /// <summary>In an approval: the steps that run the same command on later hosts. Their reports are shown with this one.</summary>
     [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<int> LaterSteps { get; init; }
+
+    /// <summary>Whether the inspection only informs, so that the step runs even if its result differs. Default: false.</summary>
+    [Id(601), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsEstimate { get; init; }
 
     [Id(4), JsonIgnore] public int Attempt { get; init; }
 

@@ -1,8 +1,9 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The checks that run on the hosts of an ad hoc change before its approval (ADR 47).</summary>
+/// <summary>The checks that run on a change's target before its approval (ADR 47).</summary>
 [GenerateSerializer, Alias("cavra.planned-inspection"), Immutable]
 public sealed record PlannedInspection
 {
@@ -24,7 +25,7 @@ public sealed record PlannedInspection
     /// <summary>The users that the inspection may switch to. The first one reads the files.</summary>
     [Id(2)] public ImmutableArray<string> Accounts { get; init; } = [];
 
-    /// <summary>Whether the command starts only if its diff or list is still the approved one.</summary>
+    /// <summary>Whether no earlier change can affect the result. Unless it is an estimate, the command starts only if that is unchanged.</summary>
     [Id(3)] public bool IsBinding { get; init; }
 
     /// <summary>Whether the hosts check that they can save what the command changes.</summary>
@@ -47,6 +48,9 @@ public sealed record PlannedInspection
 
     /// <summary>For a read: the files that must contain no credentials for a grant to cover it. Absent for a change.</summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<FileSearch> Searches { get; init; }
+
+    /// <summary>Whether the inspection belongs to a <see cref="StepEstimate"/>, and so only informs.</summary>
+    [Id(600), JsonIgnore] public bool IsEstimate { get; init; }
 
     /// <summary>Whether policy allows a diff. Otherwise, the items only tell a Compose preview about queued edits.</summary>
     [JsonIgnore] public bool ShowsDiff => Command.Argv is ["cat", ..];

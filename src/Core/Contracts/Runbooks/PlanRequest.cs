@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
@@ -123,4 +124,7 @@ public sealed record PlanReply
 
     /// <summary>Null unless a standing approval with bounds could cover the plan.</summary>
     [Id(560)] public RunDefinition? Definition { get; init; }
+
+    /// <summary>The inspections that are not part of the plan.</summary>
+    [Id(600)] public ImmutableArray<StepEstimate> Estimates { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
@@ -111,6 +112,11 @@ public sealed record PlannedStep
     /// <summary>The target hosts, in start order. Omitted if there are none.</summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<PlannedHost> Hosts { get; init; }
+
+    /// <summary>The hosts for enumerating, because <see cref="Hosts"/> is a default array if there are none.</summary>
+    [JsonIgnore] public ImmutableArray<PlannedHost> AllHosts => Hosts.IsDefault ? [] : Hosts;
+
+    [JsonIgnore] public IEnumerable<string> HostNames => AllHosts.Select(host => host.Name);
 
     /// <summary>How the step rolls out across its hosts. Null if it has no hosts.</summary>
     [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -227,6 +233,9 @@ public sealed record PlannedStep
 
     /// <summary>Whether policy proved that the step only reads, as whichever user. It may still need approval. Default: false.</summary>
     [Id(150), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsProvenReadOnly { get; init; }
+
+    /// <summary>Whether the step is neither a proven read nor an automatic preview.</summary>
+    [JsonIgnore] public bool IsChange => !IsProvenReadOnly && !IsDryRun;
 
     /// <summary>The shell variables and working directory that the step shares with other steps. Null if it shares none.</summary>
     [Id(61), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

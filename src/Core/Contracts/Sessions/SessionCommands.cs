@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
@@ -59,6 +61,9 @@ public sealed record CreateSession : SessionCommand
 
     /// <summary>The parent investigation or paused run; null for a standalone run.</summary>
     [Id(7)] public SessionId? ParentId { get; init; }
+
+    /// <inheritdoc cref="PlanReply.Estimates"/>
+    [Id(600)] public ImmutableArray<StepEstimate> Estimates { get; init; }
 }
 
 /// <summary>Votes on the pending approval that covers a step.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy;
@@ -96,12 +97,16 @@ public sealed record SessionPlan
     public static bool IsLarge(ImmutableArray<PlannedStep> steps)
     {
         var count = 0;
-        foreach (var step in steps.IsDefault ? [] : steps) count += 1 + (step.Hosts.IsDefault ? 0 : step.Hosts.Length);
+        foreach (var step in steps.IsDefault ? [] : steps) count += 1 + step.AllHosts.Length;
         return count > LargePlanThreshold;
     }
 
     /// <summary>Returns the host batch that contains the step, or null if the step is not part of one.</summary>
     public HostRound? FindRoundForStep(int step) => Rounds.IsDefault ? null : Rounds.FirstOrDefault(r => r.First <= step && step <= r.Last);
+
+    /// <summary>Lists the steps that people are asked to approve.</summary>
+    public IEnumerable<PlannedStep> ListApprovedSteps() =>
+        Gates.Where(gate => !gate.Automatic).SelectMany(gate => gate.StepNumbers).Distinct().Select(number => Steps[number - 1]);
 }
 
 /// <summary>Consecutive steps of a group that run for one batch of hosts before the next batch starts.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Encodings.Web;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Access;
@@ -63,6 +64,7 @@ public static class WireJson
 
 /// <summary>The source-generated JSON metadata for API and worker protocol types.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(InstantJsonConverter)])]
+[JsonSerializable(typeof(ImmutableArray<StepEstimate>))]
 [JsonSerializable(typeof(SessionView))]
 [JsonSerializable(typeof(StepPage))]
 [JsonSerializable(typeof(RunHostPage))]

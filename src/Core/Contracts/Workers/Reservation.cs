@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
@@ -38,4 +39,4 @@ public sealed record Reservation(SessionId Session, TenantId Tenant, AssignmentI
 [GenerateSerializer, Alias("cavra.reserve-reply"), Immutable]
 public sealed record ReserveReply(
     bool Reserved, TransportChannel Transport, int CurrentLoad, string? Rule, long Reservation = 0, bool StopsBetweenHosts = false,
-    string? Release = null);
+    string? Release = null, bool CanEstimate = false);

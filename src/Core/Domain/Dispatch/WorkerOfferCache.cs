@@ -15,6 +15,8 @@ internal sealed record WorkerOffer(PendingDispatch Pending, WorkerId Worker, Tra
     public bool StopsBetweenHosts { get; init; }
 
     public string? Release { get; init; }
+
+    public bool CanEstimate { get; init; }
 }
 
 /// <summary>
@@ -33,7 +35,7 @@ internal sealed class WorkerOfferCache(WorkerTimingOptions timing)
     {
         var offer = new WorkerOffer(
             pending, worker, reservation.Transport, reservation.Reservation, now + _lifetime)
-        { StopsBetweenHosts = reservation.StopsBetweenHosts, Release = reservation.Release };
+        { StopsBetweenHosts = reservation.StopsBetweenHosts, Release = reservation.Release, CanEstimate = reservation.CanEstimate };
         _offers[pending.Session] = offer;
         _byAge.Enqueue(offer);
         if (_byAge.Count > MaxOffers) RemoveIfCurrent(_byAge.Dequeue());

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Policy.Plans;
 internal static class AffectedHostResolver
 {
     /// <summary>Lists the hosts that a step can log in to. A playbook can delegate tasks to each of them, and to no other host.</summary>
-    public static IEnumerable<string> ListDirectHosts(PlannedStep step) => step.Hosts.IsDefault ? [] : step.Hosts.Select(host => host.Name);
+    public static IEnumerable<string> ListDirectHosts(PlannedStep step) => step.HostNames;
 
     /// <summary>Lists a step's direct hosts plus the group hosts that it runs for, regardless of its connector.</summary>
     public static IEnumerable<string> ListForStep(SessionPlan plan, PlannedStep step) =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
@@ -36,8 +37,16 @@ public sealed record CompileRequest
     /// <summary>Whether the runbook version was stored before release 1.0.0. See <see cref="UnsafeRollbackRule"/>.</summary>
     public bool PredatesV1 { get; init; }
 
-    /// <summary>Why <see cref="UnsafeRollbackRule"/> has removed a step's rollback, by step number.</summary>
-    internal ImmutableDictionary<int, RuleHit> RemovedRollbacks { get; init; } = [];
+    internal bool IsAdHoc => Runbook.RunbookId == AdHocCommand.RunbookId;
+
+    /// <summary>Whether the changes that people approve are inspected first.</summary>
+    public bool InspectsChanges { get; init; }
+
+    /// <inheritdoc cref="AdHocCommand.DeclinesDiff"/>
+    public bool DeclinesDiff { get; init; }
+
+    /// <inheritdoc cref="AdHocCommand.IsHostByHost"/>
+    public bool IsHostByHost { get; init; }
 
     public required EnvironmentProfile Profile { get; init; }
 
@@ -71,7 +80,7 @@ public sealed record CompileRequest
     /// <summary>Whether every server knows lockout guards.</summary>
     public bool CanGuard { get; init; } = true;
 
-    /// <summary>Whether steps without a rollback can get an automatic one. See <see cref="AutomaticRollbackInferrer"/>.</summary>
+    /// <summary>Whether steps without a rollback can get an automatic one. See <see cref="RollbackDefaults"/>.</summary>
     public bool InfersRollbacks { get; init; }
 
     /// <summary>Whether every server accepts <c>EXPLAIN</c> of a change as a read, and settings and queries in a preview of rows.</summary>
@@ -140,8 +149,22 @@ public sealed record CompileRequest
     /// </summary>
     public RequirementFindings? Requirements { get; init; }
 
+    /// <summary>Returns whether the requirements leave the read of an inspection alone. Null if they have not been evaluated.</summary>
+    internal Func<PlannedStep, bool>? RequirementsAllowRead { get; init; }
+
     /// <summary>The grant that lets the requester run steps without approval in an emergency, or null for normal approval.</summary>
     public EmergencyGrant? Emergency { get; init; }
+
+    /// <summary>Returns whether the credential has a value in the run's environment, as far as that is known here.</summary>
+    internal bool HasCredential(string id) =>
+        Credentials is null || Credentials.GetValueOrDefault(id)?.Environments.ContainsKey(EnvironmentProfileCatalog.GetRules(Profile).Environment) == true;
+
+    /// <summary>Replaces the steps of an ad hoc request, whose digest covers those that Cavra adds.</summary>
+    internal CompileRequest WithAdHocSteps(ImmutableArray<RunbookStep> steps)
+    {
+        var runbook = Runbook with { Steps = steps };
+        return this with { Runbook = runbook, RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook) };
+    }
 
     /// <summary>The combined revision of the built-in policy and the external policy engine, if any.</summary>
     internal string PolicyRevision => Policy.DecisionRevision + (ExternalDecisions is null ? "" : "+" + ExternalDecisions.Revision);
@@ -159,7 +182,7 @@ public sealed record CompileRequest
         digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews).WriteBoolean(CanProbeHosts);
         digest.WriteBoolean(AllowsTreeUndo).WriteBoolean(HasTenthFormat).WriteBoolean(HasEleventhFormat).WriteBoolean(PredatesV1);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
-        digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard).WriteBoolean(IsUnattended);
+        digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard).WriteBoolean(IsUnattended).WriteBoolean(InspectsChanges);
         return digest.WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }
@@ -175,6 +198,12 @@ public sealed record CompiledPlan(SessionPlan? Plan, ImmutableArray<Refusal> Pro
 
     /// <summary>The runbook's settings that the plan does not follow.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
+
+    /// <inheritdoc cref="PlanReply.Estimates"/>
+    public ImmutableArray<StepEstimate> Estimates { get; init; } = [];
+
+    /// <summary>The reads that the inspections perform before any approval, each under the number of its step.</summary>
+    public ImmutableArray<PlannedStep> InspectionReads { get; init; } = [];
 
     /// <summary>Identifies the values of all inputs, including defaults.</summary>
     public string? InputsDigest { get; init; }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
@@ -43,9 +44,9 @@ public sealed class EnvironmentInferrer(
         var inputs = InputValueValidator.ValidateInputs(runbook.Inputs, request.InputsJson, fileSizes, runbook.Arguments);
         var steps = runbook.EnumerateAllSteps().Select(s => s.Step).Where(step => step.When is null).ToList();
         return Resolve(steps.Select(step => step.Wave?.Hosts ?? step.Hosts)).All(selector => HasHosts(selector, environment))
-            && Resolve(steps.Select(step => step.Cluster is null ? [] : ImmutableArray.Create(step.Cluster)))
+            && Resolve(steps.Select(step => step.Cluster).OfType<string>().Select(ImmutableArray.Create))
                 .All(name => clusters.GetValueOrDefault(name)?.Environment == environment)
-            && Resolve(steps.Select(step => step.Database is null ? [] : ImmutableArray.Create(step.Database)))
+            && Resolve(steps.Select(step => step.Database).OfType<string>().Select(ImmutableArray.Create))
                 .All(name => databases.GetValueOrDefault(name)?.Environment == environment);
 
         // Skips the targets whose values are not known yet.

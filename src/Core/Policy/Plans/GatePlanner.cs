@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
@@ -27,6 +28,8 @@ internal sealed partial class GatePlanner(
     /// </summary>
     private readonly HashSet<string> _previewedGroups =
         [.. steps.Where(s => s.Planned.Preview is not null).Select(s => s.Step.Wave?.Key).OfType<string>()];
+
+    private readonly Dictionary<PlannedGate, List<int>> _coveredSteps = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Whether any gate has too many quorums to combine into one expression.</summary>
     public bool HasTooManyQuorums { get; private set; }
@@ -164,7 +167,7 @@ internal sealed partial class GatePlanner(
             && covered.All(s => emergency.CoversStep(s.Planned.Number) || (!forceManual && autoApproval.FindBlockingRule(s.Planned, s.Step) is null))
                 ? emergency.Rule
                 : null;
-        return new PlannedGate
+        var gate = new PlannedGate
         {
             StepNumbers = stepNumbers,
             BeforeStep = beforeStep,
@@ -174,9 +177,15 @@ internal sealed partial class GatePlanner(
                 : emergencyRule is not null ? [emergencyRule, .. blockingRules]
                 : modeRule is null ? [.. blockingRules]
                 : [modeRule, .. blockingRules],
-            Digest = StepDigest.ComputeForGate([.. covered.Select(s => s.Planned)]),
+            Digest = "",
         };
+        _coveredSteps[gate] = [.. covered.Select(s => s.Planned.Number)];
+        return gate;
     }
+
+    /// <summary>Completes a gate once its steps have their own digests.</summary>
+    public PlannedGate AddDigest(PlannedGate gate, ImmutableArray<PlannedStep> plan) =>
+        gate with { Digest = StepDigest.ComputeForGate([.. _coveredSteps[gate].Select(number => plan[number - 1])]) };
 
     /// <summary>
     /// Returns one quorum that satisfies every covered step, omitting quorums that others imply. Everyone who decides is an approver, so

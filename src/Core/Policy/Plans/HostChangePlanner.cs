@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
@@ -30,10 +32,6 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         && effects.Operations.SelectMany(HostChangeItems.ListSaved).All(item => LockoutGuardPlanner.IsKnownToCluster(item, request))
         && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
 
-    /// <summary>Returns whether a step changes files in a way that can be previewed, and that will look the same after the approval.</summary>
-    public static bool HasStableDiff(PlannedStep step, PolicyData policy) =>
-        Analyze(step, policy) is { PreviewProblem: null } effects && InstalledSourceFinder.ChangesOnlyStableFiles(effects.Operations);
-
     /// <summary>Returns why a step on hosts cannot use <c>rollback: auto</c> without <c>files</c>, as a clause, or null.</summary>
     public static string? ExplainMissingRollback(PlannedStep step, CompileRequest request)
     {
@@ -42,10 +40,12 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
     }
 
     /// <summary>Returns the reason if only a stop in the middle of the command prevents an automatic rollback, or else null.</summary>
-    public static string? FindOnlyLateStop(PlannedStep planned, RunbookStep step, CompileRequest request)
+    public string? FindOnlyLateStop(PlannedStep planned, RunbookStep step)
     {
-        var effects = Analyze(planned, request.Policy);
-        var items = planned.HostChange?.Items ?? [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)];
+        var effects = HostPreviewRules.Analyze(planned, request.Policy.Tools);
+        var items = HostChangeKind.IsUsedBy(step)
+            ? CreateChange(planned, step, AnalyzeForChange(planned, step)).Items
+            : [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)];
         if ((effects.Problem is not null && step.Files.IsEmpty) || items.Any(HostPaths.IsProtected))
             return null;
         return FindRestoreProblem(planned, effects, items, allowsLateStop: true) is null ? FindLateStop(effects) : null;
@@ -71,14 +71,29 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             var sources = owners.SelectMany(owner => owner.Hosts.SelectMany(host => changesByHost[host.Name])
                 .Where(step => step.Number > index && step.Number <= owner.Number)).DistinctBy(step => step.Number).ToList();
             if (owners.First().HostChange!.IsDiffOptional)
-                sources.RemoveAll(step => step.Number < owners.First().Number && !EstimatedDiffRule.IsCalculable(step));
+                sources.RemoveAll(step => step.Number < owners.First().Number && !HostPreviewRules.IsCalculable(step));
             var change = owners.First().HostChange! with { Items = [.. sources.SelectMany(step => step.HostChange!.Items).Distinct()] };
             ImmutableArray<InputFile> files = [.. sources.SelectMany(step => step.Files.IsDefault ? [] : step.Files).Distinct()];
             var preview = steps[index].Planned;
             preview = preview with { HostChange = change, Command = CreateReadCommand(preview, change), Files = files.IsEmpty ? default : files };
             steps[index] = (preview, steps[index].Step);
-            EstimatedDiffRule.Apply(steps, index, owners.First());
+            MarkIfDisturbed(steps, index, owners.First());
         }
+    }
+
+    /// <summary>
+    /// Makes the diff of an ad hoc command an estimate if an earlier command may change the same files in a way that cannot be calculated.
+    /// Approvers see such a diff, but every line of it is ignored when it is repeated.
+    /// </summary>
+    private static void MarkIfDisturbed(List<(PlannedStep Planned, RunbookStep Step)> steps, int index, PlannedStep owner)
+    {
+        var preview = steps[index].Planned;
+        var earlier = HostProbePlanner.ListEarlierChanges(steps, index, owner);
+        if (!owner.HostChange!.IsDiffOptional || !HostPreviewRules.IsDisturbed(preview.HostChange!.Items, earlier))
+            return;
+        ImmutableArray<string> everyLine = ["^"];
+        steps[index] = (preview with { Outputs = [preview.Outputs[0] with { Ignore = everyLine }] }, steps[index].Step);
+        steps[owner.Number - 1] = (owner with { Preview = owner.Preview! with { Ignore = everyLine } }, steps[owner.Number - 1].Step);
     }
 
     public PlannedStep AddHostChange(PlannedStep planned, RunbookStep step)
@@ -89,27 +104,14 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         if (planned.Undo is not null)
             return planned with { HostChange = new() { Account = planned.Become } };
 
-        var readsTrees = planned.Rollback is { Automatic: true } && step.Files.IsEmpty;
-        var effects = readsTrees ? AnalyzeForUndo(planned, request) : Analyze(planned, request.Policy);
-        var listed = InputSubstitution.SubstituteInputs(step.Files, inputs);
-        var accounts = ListAccounts(effects).DefaultIfEmpty(planned.Become).ToList();
-        var change = new PlannedHostChange
+        var effects = AnalyzeForChange(planned, step);
+        var change = CreateChange(planned, step, effects) with
         {
-            Items =
-            [
-                .. listed.Select(path => new HostChangeItem(HostChangeItem.Listed, HostPaths.Normalize(path) ?? path)),
-                .. effects.Operations.SelectMany(HostChangeItems.ListSaved),
-                .. effects.Operations.SelectMany(HostChangeItems.ListRead).Distinct(),
-            ],
-            Account = accounts.Contains("root") || (!listed.IsEmpty && UsesSudoForRoot(planned)) ? "root" : accounts[0],
-            IsExpandedOnHost = effects.IsExpandedOnHost,
-            IsPartial = effects.Problem is not null,
-            IsDiffOptional = step is { Preview: not null } or { Inspection.IsBinding: true } && request.Runbook.RunbookId == AdHocCommand.RunbookId,
-            LifetimeSeconds = (int)request.SavedCopyLifetime.TotalSeconds,
+            IsDiffOptional = step.Preview is not null && request.IsAdHoc,
             Probe = planned.Preview is { IsAuto: true } ? HostProbePlanner.CreateProbe(planned, effects, request) : null,
         };
-        change = change with { IsUndoOptional = OptionalUndoRule.Applies(step, change, request) };
-        if (FindDenial(planned, effects, change, hasList: !listed.IsEmpty) is { } denial)
+        change = change with { IsUndoOptional = OptionalUndoRule.Applies(step, change, request, isInspected: step.Preview is not null) };
+        if (FindDenial(planned, effects, change, hasList: !step.Files.IsEmpty) is { } denial)
             _denials[planned.Number] = denial;
         _hasAutomaticRollback |= planned.Rollback is { Automatic: true };
         planned = planned with
@@ -127,29 +129,31 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             ? decision with { Verdict = Verdict.Deny, Rules = [hit], Reason = hit.Reason, TwoKey = false }
             : decision;
 
-    public static HostCommandEffects Analyze(PlannedStep step, PolicyData policy) =>
-        HostCommandAnalyzer.Analyze(step, StepShellState.GetCommandWithState(step, isRollback: false), policy.Tools);
-
     public static HostCommandEffects AnalyzeForUndo(PlannedStep step, CompileRequest request)
     {
-        if (!request.AllowsTreeUndo)
-            return Analyze(step, request.Policy);
-        var effects = HostCommandAnalyzer.AnalyzeForUndo(step, StepShellState.GetCommandWithState(step, isRollback: false), request.Policy.Tools);
-        var isTooNew = !request.HasTenthFormat && effects.Operations.Any(operation => operation.IsContainer);
-        return isTooNew ? Analyze(step, request.Policy) : effects;
+        var effects = HostPreviewRules.AnalyzeForUndo(step, request.Policy.Tools);
+        var isTooNew = !request.AllowsTreeUndo || (!request.HasTenthFormat && effects.Operations.Any(operation => operation.IsContainer));
+        return isTooNew ? HostPreviewRules.Analyze(step, request.Policy.Tools) : effects;
     }
 
-    /// <summary>Returns the command that policy and approvers see for a preview, which reads the same files as the login user.</summary>
-    public static StepCommand CreateReadCommand(PlannedStep step, PlannedHostChange change) => step.Undo is not null ? step.Command : new()
+    private HostCommandEffects AnalyzeForChange(PlannedStep planned, RunbookStep step)
     {
-        Argv = ["cat", .. change.Items.Where(item => item.IsChangedPath || item.Action == "read").SelectMany(ListReadPaths).Distinct()],
-    };
+        var readsTrees = planned.Rollback is { Automatic: true } && step.Files.IsEmpty;
+        return readsTrees ? AnalyzeForUndo(planned, request) : HostPreviewRules.Analyze(planned, request.Policy.Tools);
+    }
 
-    private static IEnumerable<string> ListReadPaths(HostChangeItem item) =>
-        item.Name.Length == 0 ? [item.Target] : [item.Target, $"{item.Target}/{item.Name}"];
+    private PlannedHostChange CreateChange(PlannedStep planned, RunbookStep step, HostCommandEffects effects)
+    {
+        var change = HostPreviewRules.CreateChange(planned, effects, request.SavedCopyLifetime);
+        if (step.Files.IsEmpty)
+            return change;
+        var listed = InputSubstitution.SubstituteInputs(step.Files, inputs)
+            .Select(path => new HostChangeItem(HostChangeItem.Listed, HostPaths.Normalize(path) ?? path));
+        return change with { Items = [.. listed, .. change.Items], Account = UsesSudoForRoot(planned) ? "root" : change.Account };
+    }
 
-    private static IEnumerable<string?> ListAccounts(HostCommandEffects effects) =>
-        effects.Operations.Where(operation => operation.Kind != HostOperationKind.EnterDirectory).Select(operation => operation.Account).Distinct();
+    private static StepCommand CreateReadCommand(PlannedStep step, PlannedHostChange change) =>
+        step.Undo is null ? HostPreviewRules.CreateReadCommand(change.Items) : step.Command;
 
     private bool UsesSudoForRoot(PlannedStep step) => PolicyQuestion.ForStep(step, request.Profile).FindSudoAccounts().Contains("root");
 
@@ -185,7 +189,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
             return $"a path or service depends on {output}, which is known only at run time";
         if (!allowsLateStop && FindLateStop(effects) is { } lateStop)
             return lateStop;
-        var accounts = ListAccounts(effects).ToList();
+        var accounts = HostPreviewRules.ListAccounts(effects).ToList();
         if (!accounts.Contains("root"))
             return accounts.Count > 1 ? "it makes changes as several users" : null;
         return effects.Operations.FirstOrDefault(operation => operation is { Kind: HostOperationKind.ChangeOwner, User: not (null or "root" or "0") }

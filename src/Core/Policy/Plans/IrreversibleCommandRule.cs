@@ -19,18 +19,21 @@ internal static class IrreversibleCommandRule
         CHANGE CHECKSUM PREPARE SAVEPOINT SHOW USE
         """);
 
-    /// <summary>Returns the runbook with those steps marked, or null if there are none.</summary>
-    public static Runbook? MarkSteps(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps, ProfileRules profile)
+    /// <param name="step">A step that lacks a mandatory rollback.</param>
+    public static bool Applies(PlannedStep step, CompileRequest request)
     {
-        var runbook = request.Runbook;
-        if (runbook.RunbookId != AdHocCommand.RunbookId || !request.Policy.GetApprovalSettings(request.Profile).CanApproveIrreversibleAlone)
-            return null;
-        var numbers = PlanValidator.FindMissingRollbacks(request, steps, profile)
-            .Where(step => !IsMistypedSql(step) && !HostChangePlanner.CanInferRollback(step, request))
-            .Select(step => step.Number).ToHashSet();
-        if (numbers.Count == 0)
-            return null;
-        return runbook with { Steps = [.. steps.Select(s => numbers.Contains(s.Planned.Number) ? s.Step with { Irreversible = true } : s.Step)] };
+        if (!request.IsAdHoc || !request.Policy.GetApprovalSettings(request.Profile).CanApproveIrreversibleAlone)
+            return false;
+        if (ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, request.Profile, request.Policy) && !IsDestructiveByRule(step, request))
+            return false;
+        return !IsMistypedSql(step) && (request.IsReadOnly || !HostChangePlanner.CanInferRollback(step, request));
+    }
+
+    private static bool IsDestructiveByRule(PlannedStep step, CompileRequest request)
+    {
+        var question = PolicyQuestion.ForStep(step, request.Profile);
+        var facts = question.AnalyzeCommand(request.Policy);
+        return request.Policy.Rules.Any(rule => rule.Effect == RuleEffect.TwoKeys && CommandRuleMatcher.FindMatch(rule, question, facts) is not null);
     }
 
     /// <summary>Nobody should be asked to approve <c>SELEC 1</c>.</summary>

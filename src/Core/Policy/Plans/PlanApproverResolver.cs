@@ -1,3 +1,4 @@
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
@@ -38,6 +39,7 @@ public static class PlanApproverResolver
             Definition = compiled.Definition,
             Hosts = compiled.Hosts,
             Warnings = compiled.Warnings,
+            Estimates = compiled.Estimates,
         };
     }
 

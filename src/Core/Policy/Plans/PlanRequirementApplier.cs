@@ -1,6 +1,8 @@
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -19,11 +21,11 @@ public static class PlanRequirementApplier
         if (compiled.Plan is null)
             return compiled;
         var budget = new EvaluationBudget();
-        if (PlanRequirementChecker.EvaluatePlan(request.Policy, compiled.Plan, change, budget) is { } findings)
-        {
-            request = request with { Requirements = request.IsForFutureRuns ? findings.DeferDenials() : findings };
+        var findings = PlanRequirementChecker.EvaluatePlan(request.Policy, compiled.Plan, change, budget);
+        var allowsRead = CreateReadCheck(request.Policy, compiled.Plan, change);
+        request = request with { Requirements = request.IsForFutureRuns ? findings?.DeferDenials() : findings, RequirementsAllowRead = allowsRead };
+        if (findings is not null || !compiled.InspectionReads.All(allowsRead))
             compiled = PlanCompiler.Compile(request);
-        }
 
         if (emergencyReason is null || budget.IsExceeded)
             return compiled;
@@ -31,5 +33,16 @@ public static class PlanRequirementApplier
         return grant is null
             ? compiled with { Problems = [refusal!, .. compiled.Problems] }
             : PlanCompiler.Compile(request with { Emergency = grant });
+    }
+
+    /// <summary>The reads of inspections have a budget of their own, because exceeding it only leaves a step unchecked.</summary>
+    private static Func<PlannedStep, bool> CreateReadCheck(PolicyData policy, SessionPlan plan, ChangeRequest change)
+    {
+        var budget = new EvaluationBudget();
+        return read =>
+        {
+            var alone = plan with { Steps = [read with { Number = 1 }], Gates = [], Rounds = default };
+            return PlanRequirementChecker.EvaluatePlan(policy, alone, change, budget) is null;
+        };
     }
 }

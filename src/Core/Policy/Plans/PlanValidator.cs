@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
@@ -145,7 +147,7 @@ internal static class PlanValidator
         };
     }
 
-    public static IEnumerable<PlannedStep> FindMissingRollbacks(
+    private static IEnumerable<PlannedStep> FindMissingRollbacks(
         CompileRequest request, IEnumerable<(PlannedStep Planned, RunbookStep Step)> steps, ProfileRules profile) =>
         steps
             .Where(s => s.Planned.Ask is null && StepFailureRules.LacksRollback(s.Step, s.Planned.Phase, s.Planned.Destructive, profile))
@@ -158,7 +160,7 @@ internal static class PlanValidator
         var withoutRollback = FindMissingRollbacks(request, steps, profile).ToList();
         if (withoutRollback.Count == 0)
             return null;
-        var numbers = string.Join(", ", withoutRollback.Select(s => s.Number));
+        var numbers = string.Join(", ", withoutRollback.Select(s => s.LineNumber).Distinct());
         var detail = request.Runbook.RunbookId == AdHocCommand.RunbookId
             ? $"{(steps.Count == 1 ? "The command" : $"Command {numbers}")} can make changes, so {profile.Environment.ToWireName()} requires a rollback. "
                 + "Set 'rollback' to a command that undoes it, or 'no_rollback' to the reason why there is none."

@@ -1,7 +1,10 @@
 using Cavra.Actors.Access;
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -27,6 +30,10 @@ public static class PrivilegedPreviewRule
         return decision with { Verdict = Verdict.RequireApproval, Reason = Approval.Reason, Rules = [Approval, .. others] };
     }
 
+    /// <summary>Returns whether an inspection of these commands could switch users, so that the requester's grants are worth reading.</summary>
+    public static bool MayNeedGrant(Runbook commands) => commands.Steps.Any(step => !step.Hosts.IsEmpty
+        && (step is not { Become: null, Guard: null } || HostChangeKind.HintsAtPrivileges(step.Command.Argv)));
+
     public static bool ReliesOnGrant(PlannedStep step) =>
         step is { Inspection.IsGranted: true, Preview: null }
         || (step is { IsDryRun: true, HostChange.Probe: not null } && step.Decision.Rules.Any(rule => rule.Id == GrantedRuleId));
@@ -39,11 +46,8 @@ public static class PrivilegedPreviewRule
             && ListAccounts(step).TrueForAll(user => step.Hosts.All(host => granted.Contains((host.Name, user))));
     }
 
-    internal static IEnumerable<string> ListAccounts(PlannedProbe probe) =>
-        ProbeAnalyzer.Analyze(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
-
     private static List<string> ListAccounts(PlannedStep step) =>
-        step.Inspection is { IsGranted: true } inspection ? [.. inspection.Accounts] : [.. ListAccounts(step.HostChange!.Probe!)];
+        step.Inspection is { IsGranted: true } inspection ? [.. inspection.Accounts] : [.. HostPreviewRules.ListAccounts(step.HostChange!.Probe!)];
 
     internal static Grant? FindGrant(PlannedStep step, List<string> accounts, CompileRequest request)
     {

@@ -1,26 +1,53 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Makes the lines of a queue a rolling group, so that each host finishes before the next one starts (ADR 27).</summary>
-public static class QueueGrouper
+internal static class QueueGrouper
 {
-    /// <summary>Returns how many of the first lines form the group: none, or all that precede a followed log.</summary>
-    public static int CountLines(SessionPlan ungrouped)
+    public static CompileRequest Apply(CompileRequest request, InputValidationResult inputs)
     {
-        var lines = ungrouped.Steps.TakeWhile(step => !step.IsFollow).ToList();
-        if (lines.Count < 2 || lines.TrueForAll(step => step.IsProvenReadOnly) || lines.Exists(step => step.Hosts.IsDefault))
-            return 0;
-        var hosts = lines[0].Hosts.Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
-        var haveSameHosts = lines.TrueForAll(step => hosts.SetEquals(step.Hosts.Select(host => host.Name)));
-        return hosts.Count > 1 && haveSameHosts ? lines.Count : 0;
+        var lines = request.Runbook.Steps;
+        if (!request.IsHostByHost || lines.Length < 2)
+            return request;
+        var hosts = SelectHosts(request, lines[0]);
+        var count = hosts.Count > 1 ? CountLines(request, inputs) : 0;
+        if (count < 2 || !lines.Take(count).DistinctBy(line => string.Join(',', line.Hosts)).All(line => hosts.SetEquals(SelectHosts(request, line))))
+            return request;
+
+        var wave = new StepWave("queue", "The queue", lines[0].Hosts, RolloutRule.Default) { IsQueue = true };
+        var grouped = lines.Take(count).Select(line => line with { Hosts = wave.Hosts, Wave = wave });
+        return request.WithAdHocSteps([.. grouped, .. lines.Skip(count)]);
     }
 
-    public static Runbook Group(Runbook queue, int lineCount)
+    /// <summary>Returns how many lines precede the log that the queue follows after its last change. A queue of reads has none.</summary>
+    private static int CountLines(CompileRequest request, InputValidationResult inputs)
     {
-        var wave = new StepWave("queue", "The queue", queue.Steps[0].Hosts, RolloutRule.Default) { IsQueue = true };
-        var grouped = queue.Steps.Take(lineCount).Select(step => step with { Hosts = wave.Hosts, Wave = wave });
-        return queue with { Steps = [.. grouped, .. queue.Steps.Skip(lineCount)] };
+        var lines = request.Runbook.Steps;
+        var count = lines.Length;
+        for (var index = lines.Length - 1; index >= 0; index--)
+        {
+            var line = new StepPlanner(request, inputs).PlanStep(index + 1, StepPhase.Main, lines[index]).Planned;
+            if (!line.IsProvenReadOnly && !StepDecider.HasNoEffect(line, request))
+                return count;
+            if (FollowDetector.IsFollow(line.Command.ToString()))
+                count = index;
+        }
+
+        return 0;
+    }
+
+    private static HashSet<string> SelectHosts(CompileRequest request, RunbookStep line)
+    {
+        if (line.Hosts.IsEmpty)
+            return [];
+        var environment = EnvironmentProfileCatalog.GetRules(request.Profile).Environment;
+        var selection = HostSelector.SelectHosts(string.Join(", ", line.Hosts), request.Hosts, environment);
+        return [.. selection.Skip(request.SkippedHosts).Select(host => host.Name)];
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Databases;
@@ -151,10 +152,8 @@ public sealed class ReadGrantPlanner(CompileRequest request)
             return [new(AccessTarget.DatabaseKind, database.Name, user, AddAccess(request, request.Databases[database.Name], digest))];
         }
 
-        if (step.Hosts.IsDefaultOrEmpty)
-            return [];
         var accounts = ListAccounts(step);
-        return step.Hosts.SelectMany(host => accounts.Select(account => CreateTarget(request, host, account ?? host.User)));
+        return step.AllHosts.SelectMany(host => accounts.Select(account => CreateTarget(request, host, account ?? host.User)));
     }
 
     internal static GrantTarget CreateTarget(CompileRequest request, PlannedHost host, string account)

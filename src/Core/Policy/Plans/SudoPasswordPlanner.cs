@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
@@ -18,6 +19,13 @@ internal static class SudoPasswordPlanner
         }
     }
 
+    public static PlannedStep AddPasswordForInspection(PlannedStep step, CompileRequest request)
+    {
+        var inspection = step.Inspection!;
+        var usesSudo = !inspection.Accounts.IsEmpty || step.Become is not null || TypedSudoScript.MentionsSudo(step.Command);
+        return usesSudo && !inspection.IsForbidden ? AddPassword(step, request) : step;
+    }
+
     public static PlannedStep AddPassword(PlannedStep step, CompileRequest request)
     {
         if (step.Hosts.All(host => FindPassword(host, request) is null))
@@ -36,7 +44,6 @@ internal static class SudoPasswordPlanner
     {
         if (host.User == "root" || request.Hosts[host.Name].BecomeCredential is not { } id)
             return null;
-        var environment = EnvironmentProfileCatalog.GetRules(request.Profile).Environment;
-        return request.Credentials is null || request.Credentials.GetValueOrDefault(id)?.Environments.ContainsKey(environment) == true ? id : null;
+        return request.HasCredential(id) ? id : null;
     }
 }

@@ -14,7 +14,7 @@ internal static class TrailingReadRule
     {
         if (request.Runbook.RunbookId != AdHocCommand.RunbookId || steps.Exists(entry => entry.Step.Rollback is { IsDefault: false }))
             return;
-        var lastChange = steps.FindLast(entry => entry.Planned is { IsProvenReadOnly: false, IsDryRun: false, IsRepeatableCheck: false }).Planned;
+        var lastChange = steps.FindLast(entry => entry.Planned is { IsChange: true, IsRepeatableCheck: false }).Planned;
         if (lastChange is null)
             return;
         var items = steps.SelectMany(entry => entry.Planned.HostChange?.Items ?? []).Distinct().ToList();

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -24,16 +26,24 @@ public sealed class ExternalPolicyDecisions
 {
     private readonly ImmutableDictionary<(int Step, bool IsRollback), PolicyDecision> _decisions;
 
-    private ExternalPolicyDecisions(ImmutableDictionary<(int Step, bool IsRollback), PolicyDecision> decisions, string revision) =>
-        (_decisions, Revision) = (decisions, revision);
+    private readonly HashSet<(int Step, StepCommand Command)> _allowedReads;
+
+    private ExternalPolicyDecisions(
+        ImmutableDictionary<(int Step, bool IsRollback), PolicyDecision> decisions, IEnumerable<PlannedStep> allowedReads, string revision)
+    {
+        _decisions = decisions;
+        _allowedReads = [.. allowedReads.Select(read => (read.Number, read.Command))];
+        Revision = revision;
+    }
 
     /// <summary>The revision of the external engine's policy.</summary>
     public string Revision { get; }
 
-    /// <summary>Queries the engine for every step and rollback in a plan.</summary>
+    /// <summary>Queries the engine for every step and rollback in a plan, and for the reads of its inspections.</summary>
     public static async Task<ExternalPolicyDecisions> QueryEngineAsync(
-        IExternalPolicyEngine engine, SessionPlan plan, PolicyData policy, CancellationToken cancellationToken)
+        IExternalPolicyEngine engine, CompiledPlan compiled, PolicyData policy, CancellationToken cancellationToken)
     {
+        var plan = compiled.Plan!;
         var questions = ImmutableArray.CreateBuilder<((int Step, bool IsRollback) Key, PolicyQuestion Question)>();
         // The block of a notebook can start with different variables on each host.
         foreach (var step in plan.Steps.SelectMany(StepShellState.SplitByState))
@@ -43,12 +53,19 @@ public sealed class ExternalPolicyDecisions
                 questions.Add(((step.Number, true), rollback));
         }
 
-        var decisions = await engine.EvaluateAsync([.. questions.Select(a => a.Question with { ToolDeclarations = policy })], cancellationToken);
+        var reads = compiled.InspectionReads.Select(read => PolicyQuestion.ForStep(read, plan.EnvironmentProfile));
+        var asked = questions.Select(a => a.Question).Concat(reads).Select(question => question with { ToolDeclarations = policy });
+        var decisions = await engine.EvaluateAsync([.. asked], cancellationToken);
+        var readDecisions = compiled.InspectionReads.Zip(decisions.Skip(questions.Count));
         return new ExternalPolicyDecisions(
             questions.Zip(decisions).GroupBy(p => p.First.Key, p => p.Second)
                 .ToImmutableDictionary(g => g.Key, g => g.MaxBy(DecisionStrictnessComparer.GetStrictnessLevel)!),
+            readDecisions.Where(pair => pair.Second.Verdict == Verdict.Allow).Select(pair => pair.First),
             decisions.Select(d => d.Revision).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).LastOrDefault() ?? "");
     }
+
+    /// <summary>Returns false also for a read that the engine was not asked about.</summary>
+    internal bool AllowsRead(PlannedStep read) => _allowedReads.Contains((read.Number, read.Command));
 
     /// <summary>Returns the stricter of the built-in and external decisions for a step or its rollback.</summary>
     public PolicyDecision ApplyToDecision(PolicyDecision builtInDecision, int step, bool isRollback) =>

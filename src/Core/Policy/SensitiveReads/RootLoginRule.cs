@@ -8,7 +8,7 @@ internal static class RootLoginRule
 {
     public const string RuleId = "privilege.root-login";
 
-    public static bool HasRootLogin(PlannedStep step) => !step.Hosts.IsDefault && step.Hosts.Any(host => host.User == "root");
+    public static bool HasRootLogin(PlannedStep step) => step.AllHosts.Any(host => host.User == "root");
 
     public static bool AppliesTo(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         data.GetApprovalSettings(profile).ProtectsRootLogins && HasRootLogin(step);

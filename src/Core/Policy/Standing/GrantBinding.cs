@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
@@ -107,7 +108,7 @@ public static class GrantBinding
             yield return new(AccessTarget.DatabaseKind, database.Name, DescribeUsers(step), ComputeDigest(database));
         if (step.Cluster is { } cluster)
             yield return new(AccessTarget.ClusterKind, cluster.Name, cluster.Credential ?? "the worker's account", ComputeDigest(cluster));
-        foreach (var host in step.Hosts.IsDefault ? [] : step.Hosts)
+        foreach (var host in step.AllHosts)
             yield return new(AccessTarget.HostKind, host.Name, DescribeUsers(step with { Hosts = [host] }), ComputeDigest(host));
     }
 
@@ -133,7 +134,7 @@ public static class GrantBinding
     };
 
     private static IEnumerable<string> ListCredentials(PlannedStep step) => step.Credentials
-        .Where(use => use.Env is not null || step.Hosts.IsDefault || !step.Hosts.Any(host => IsOnlyForTypedSudo(use, host)))
+        .Where(use => use.Env is not null || !step.AllHosts.Any(host => IsOnlyForTypedSudo(use, host)))
         .Select(use => use.Id);
 
     private static bool IsOnlyForTypedSudo(CredentialUse use, PlannedHost host) => host.SudoCredential == use.Id && host.BecomeCredential is null;

@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -84,7 +86,7 @@ public sealed class GrantRequestPlanner(IReadOnlyList<(GivenInputs Inputs, PlanR
     private string DescribeBounds(GrantScope scope)
     {
         var text = scope is { Runs.Bounds: not null, Targets.Length: > 1 } ? " A run can use any of these hosts, alone or together." : "";
-        var unrecorded = GrantBinding.ListCommandSteps(_plans[0]).FirstOrDefault(step => step.Preview is null && HostProbePlanner.CanList(step));
+        var unrecorded = GrantBinding.ListCommandSteps(_plans[0]).FirstOrDefault(step => step.Preview is null && HostPreviewRules.CanList(step));
         return unrecorded is null ? text : $"{text} Runs do not record what `{unrecorded.Name}` matches, because it lacks `preview: auto`.";
     }
 

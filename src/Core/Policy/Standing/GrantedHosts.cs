@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
@@ -19,7 +20,7 @@ public static class GrantedHosts
         var plan = planned.Plan!;
         var sequences = from step in ListBoundSteps(plan)
                         let digest = ComputeStepDigest(step)
-                        from host in step.Hosts.IsDefaultOrEmpty ? [NoHost] : step.Hosts.Select(host => host.Name)
+                        from host in step.HostNames.DefaultIfEmpty(NoHost)
                         group digest by (Host: host, Step: plan.FindRoundForStep(step.Number) is null ? 0 : step.Number);
         return Merge(sequences.Select(sequence => new GrantedCommands(
             planned.Definition!.InputsDigest, ComputeSequenceDigest(sequence), sequence.Key.Host == NoHost ? [] : [sequence.Key.Host])));
@@ -48,7 +49,7 @@ public static class GrantedHosts
     }
 
     public static ImmutableArray<string> ListHosts(IEnumerable<PlannedStep> steps) =>
-        [.. steps.Where(step => !step.Hosts.IsDefault).SelectMany(step => step.Hosts).Select(host => host.Name).Distinct(StringComparer.Ordinal)];
+        [.. steps.SelectMany(step => step.HostNames).Distinct(StringComparer.Ordinal)];
 
     /// <summary>Returns the hosts of a plan if each gets all of its changes, so that some can be left out. Otherwise returns none.</summary>
     public static ImmutableArray<string> ListIndependentHosts(SessionPlan plan)

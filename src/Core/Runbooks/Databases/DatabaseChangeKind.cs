@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
@@ -12,6 +13,8 @@ namespace Cavra.Actors.Runbooks.Databases;
 /// <summary>Plans changes to rows in PostgreSQL. The preview runs the step's own SQL as the write user, and rolls it back.</summary>
 internal sealed class DatabaseChangeKind : ChangeKind
 {
+    private static readonly StepCommand CheckCommand = new() { Argv = [SqlScript.PrecheckCommand] };
+
     public override string ObjectsName => "rows";
 
     public override string PreviewCapability => "row-previews";
@@ -43,7 +46,7 @@ internal sealed class DatabaseChangeKind : ChangeKind
 
     public override bool AppliesTo(RunbookStep step) => DatabaseStepFields.HasSql(step);
 
-    public override bool AppliesTo(PlannedStep step) => step.Connector == PlannedDatabase.ConnectorName;
+    public override bool AppliesTo(PlannedStep step) => step is { Connector: PlannedDatabase.ConnectorName } or { Database: not null };
 
     public override string? FindPreviewProblem(RunbookStep step) =>
         step.Wave is null ? null : "A database step in a rolling update cannot have `preview: auto`.";
@@ -54,6 +57,39 @@ internal sealed class DatabaseChangeKind : ChangeKind
 
     public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command) => [];
 
+    /// <summary>Only <c>preview: auto</c> executes SQL before its approval, so an inspection just checks it.</summary>
+    public override PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope)
+    {
+        if (SqlScript.IsCheck(step.Command) || !scope.CanRead(CheckCommand))
+            return null;
+        var keepsSchema = scope.EarlierChanges.All(earlier => earlier.Database is { IsPostgres: true } && IsRowChange(earlier.Command));
+        return step with { Inspection = new() { Command = CheckCommand, IsBinding = keepsSchema } };
+    }
+
+    public override RunbookStep? CreateCheckStep(ImmutableArray<RunbookStep> commands, SessionPlan plan)
+    {
+        // A command for another target could create what the SQL needs.
+        if (commands.Select(step => step.Database).Distinct(StringComparer.Ordinal).ToList() is not [{ } database])
+            return null;
+        // A grant is asked for once, and the check would slow down every read that it covers.
+        if (plan.GrantScope is not null)
+            return null;
+        // One invalid query must not stop a batch of reads.
+        if (plan.Steps.Length > 1 && plan.Steps.All(step => step.IsProvenReadOnly))
+            return null;
+        if (plan.ListApprovedSteps().All(step => step.Preview is not null || SqlScript.IsCheck(step.Command)))
+            return null;
+        return new()
+        {
+            Name = "Check syntax and privileges",
+            StepId = SqlScript.PrecheckStepId,
+            Connector = PlannedDatabase.ConnectorName,
+            Database = database,
+            Command = CheckCommand,
+            Timeout = DatabaseStepFields.DefaultTimeout,
+        };
+    }
+
     public override RunbookStep RestrictToPreview(RunbookStep step) => step with { IsDryRun = true, Targets = [] };
 
     public override PlannedStep RestrictToPreview(PlannedStep step) => step with { IsDryRun = true };
@@ -61,6 +97,15 @@ internal sealed class DatabaseChangeKind : ChangeKind
     public override Reversal GetReversal(PlannedStep step) => Reversal.Exact;
 
     public override string? GetUndoScope(PlannedStep step) => step.Database?.Name;
+
+    public override IEnumerable<string> ListWrittenPlaces(PlannedStep step) => [$"database {step.Database?.Name}"];
+
+    public override bool IsTransactional => true;
+
+    public override bool HasSelfInverseCommands => true;
+
+    /// <summary>A database step cannot declare credentials of its own.</summary>
+    public override IEnumerable<string?> ListLogins(PlannedStep step) => step.Credentials.Select(credential => credential.Id);
 
     public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part) => undo with
     {

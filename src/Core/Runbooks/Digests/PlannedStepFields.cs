@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Inspections;
@@ -31,6 +32,7 @@ public static class PlannedStepFields
         PlannedHostChange.TrailingReadCapability,
         HostHealth.Capability,
         PlannedInspection.Capability,
+        StepEstimate.Capability,
         PlannedLine.Capability,
         PlannedPrivacy.Capability,
         .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
@@ -127,7 +129,7 @@ public static class PlannedStepFields
             if (!inspection.Searches.IsDefault) digest.WriteStrings([.. inspection.Searches.Select(InspectionScript.FormatSearch)]);
         }
 
-        if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.SudoCredential is not null))
+        if (step.AllHosts.Any(host => host.SudoCredential is not null))
             digest.WriteString("sudo").WriteList(step.Hosts, host => digest.WriteString(host.SudoCredential));
         if (step.OnUnhealthy is { } action)
             digest.WriteString("unhealthy").WriteNumber((int)action);

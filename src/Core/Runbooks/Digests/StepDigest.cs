@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -100,13 +101,11 @@ public static class StepDigest
             return;
         digest.WriteString(step.Connector).WriteStrings(step.Services.IsDefault ? [] : step.Services);
         digest.WriteNumber(step.Rollout?.AtOnce).WriteNumber(step.Rollout?.StopAfter).WriteNumber(step.Rollout?.Canary);
-        digest.WriteList(step.Hosts.IsDefault ? [] : step.Hosts, host => WriteHost(digest, host));
+        digest.WriteList(step.AllHosts, host => WriteHost(digest, host));
         // Write nothing for a step that does not switch user, so its digest matches the one from earlier releases.
         if (StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become ?? step.Rollback?.Become) is not null)
             digest.WriteString("become").WriteString(step.Become).WriteString(step.Rollback?.Become)
-                .WriteList(step.Hosts.IsDefault
-                    ? []
-                    : step.Hosts, host => digest.WriteNumber((int)host.BecomeMethod).WriteString(host.BecomeCredential));
+                .WriteList(step.AllHosts, host => digest.WriteNumber((int)host.BecomeMethod).WriteString(host.BecomeCredential));
     }
 
     private static void WriteHost(DigestWriter digest, PlannedHost? host)

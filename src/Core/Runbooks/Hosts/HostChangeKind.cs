@@ -1,5 +1,11 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -23,12 +29,14 @@ internal sealed class HostChangeKind : ChangeKind
     public override string PreviewStepDescription => "this step only reads the files, and the worker calculates the change";
 
     /// <summary>Returns whether the step has an automatic preview or rollback on hosts.</summary>
-    public static bool IsUsedBy(RunbookStep step) =>
-        step is { Rollback.IsAutomatic: true } or { Preview.IsAuto: true } or { Inspection.IsBinding: true } && IsOnHosts(step);
+    public static bool IsUsedBy(RunbookStep step) => step is { Rollback.IsAutomatic: true } or { Preview.IsAuto: true } && IsOnHosts(step);
 
     /// <summary>Returns whether the saved copies may belong to another user although the step has no <c>become</c>.</summary>
-    public static bool MaySwitchUser(RunbookStep step) => step is not { Undo: null, Guard: null, TestsHost: false } || (IsUsedBy(step)
-        && step.Command.Argv.Concat(step.Files).Any(text => PrivilegeHints.Any(hint => text.Contains(hint, StringComparison.Ordinal))));
+    public static bool MaySwitchUser(RunbookStep step) =>
+        step is not { Undo: null, Guard: null, TestsHost: false } || (IsUsedBy(step) && HintsAtPrivileges(step.Command.Argv.Concat(step.Files)));
+
+    public static bool HintsAtPrivileges(IEnumerable<string> texts) =>
+        texts.Any(text => PrivilegeHints.Any(hint => text.Contains(hint, StringComparison.Ordinal)));
 
     public static bool IsOnHosts(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true };
 
@@ -37,7 +45,7 @@ internal sealed class HostChangeKind : ChangeKind
 
     public override bool AppliesTo(RunbookStep step) => IsOnHosts(step);
 
-    public override bool AppliesTo(PlannedStep step) => StepConnectorRegistry.GetForStep(step).RequiresHosts;
+    public override bool AppliesTo(PlannedStep step) => StepConnectorRegistry.FindForStep(step) is { RequiresHosts: true };
 
     public override string? FindPreviewProblem(RunbookStep step) =>
         IsPlaybook(step) ? "`preview: auto` cannot predict a playbook. Write a preview command with --check and --diff."
@@ -52,6 +60,22 @@ internal sealed class HostChangeKind : ChangeKind
     public override string? FindIrreversibleAction(AnalyzedCommand command) => null;
 
     public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command) => [];
+
+    public override PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope) =>
+        step.Connector == StepConnectorRegistry.DefaultWithHosts ? new HostInspectionBuilder(step, scope).Build() : null;
+
+    public override bool BindsCommandsToInspection => true;
+
+    public override bool HasPreviewStep(PlannedStep step, ImmutableArray<DeclaredTool> tools)
+    {
+        // The command of an edit is its diff.
+        if (step.Action is StepAction.Edit)
+            return false;
+        if (step.Copy is { Upload: not null } copy)
+            return step.Guard is not null || !HostPaths.IsProtected(new("copy", copy.Path));
+        // Release 1.0.0 had no lists for Docker commands.
+        return HostPreviewRules.HasStableDiff(step, tools) || HostPreviewRules.CanList(step, readsDocker: false);
+    }
 
     public override RunbookStep RestrictToPreview(RunbookStep step) =>
         step with { IsDryRun = true, Become = null, Credentials = [], Targets = [] };
@@ -84,12 +108,21 @@ internal sealed class HostChangeKind : ChangeKind
     public override IEnumerable<string> ListRestoredObjects(PlannedStep step) =>
         step.HostChange!.Items.Where(item => item.IsChangedPath).Select(item => item.Target);
 
+    public override IEnumerable<string> ListWrittenPlaces(PlannedStep step) =>
+        HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations.Where(WritesContent).Select(operation => operation.Target);
+
+    public override IEnumerable<string?> ListLogins(PlannedStep step) =>
+        step.AllHosts.SelectMany(host => host.ConnectionChain).SelectMany(host => new[] { host.KeyCredential, host.BecomeCredential, host.SudoCredential });
+
     public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part) => undo with
     {
         Connector = StepFieldSchemas.GetDefaultConnector(part.Hosts),
         Hosts = part.Hosts,
         Become = part.Steps[0].HostChange?.Account,
     };
+
+    private static bool WritesContent(HostOperation operation) => operation.Kind
+        is HostOperationKind.Write or HostOperationKind.Edit or HostOperationKind.Copy or HostOperationKind.Install or HostOperationKind.Extract;
 
     private static bool IsPlaybook(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { SupportsScripts: false };
 }

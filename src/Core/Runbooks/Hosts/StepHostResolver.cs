@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -91,6 +92,25 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
         if (problem is not null)
             Problems.TryAdd(stepNumber, "inventory: " + problem);
         return known.IsEmpty ? default : known;
+    }
+
+    /// <summary>Returns the keys and passwords of the hosts, which are leased like any other credential.</summary>
+    public static IEnumerable<CredentialUse> ListCredentials(ImmutableArray<PlannedHost> hosts) => hosts
+        .SelectMany(host => host.ConnectionChain)
+        .SelectMany(host => new[] { host.KeyCredential, host.BecomeCredential })
+        .Where(id => id is { Length: > 0 })
+        .Distinct(StringComparer.Ordinal)
+        .Select(id => new CredentialUse(id!, null, (int)StepCredential.MaxTtl.TotalSeconds));
+
+    /// <summary>Gives the hosts of a step without <c>become</c> their settings and passwords for switching users.</summary>
+    public static PlannedStep AddEscalation(PlannedStep step, IReadOnlyDictionary<string, InventoryHost> inventory)
+    {
+        var hosts = step.Hosts.Select(host => host with
+        {
+            BecomeMethod = inventory[host.Name].BecomeMethod,
+            BecomeCredential = inventory[host.Name].BecomeCredential,
+        }).ToImmutableArray();
+        return step with { Hosts = hosts, Credentials = [.. ListCredentials(hosts).UnionBy(step.Credentials, use => use.Id)] };
     }
 
     /// <summary>Converts a rollout rule to absolute host counts. Returns null if there are no hosts.</summary>

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
@@ -14,6 +16,13 @@ internal sealed class KubernetesChangeKind : ChangeKind
     [
         "ns", "namespace", "project", "crd", "customresourcedefinition", "pv", "persistentvolume", "pvc", "persistentvolumeclaim",
         "po", "pod", "job", "no", "node", "volumesnapshot", "volumesnapshotcontent",
+    ];
+
+    /// <summary>The verbs whose dry run neither waits for an effect nor enters a pod.</summary>
+    private static readonly string[] InspectedVerbs =
+    [
+        "annotate", "apply", "autoscale", "cordon", "create", "delete", "expose", "get", "label", "patch", "replace", "rollout", "scale", "set",
+        "taint", "uncordon",
     ];
 
     public override string ObjectsName => "Kubernetes objects";
@@ -73,6 +82,20 @@ internal sealed class KubernetesChangeKind : ChangeKind
             : [.. operands.Skip(1)];
     }
 
+    public override PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope)
+    {
+        // A dry run gets neither the step's other credentials nor the variables of earlier steps.
+        var needsMoreThanCluster = step.HasOutsideState || step.Credentials.Any(credential => credential.Id != step.Cluster!.Credential);
+        if (needsMoreThanCluster || ListCalls(step) is not { } calls || !calls.TrueForAll(CanDryRun) || !scope.CanRead(step.Command))
+            return null;
+        var isExact = scope.EarlierChanges.All(earlier => IsIndependent(step, earlier));
+        return step with { Inspection = new() { Command = step.Command, IsBinding = isExact } };
+    }
+
+    /// <summary>The dry run of an edit to named objects fails only if the edit would. Other commands can wait for their effect.</summary>
+    public override bool HasPreviewStep(PlannedStep step, ImmutableArray<DeclaredTool> tools) =>
+        step.Command is { Shell: false, Argv: ["kubectl", ..] } && ListCalls(step) is [var call] && FindEditedObjects(call).Any();
+
     public override RunbookStep RestrictToPreview(RunbookStep step) =>
         step with { IsDryRun = true, Credentials = [], Writable = [], Network = [], Targets = [] };
 
@@ -90,10 +113,49 @@ internal sealed class KubernetesChangeKind : ChangeKind
 
     public override string? GetUndoScope(PlannedStep step) => step.Cluster?.Name;
 
+    public override bool IsUnchangedAfterMismatch => false;
+
+    public override bool OutlivesWorker(PlannedStep step) => !step.EnforceReadOnly;
+
+    public override string DescribeFinishedWork(PlannedStep step, string worker) =>
+        $"its processes on worker {worker} have ended and cluster {step.Cluster!.Name} has finished its last request";
+
+    public override IEnumerable<string?> ListLogins(PlannedStep step) => [step.Cluster!.Credential];
+
     public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part)
     {
         var namespaces = part.Steps.Select(step => step.Cluster?.WriteNamespaces is [var name] ? name : null).Distinct().ToList();
         return undo with { Cluster = part.Steps[0].Cluster?.Name, Namespace = namespaces is [var only] ? only : null };
+    }
+
+    /// <summary>Returns the programs that the step starts, or null if it can start unknown ones.</summary>
+    private static List<AnalyzedCommand>? ListCalls(PlannedStep step)
+    {
+        var facts = CommandAnalyzer.Analyze(step.Command, isOnHosts: false);
+        if (facts.Opaque.Count > 0)
+            return null;
+        return [.. facts.Commands.Where(call => call.Origin != CommandOrigin.StepShell && call.Program != "set")];
+    }
+
+    private static bool CanDryRun(AnalyzedCommand call) =>
+        call is { Program: "kubectl" or "oc", Subcommand.Verb: { Dynamic: false } verb }
+        && InspectedVerbs.Contains(verb.Text)
+        && !call.Arguments.Any(word => word.Text is "status" or "-w" or "--watch");
+
+    private bool IsIndependent(PlannedStep step, PlannedStep earlier)
+    {
+        if (earlier.Cluster is { } other && other.Name != step.Cluster!.Name)
+            return true;
+        return ListEditedObjects(step) is { } own && ListEditedObjects(earlier) is { } edited && !own.Intersect(edited).Any();
+    }
+
+    /// <summary>Returns null if the step can do anything but read, and edit named objects.</summary>
+    private List<string>? ListEditedObjects(PlannedStep step)
+    {
+        var edits = ListCalls(step)?.FindAll(call => !call.AppearsReadOnly).ConvertAll(call => FindEditedObjects(call).ToList());
+        if (edits is null || edits.Exists(names => names.Count == 0))
+            return null;
+        return [.. edits.SelectMany(names => names)];
     }
 
     private static bool RestartsWorkload(AnalyzedCommand command) =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -98,9 +99,6 @@ public sealed record RunbookStep
 
     /// <summary>Whether the step was generated for <c>preview: auto</c>.</summary>
     internal bool IsDryRun { get; init; }
-
-    /// <summary>How the hosts of an ad hoc change are inspected. Null if nobody is asked about it.</summary>
-    internal InspectionRequest? Inspection { get; init; }
 
     /// <summary>Whether the step gets an automatic rollback even where none is mandatory.</summary>
     internal bool InfersRollback { get; init; }

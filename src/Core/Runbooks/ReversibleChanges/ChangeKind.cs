@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -44,6 +46,19 @@ internal abstract class ChangeKind
     /// </summary>
     public abstract IEnumerable<string> FindEditedObjects(AnalyzedCommand command);
 
+    /// <summary>Returns the change with the inspection that precedes its approval, or null if there is nothing to inspect.</summary>
+    public abstract PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope);
+
+    /// <summary>Whether an ad hoc command is held to its inspection. Any other inspection is a <see cref="StepEstimate"/>.</summary>
+    public virtual bool BindsCommandsToInspection => false;
+
+    /// <summary>Returns whether a request with <c>"diff": true</c> gives the command a numbered preview step, as in release 1.0.0.</summary>
+    public virtual bool HasPreviewStep(PlannedStep step, ImmutableArray<DeclaredTool> tools) => false;
+
+    /// <summary>Returns the numbered step that checks all commands of such a request before the first one, or null.</summary>
+    /// <param name="plan">The plan of <paramref name="commands"/> without that step.</param>
+    public virtual RunbookStep? CreateCheckStep(ImmutableArray<RunbookStep> commands, SessionPlan plan) => null;
+
     /// <summary>Removes from a generated preview step all access that the preview does not need.</summary>
     public abstract RunbookStep RestrictToPreview(RunbookStep step);
 
@@ -67,6 +82,27 @@ internal abstract class ChangeKind
 
     /// <summary>Lists the objects that undoing the step restores, as far as the plan knows them.</summary>
     public virtual IEnumerable<string> ListRestoredObjects(PlannedStep step) => [];
+
+    /// <summary>Lists where the step's automatic rollback would remove what the step wrote.</summary>
+    public virtual IEnumerable<string> ListWrittenPlaces(PlannedStep step) => [];
+
+    /// <summary>Whether a command that the worker reports as unchanged was rolled back whole by its target, and so counts as not run.</summary>
+    public virtual bool IsTransactional => false;
+
+    /// <summary>Whether the target refuses a command whose preview has changed, and leaves everything as it was.</summary>
+    public virtual bool IsUnchangedAfterMismatch => true;
+
+    /// <summary>Whether a command can be its own inverse without editing or moving a file, as SQL that negates a flag is.</summary>
+    public virtual bool HasSelfInverseCommands => false;
+
+    /// <summary>Whether the step's work can go on at its target after its processes on the worker have ended.</summary>
+    public virtual bool OutlivesWorker(PlannedStep step) => true;
+
+    /// <summary>Says what must be true before an interrupted step is rolled back, or returns null if its connector knows.</summary>
+    public virtual string? DescribeFinishedWork(PlannedStep step, string worker) => null;
+
+    /// <summary>Lists the credentials that the inventory supplies for the step's target.</summary>
+    public abstract IEnumerable<string?> ListLogins(PlannedStep step);
 
     /// <summary>Directs a step that undoes a part of a run at that part's target.</summary>
     public abstract RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part);

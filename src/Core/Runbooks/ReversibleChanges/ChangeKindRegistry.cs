@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Kubernetes;
@@ -22,6 +23,9 @@ internal static class ChangeKindRegistry
     /// <summary>Returns the kind of change that a step makes, or null if Cavra cannot preview or undo it.</summary>
     public static ChangeKind? FindForStep(RunbookStep step) => All.FirstOrDefault(kind => kind.AppliesTo(step));
 
+    /// <inheritdoc cref="FindForStep(RunbookStep)"/>
+    public static ChangeKind? FindForStep(PlannedStep step) => All.FirstOrDefault(kind => kind.AppliesTo(step));
+
     /// <summary>Returns the kind of a validated step that has an automatic preview or rollback.</summary>
     public static ChangeKind GetForStep(RunbookStep step) =>
         FindForStep(step) ?? throw new InvalidOperationException($"the step '{step.Name}' makes no reversible kind of change");
@@ -30,5 +34,5 @@ internal static class ChangeKindRegistry
     /// Returns the kind of a planned step that has an automatic preview or rollback. An omitted step has no target to tell its kind by, and
     /// the digests of stored plans describe it as a Kubernetes change.
     /// </summary>
-    public static ChangeKind GetForStep(PlannedStep step) => All.FirstOrDefault(kind => kind.AppliesTo(step)) ?? KubernetesKind;
+    public static ChangeKind GetForStep(PlannedStep step) => FindForStep(step) ?? KubernetesKind;
 }

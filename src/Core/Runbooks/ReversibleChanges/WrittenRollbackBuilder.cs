@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -24,11 +25,7 @@ internal static class WrittenRollbackBuilder
     /// <summary>Returns the step's credentials without the logins to its targets, which the new plan looks up again.</summary>
     public static ImmutableArray<CredentialUse> ListDeclaredCredentials(PlannedStep step)
     {
-        if (step.Database is not null)
-            return [];
-        var logins = (step.Hosts.IsDefault ? [] : step.Hosts).SelectMany(host => host.ConnectionChain)
-            .SelectMany(host => new[] { host.KeyCredential, host.BecomeCredential, host.SudoCredential })
-            .Append(step.Cluster?.Credential).ToHashSet(StringComparer.Ordinal);
+        var logins = (ChangeKindRegistry.FindForStep(step)?.ListLogins(step) ?? []).ToHashSet(StringComparer.Ordinal);
         return step.Credentials.RemoveAll(credential => credential is { Env: null, PathEnv: null } && logins.Contains(credential.Id));
     }
 

@@ -22,6 +22,9 @@ internal sealed class TerminalPlanner
             return planned;
         var key = (name, step.Wave?.Key, step.Wave?.Round);
         var earlier = _terminals.TryGetValue(key, out var known) ? known : _terminals[key] = [];
+        // A step that has gained a default rollback is added again.
+        if (_steps.TryGetValue(planned.Number, out var replaced))
+            earlier.Remove(replaced);
         var current = _steps[planned.Number] = new TerminalStep(planned);
         foreach (var source in earlier)
             current.ReceiveFrom(source, hasOwnDirectory: step.Cwd != "/work");

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -47,6 +48,8 @@ internal sealed class InspectionFindingsReader(DatabaseExecutor database)
             var findings = items[index].Findings ?? new([]);
             var finding = report with { StepNumber = step.StepNumber, Name = PlannedPreview.StepNamePrefix + step.Name };
             finding = finding with { HasMore = finding.HasMore || step.Inspection!.ListSteps().Length > MaxChunks };
+            if (step.Inspection!.IsEstimate)
+                finding = finding with { Output = $"{StepEstimate.Label}\n{finding.Output}" };
             items = items.SetItem(index, items[index] with { Findings = findings with { Steps = [finding, .. findings.Steps] } });
         }
 

@@ -7,25 +7,51 @@ using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Checks;
 
-/// <summary>Checks the SQL of a run's later steps without running it. It fails only for SQL that would fail too.</summary>
+/// <summary>Checks SQL without running it. It reports a problem only for SQL that would fail too.</summary>
 internal sealed class SqlPrechecker(DatabaseStepContext context)
 {
     private bool _isPartial;
     private int _checkedStatements;
 
+    /// <summary>Checks the later steps of the run, and fails if one of them would.</summary>
     internal async Task<StepExecutionResult> CheckAsync(CancellationToken cancellationToken)
     {
-        var scope = CheckScope.Everything;
+        var steps = context.Invocation.Step.LaterSteps.Where(step => !step.IsDryRun && step.Database?.Name == context.Database.Name);
+        if (await FindProblemAsync(steps, CheckScope.Everything, step => $"step {step.Number}", cancellationToken) is { } problem)
+            return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1, Detail = $"nobody was asked, because {problem}" };
+        return await context.CompleteAsync(_isPartial ? "no problems found, but some SQL could not be fully checked\n" : "no problems found\n");
+    }
+
+    /// <summary>Checks the inspected step. A problem is only a warning.</summary>
+    internal async Task<StepExecutionResult> InspectAsync(CancellationToken cancellationToken)
+    {
+        var change = context.Invocation.Step.PreviewedStep!;
+        var scope = change.Inspection!.IsBinding ? CheckScope.Everything : CheckScope.Syntax;
+        string text;
+        if (await FindProblemAsync([change], scope, _ => "the SQL", cancellationToken) is { } problem)
+            text = $"Warning: {problem}";
+        else if (scope == CheckScope.Syntax)
+            text = "The syntax is valid. Whether the SQL can run is not known yet, because an earlier step may change the database.";
+        else if (_isPartial)
+            text = "The SQL was not run, and only part of it could be checked. No problems were found.";
+        else
+            text = "The SQL was checked, but not run. No problems were found.";
+        return await context.CompleteAsync(text + "\n") with { HasPreviewGap = true };
+    }
+
+    private async Task<string?> FindProblemAsync(
+        IEnumerable<PlannedStep> steps, CheckScope scope, Func<PlannedStep, string> describe, CancellationToken cancellationToken)
+    {
         try
         {
-            foreach (var step in context.Invocation.Step.LaterSteps.Where(step => !step.IsDryRun && step.Database?.Name == context.Database.Name))
+            foreach (var step in steps)
             {
                 var login = SqlExplainScript.SelectLogin(step.Command, step.Database!);
-                (var failure, scope) = await CheckCommandAsync(step.Command, login, scope, $"step {step.Number}", cancellationToken);
+                (var failure, scope) = await CheckCommandAsync(step.Command, login, scope, describe(step), cancellationToken);
                 var checkedCommands = _checkedStatements;
                 context.Results.FailedStatement = failure is null ? null : checkedCommands;
                 if (failure is null && step.Rollback is { Automatic: false } rollback)
-                    (failure, _) = await CheckCommandAsync(rollback.Command, login, scope, $"the rollback of step {step.Number}", cancellationToken);
+                    (failure, _) = await CheckCommandAsync(rollback.Command, login, scope, $"the rollback of {describe(step)}", cancellationToken);
                 _checkedStatements = checkedCommands;
                 if (failure is not null)
                     return failure;
@@ -37,10 +63,10 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
             _isPartial = true;
         }
 
-        return await context.CompleteAsync(_isPartial ? "no problems found, but some SQL could not be fully checked\n" : "no problems found\n");
+        return null;
     }
 
-    private async Task<(StepExecutionResult? Failure, CheckScope Scope)> CheckCommandAsync(
+    private async Task<(string? Failure, CheckScope Scope)> CheckCommandAsync(
         StepCommand command, DatabaseLogin login, CheckScope scope, string subject, CancellationToken cancellationToken)
     {
         var isPostgres = context.Database.IsPostgres;
@@ -58,8 +84,7 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
                 var reason = Report(problem, login);
                 foreach (var line in problem.Error is { } error ? session.GetErrorDetails(error, statement) : [])
                     context.Results.AddMessage(line);
-                var detail = $"nobody was asked, because {subject} would fail as {connections.User}: {reason}";
-                return (new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1, Detail = detail }, scope);
+                return ($"{subject} would fail as {connections.User}: {reason}", scope);
             }
 
             scope = new[] { scope, FindScopeAfter(statement, isPostgres) }.Min();

@@ -8,12 +8,13 @@ using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Compose;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 
 /// <summary>
-/// Inspects one host before an ad hoc change is approved: its diff, its matches, its undo and its sudo rules (ADR 47). Just before the command,
+/// Inspects one host before a change is approved: its diff, its matches, its undo and its sudo rules (ADR 47). Just before the command,
 /// it repeats only the diff or the list.
 /// </summary>
 internal sealed class HostInspector(
@@ -26,14 +27,6 @@ internal sealed class HostInspector(
 
     /// <summary>Before a stop, a project has queued edits, and earlier commands may have taken away its undo.</summary>
     private bool RechecksProject => _step.ChangeScope?.Recheck is not null && _change.HostChange?.Probe is { ListsContainers: true };
-
-    /// <summary>Replaces the execution of a step's command with that of its inspection.</summary>
-    internal static StepExecution ToInspection(StepExecution command)
-    {
-        var inspection = PreviewStepFactory.CreateFromStep(command.Planned!);
-        var everyHost = new Rollout(inspection.Hosts.Length, inspection.Hosts.Length, 0);
-        return command with { Planned = inspection with { Rollout = everyHost }, Command = inspection.Command, PreviewedStep = command.Planned };
-    }
 
     internal async Task<StepExecutionResult> InspectAsync(CancellationToken cancellationToken)
     {
@@ -53,7 +46,7 @@ internal sealed class HostInspector(
             var result = await ShowEffectAsync(report, diff, obstacle, cancellationToken);
             result = result with { UndoObstacle = obstacle, IsUndoRefused = obstacle is not null };
             result = result with { HasOnlyPublicFiles = diff is { IsPrivate: false, Preview.HasOnlyPublicFiles: true } };
-            if (!_step.IsPreview)
+            if (!_step.IsPreview && !_change.Inspection.IsEstimate)
                 cache.Replace(invocation, _change, result);
             return result;
         }
@@ -106,7 +99,7 @@ internal sealed class HostInspector(
         var verdict = new InspectionVerdict(report, _change, _host, [.. earlier]);
         if (verdict.FindSudoDenial() is { } denial)
         {
-            if (_change.Inspection!.RequiresSudo)
+            if (_change.Inspection is { RequiresSudo: true, IsEstimate: false })
                 throw new StepStartException(StepReason.BecomeRefused, denial);
             await invocation.WriteOutputAsync($"Warning: {denial}\n");
         }
@@ -114,7 +107,9 @@ internal sealed class HostInspector(
         foreach (var warning in FileMountWarning.Format(report, diff?.Preview))
             await invocation.WriteOutputAsync(warning);
         var obstacle = verdict.FindUndoObstacle(diff?.Preview?.Obstacle ?? diff?.Problem);
-        if (verdict.FindRefusal(obstacle) is { } refusal)
+        if (_change.Inspection!.IsEstimate && verdict.FindObjection() is { } objection)
+            await invocation.WriteOutputAsync($"Warning: {objection}\n");
+        else if (!_change.Inspection.IsEstimate && verdict.FindRefusal(obstacle) is { } refusal)
             throw new StepStartException(StepReason.ExpectationFailed, refusal);
         if (obstacle is null)
             return null;

@@ -38,11 +38,14 @@ internal sealed class InspectionVerdict(HostReport report, PlannedStep step, Pla
         return expected is { IsUndoRefusal: true } ? expected.Cause ?? expected.Message : null;
     }
 
+    /// <summary>Returns why the command would fail on the host, or null. An earlier change may still remove the cause.</summary>
+    internal string? FindObjection() => earlier.Count == 0 ? report.GetValue("refuse") : null;
+
     /// <summary>Returns why nobody should be asked about the command, apart from sudo, or null.</summary>
     internal string? FindRefusal(string? undoObstacle)
     {
-        if (earlier.Count == 0 && report.GetValue("refuse") is { } refusal)
-            return refusal;
+        if (FindObjection() is { } objection)
+            return objection;
         if (step.Guard is { IsOptional: false } && (report.GetValue("unguarded") ?? undoObstacle) is { } unguarded)
             return $"the change could lock Cavra out, and cannot be guarded: {unguarded}. To run it unguarded, pass --no-rollback REASON";
         if (undoObstacle is null || step.HostChange!.IsUndoOptional)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -178,6 +179,9 @@ public sealed record CommandFrame : SessionFrame
 
     /// <summary>For an ad hoc command, the time after which the files that it installs must not have changed.</summary>
     [Id(45), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? ApprovalRequestedAt { get; init; }
+
+    /// <summary>Set if the worker must only inspect the step. It is sent only to workers with the capability <c>estimates</c>.</summary>
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepEstimate? Estimate { get; init; }
 
     /// <summary>The server's time when it sent the frame. Set together with the time of the approval request.</summary>
     [Id(46), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? SentAt { get; init; }

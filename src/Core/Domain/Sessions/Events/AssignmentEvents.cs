@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -23,6 +24,10 @@ internal sealed record SessionAssigned : ReasonedEvent
     /// <summary>True if the worker supports pausing a multi-host step between one host and the next.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StopsBetweenHosts { get; init; }
+
+    /// <summary>Whether the run has estimates, and the worker can perform them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool CanEstimate { get; init; }
 
     /// <summary>The worker's version, if the run has previews.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

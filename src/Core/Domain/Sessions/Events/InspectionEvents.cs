@@ -1,10 +1,12 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>Recorded when the hosts of an ad hoc change are inspected before its approval, unless a preview step does that.</summary>
+/// <summary>Recorded when a change's target is inspected before its approval, unless a preview step does that.</summary>
 internal sealed record InspectionStarted : MovingEvent
 {
     public override string Type => EventTypes.InspectionStarted;
@@ -45,6 +47,10 @@ internal sealed record InspectionOutput : SessionEvent
     /// <summary>The hosts whose inspection has started or ended.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostProgress> Hosts { get; init; }
+
+    /// <summary>A request that the inspection sent to the step's cluster, as a read or a dry run.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public KubernetesRequestRecord? Request { get; init; }
 }
 
 /// <summary>Recorded when an inspection ends.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -34,6 +35,10 @@ internal sealed record SessionCreated : SessionEvent
     /// <summary>The requester's groups and the hosts that the run acts on. Absent for runs created by earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunFacts? Facts { get; init; }
+
+    /// <summary>The inspections that inform approvers about steps without a preview, in an internal format.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Estimates { get; init; }
 
     /// <summary>The ID of the investigation or paused run that this run was started from, if any.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

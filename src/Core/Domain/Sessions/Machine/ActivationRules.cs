@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -20,7 +22,9 @@ internal static class ActivationRules
     /// <summary>A command that edits or renames files can be its own inverse, as a swap is, and so can SQL.</summary>
     public static bool IsOwnRollback(PlannedStep step)
     {
-        if (!HasWrittenRollback(step) || step.Database is not null || !step.Command.Equals(step.Rollback!.Command))
+        if (!HasWrittenRollback(step) || !step.Command.Equals(step.Rollback!.Command))
+            return false;
+        if (ChangeKindRegistry.FindForStep(step) is { HasSelfInverseCommands: true })
             return false;
         var effects = EffectsByCommand.GetValue(step.Command, command => HostCommandAnalyzer.Analyze(step, command));
         return effects.Operations.All(operation => operation.Kind is not (HostOperationKind.Edit or HostOperationKind.Move));

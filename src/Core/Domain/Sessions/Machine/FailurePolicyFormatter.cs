@@ -54,7 +54,7 @@ internal static class FailurePolicyFormatter
     private static bool IsDeployment(PlannedStep step) =>
         step is { Rollback.Automatic: true, HostChange: { } change } && change.Items.Any(ContainerItems.IsDeployment);
 
-    private static bool IsRead(PlannedStep step) => step.IsProvenReadOnly || step.EnforceReadOnly || step.IsDryRun || step.IsRepeatableCheck;
+    private static bool IsRead(PlannedStep step) => !step.IsChange || step.EnforceReadOnly || step.IsRepeatableCheck;
 
     private static bool CanBeRolledBack(Session session, PlannedStep step) =>
         step is { Rollback: not null, Omitted: null } && !RefusedUndoRules.IsUnsaved(session, step);

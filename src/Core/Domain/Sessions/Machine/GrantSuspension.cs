@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
@@ -33,7 +34,7 @@ public sealed record GrantSuspension(string Reason, ImmutableArray<string> Hosts
     internal static GrantSuspension? Find(Session before, Session after, IReadOnlyList<SessionEvent> events)
     {
         if (StandingGrantRules.DescribeSetback(before, after, events) is not { } reason) return null;
-        var changes = after.Plan.Steps.Where(step => step is { IsProvenReadOnly: false, IsDryRun: false } && HasRun(after.Steps[step.Number - 1]));
+        var changes = after.Plan.Steps.Where(step => step.IsChange && HasRun(after.Steps[step.Number - 1]));
         var changed = changes.SelectMany(step => ListReachedHosts(step, after.Steps[step.Number - 1])).Distinct(StringComparer.Ordinal).ToList();
         var failures = StandingGrantRules.ListFailures(after).Where(step => step.Outcome != StepOutcome.Succeeded).ToList();
         var failed = failures.SelectMany(step => step.Hosts.Values).Where(host => host.Reason is not null)

@@ -61,8 +61,8 @@ internal static class HostChangeRules
 
     public static IEnumerable<PlannedStep> FindStepsOnSameHosts(PlannedStep step, IEnumerable<PlannedStep> candidates)
     {
-        var hosts = (step.Hosts.IsDefault ? [] : step.Hosts).Select(host => host.Name).ToHashSet(StringComparer.Ordinal);
-        return candidates.Where(other => other is { Hosts.IsDefault: false, IsDryRun: false } && other.Hosts.Any(host => hosts.Contains(host.Name)));
+        var hosts = step.HostNames.ToHashSet(StringComparer.Ordinal);
+        return candidates.Where(other => !other.IsDryRun && other.HostNames.Any(hosts.Contains));
     }
 
     private static HostChangeScope AddApproval(HostChangeScope scope, Session session, PlannedStep step) =>

@@ -9,7 +9,7 @@ internal static class HostOrderFormatter
     /// <summary>Returns null if the steps only read, or the order makes no difference.</summary>
     public static string? Format(SessionPlan plan, IReadOnlyList<PlannedStep> approved)
     {
-        var changes = approved.Where(step => step is { IsProvenReadOnly: false, IsDryRun: false }).Select(step => step.Number).ToHashSet();
+        var changes = approved.Where(step => step.IsChange).Select(step => step.Number).ToHashSet();
         var blocks = SplitIntoBlocks(plan);
         var sentences = blocks.Where(block => block.Count > 1 && HasApprovedChange(block)).Select(DescribeGroup).ToList();
         var wide = blocks.SkipLast(1).Where(block => block is [var only] && HasApprovedChange(block) && HasSeveralHosts(only)).ToList();

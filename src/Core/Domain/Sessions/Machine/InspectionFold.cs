@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
 
@@ -45,16 +46,21 @@ internal static class InspectionFold
     public static Session ApplyEnded(Session session, InspectionEnded e) =>
         (session with { Run = null }).WithStep(e.Step!.Value, step => EndInspection(step, e));
 
+    /// <summary>Returns the step with its estimate, once that has started. Only the inspection and what shows it may use the result.</summary>
+    public static PlannedStep WithEstimate(Session session, PlannedStep step) =>
+        session.Steps[step.Number - 1] is { Estimate: { } estimate, Inspection: not null } ? estimate.ApplyTo(step) : step;
+
     /// <summary>Returns the progress of the step's preview step, or else of its own inspection.</summary>
     public static StepProgress? FindProgress(Session session, PlannedStep step)
     {
         if (step.Preview?.PreviewStepId is not { } id)
-            return session.Steps[step.Number - 1].Inspection;
+            return step.Inspection is null ? null : session.Steps[step.Number - 1].Inspection;
         return session.Plan.Steps.FirstOrDefault(other => other.StepId == id) is { } preview ? session.Steps[preview.Number - 1] : null;
     }
 
     public static InspectionView? BuildView(Session session, PlannedStep step)
     {
+        step = WithEstimate(session, step);
         if (step is not { Inspection: { Searches.IsDefault: true } planned, IsDryRun: false })
             return null;
         var progress = FindProgress(session, step) ?? new() { Number = step.Number };
@@ -66,6 +72,7 @@ internal static class InspectionFold
             StepNumber = progress.Number,
             UndoObstacle = RefusedUndoRules.IsUnsaved(session, step) ? RefusedUndoRules.FindObstacle(session, step) : null,
             HasPrivateDiff = progress.Hosts.Values.Any(host => host.HasPrivateDiff),
+            IsEstimate = planned.IsEstimate,
             Attempt = progress.Attempt,
             StartedAt = progress.StartedAt,
         };

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -35,7 +36,7 @@ internal static class InterruptedStepAnalyzer
     /// <summary>Returns whether the step does all of its work in processes on the worker, so that the work ends when they exit.</summary>
     public static bool RunsOnlyOnWorker(PlannedStep step) =>
         StepConnectorRegistry.FindForStep(step) is { RunsOnWorker: true } && step.Network.IsDefaultOrEmpty && step.Services.IsDefaultOrEmpty
-        && (step.Cluster is null || step.EnforceReadOnly);
+        && ChangeKindRegistry.FindForStep(step)?.OutlivesWorker(step) != true;
 
     /// <summary>Describes what an operator must verify before it is safe to roll back.</summary>
     public static string DescribeRollbackPrecheck(PlannedStep step, StepProgress progress, string worker)
@@ -48,8 +49,8 @@ internal static class InterruptedStepAnalyzer
 
         if (!step.Services.IsDefaultOrEmpty)
             return $"'systemctl list-jobs' on worker {worker} shows no job for {PauseMessages.FormatNameList([.. step.Services])}";
-        if (step.Cluster is { } cluster)
-            return $"its processes on worker {worker} have ended and cluster {cluster.Name} has finished its last request";
+        if (ChangeKindRegistry.FindForStep(step)?.DescribeFinishedWork(step, worker) is { } finished)
+            return finished;
         var location = step.Network.IsDefaultOrEmpty ? "" : $" at {PauseMessages.FormatNameList([.. step.Network])}";
         return StepConnectorRegistry.FindForStep(step)?.DescribeFinishedWork(location)
             ?? $"its processes on worker {worker} have ended" + (location.Length == 0 ? "" : $" and its requests{location} have finished");

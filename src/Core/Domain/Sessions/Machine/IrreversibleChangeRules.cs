@@ -19,7 +19,7 @@ internal static class IrreversibleChangeRules
     /// <summary>Returns whether the step is such a change once it has run.</summary>
     public static bool WouldBeIrreversible(Session session, PlannedStep step)
     {
-        if (step is not { IsProvenReadOnly: false, EnforceReadOnly: false, IsDryRun: false, Omitted: null })
+        if (step is not { IsChange: true, EnforceReadOnly: false, Omitted: null })
             return false;
         var lacksRollback = step.Rollback is null ? IsChange(session.Plan, step) : HasIneffectiveRollback(session, step);
         return lacksRollback && !ReloadDetector.IsRestartOrReload(step) && !ReloadDetector.IsImageCleanup(step);

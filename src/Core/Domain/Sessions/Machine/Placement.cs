@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -49,6 +50,9 @@ internal sealed record Placement
 
     /// <summary>Whether the worker can stop a step between hosts.</summary>
     public bool StopsBetweenHosts { get; init; }
+
+    /// <summary>Whether the worker can perform the run's estimates.</summary>
+    public bool CanEstimate { get; init; }
 
     /// <summary>The worker's version, if it was recorded.</summary>
     public string? Release { get; init; }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -36,16 +37,9 @@ internal static class RefusedUndoRules
     public static ImmutableArray<RuleHit> AddToApprovalRules(Session session, ImmutableArray<int> numbers, ImmutableArray<RuleHit> rules)
     {
         var reported = new HashSet<(int Line, string Rule)>();
-        foreach (var step in numbers.Select(number => session.Plan.Steps[number - 1]).Where(step => step.Inspection is not null))
+        foreach (var step in numbers.Select(number => session.Plan.Steps[number - 1]))
         {
-            RuleHit? hit = null;
-            if (IsUnsaved(session, step) && FindObstacle(session, step) is { } obstacle)
-                hit = new(ImpossibleRuleId, $"`{step.Name}` cannot be undone on {obstacle}.");
-            else if (session.Steps[step.Number - 1].Inspection is { State: StepState.Failed } failed)
-                hit = step.Inspection!.Searches.IsDefault
-                    ? new(UncheckedRuleId, $"`{step.Name}` was not checked on its hosts: {failed.Detail}")
-                    : GrantRules.ExplainFailedSearch(failed);
-            if (hit is not null && reported.Add((step.LineNumber, hit.Id)) && !rules.Contains(hit))
+            if (FindApprovalRule(session, step) is { } hit && reported.Add((step.LineNumber, hit.Id)) && !rules.Contains(hit))
                 rules = rules.Add(hit);
         }
 
@@ -66,6 +60,20 @@ internal static class RefusedUndoRules
         if (session.Steps[step.Number - 1].State is StepState.Succeeded or StepState.RolledBack)
             return effect with { Reversal = change.HasServices ? Reversal.State : Reversal.Exact };
         return IsRefusalKnown(session, step) ? effect with { Reversal = Reversal.None } : effect;
+    }
+
+    private static RuleHit? FindApprovalRule(Session session, PlannedStep step)
+    {
+        var progress = session.Steps[step.Number - 1];
+        if (step.Inspection is null)
+            return EstimateRules.ExplainGap(session, progress) is { } gap ? new(UncheckedRuleId, $"`{step.Name}` was not checked: {gap}") : null;
+        if (IsUnsaved(session, step) && FindObstacle(session, step) is { } obstacle)
+            return new(ImpossibleRuleId, $"`{step.Name}` cannot be undone on {obstacle}.");
+        if (progress.Inspection is not { State: StepState.Failed } failed)
+            return null;
+        return step.Inspection.Searches.IsDefault
+            ? new(UncheckedRuleId, $"`{step.Name}` was not checked on its hosts: {failed.Detail}")
+            : GrantRules.ExplainFailedSearch(failed);
     }
 
     private static bool IsUnstarted(StepProgress progress) => !progress.Dispatched || progress is { IsAhead: true, ActedBefore: false }

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -34,17 +36,8 @@ internal static class RollbackBarrierFormatter
         return reversedRestarts.IsEmpty ? text : $"{text}, without repeating {FormatSteps(session, reversedRestarts)}";
     }
 
-    private static IEnumerable<string> ListWrittenPlaces(PlannedStep step)
-    {
-        if (step.Rollback is not { Automatic: true })
-            return [];
-        if (step.Database is { } database)
-            return [$"database {database.Name}"];
-        return HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations.Where(WritesContent).Select(operation => operation.Target);
-    }
-
-    private static bool WritesContent(HostOperation operation) => operation.Kind
-        is HostOperationKind.Write or HostOperationKind.Edit or HostOperationKind.Copy or HostOperationKind.Install or HostOperationKind.Extract;
+    private static IEnumerable<string> ListWrittenPlaces(PlannedStep step) =>
+        step.Rollback is { Automatic: true } ? ChangeKindRegistry.GetForStep(step).ListWrittenPlaces(step) : [];
 
     private static string FormatSteps(Session session, ImmutableArray<int> numbers) =>
         PauseMessages.FormatNameList([.. numbers.Select(number => $"step {number} ({Shorten(session.Plan.Steps[number - 1].Name)})")]);

@@ -37,7 +37,7 @@ internal static class RunControlRules
     /// <summary>Returns whether a step that is neither a proven read nor a preview is running, or may have had an effect.</summary>
     public static bool HasStartedChange(Session session) => session.Steps
         .Where(step => step.State == StepState.Running || step.MayHaveActed || session.RunningStep == step.Number)
-        .Any(step => session.Plan.Steps[step.Number - 1] is { IsProvenReadOnly: false, IsDryRun: false });
+        .Any(step => session.Plan.Steps[step.Number - 1].IsChange);
 
     private static bool IsChecked(Session session, SessionCommand command)
     {

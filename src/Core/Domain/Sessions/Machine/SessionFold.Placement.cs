@@ -39,6 +39,7 @@ internal static partial class SessionFold
             Since = e.OccurredAt,
             Deadline = e.AckBy,
             StopsBetweenHosts = e.StopsBetweenHosts,
+            CanEstimate = e.CanEstimate,
             Release = e.WorkerRelease,
         },
     };

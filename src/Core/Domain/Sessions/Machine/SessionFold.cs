@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
@@ -15,6 +16,8 @@ internal static partial class SessionFold
             throw new InvalidOperationException($"Run {id} was created with plan {created.PlanDigest}, not {plan.Digest}.");
         var steps = ImmutableArray.CreateBuilder<StepProgress>(plan.Steps.Length);
         foreach (var step in plan.Steps) steps.Add(new() { Number = step.Number });
+        foreach (var estimate in EstimateRules.Deserialize(created))
+            steps[estimate.StepNumber - 1] = steps[estimate.StepNumber - 1] with { Estimate = estimate };
         return new()
         {
             Id = id,

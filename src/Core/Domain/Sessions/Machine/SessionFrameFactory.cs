@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
@@ -46,6 +47,8 @@ internal static class SessionFrameFactory
     public static CommandFrame CreateCommandFrame(Session session, Run execution)
     {
         var step = session.Plan.Steps[execution.Key.Step - 1];
+        var estimate = EstimateRules.FindRunning(session);
+        step = estimate?.ApplyTo(step) ?? step;
         var isRollback = execution.Key.IsRollback;
         var command = isRollback ? step.Rollback!.Command : step.Command;
         var timeout = isRollback ? step.Rollback!.TimeoutSeconds : step.TimeoutSeconds;
@@ -89,6 +92,7 @@ internal static class SessionFrameFactory
             AcceptedConflictId = isRollback ? RollbackConflictRules.FindAcceptedId(session, step.Number) : null,
             Hold = ShouldHoldCommand(session, execution),
             ChangeScope = HostChangeRules.CreateScope(session, step, isRollback),
+            Estimate = estimate,
             ApprovalRequestedAt = InstalledSourceRules.FindRequestTime(session, step, execution),
         };
     }

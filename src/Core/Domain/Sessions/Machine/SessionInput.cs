@@ -22,7 +22,8 @@ internal abstract record SessionInput
     public sealed record FrameReceived(WorkerId Worker, SessionFrame Frame) : SessionInput;
 
     /// <summary>The dispatcher offered a worker for the session.</summary>
-    public sealed record WorkerOffered(WorkerId Worker, TransportChannel Transport, bool StopsBetweenHosts = false, string? Release = null)
+    public sealed record WorkerOffered(
+        WorkerId Worker, TransportChannel Transport, bool StopsBetweenHosts = false, string? Release = null, bool CanEstimate = false)
         : SessionInput;
 
     /// <summary>The current state of an approval.</summary>

@@ -30,6 +30,7 @@ internal static partial class SessionMachine
             TransportChannel = offer.Transport,
             AckBy = turn.Now + turn.Options.AckTimeout,
             StopsBetweenHosts = offer.StopsBetweenHosts,
+            CanEstimate = offer.CanEstimate && session.Steps.Any(step => step.Estimate is not null),
             WorkerRelease = HasPreviews(session) ? offer.Release : null,
         });
         return turn.ToAcceptedDecision();

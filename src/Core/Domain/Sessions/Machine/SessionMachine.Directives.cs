@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -79,8 +80,7 @@ internal static partial class SessionMachine
     private static string FormatRemainingHosts(Session session, int number)
     {
         var (step, hosts) = (session.Plan.Steps[number - 1], session.Steps[number - 1].Hosts);
-        if (step.Hosts.IsDefaultOrEmpty) return "";
-        var remaining = step.Hosts.Select(h => h.Name).Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded }).ToList();
+        var remaining = step.HostNames.Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded }).ToList();
         return remaining.Count == 0 || remaining.Count == step.Hosts.Length ? "" : $" on {PauseMessages.FormatNameList(remaining)}";
     }
 

@@ -5,19 +5,22 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Inspects the hosts of ad hoc changes before a person is asked about them (ADR 47).</summary>
+/// <summary>Inspects changes before a person is asked about them (ADR 47).</summary>
 internal static partial class SessionMachine
 {
     /// <summary>Returns true if the gate must wait for the inspection of one of its steps.</summary>
     /// <param name="grantedStep">The read that a grant would approve. No other read is inspected.</param>
     private static bool TryStartInspection(SessionTurn turn, PlannedGate gate, int? grantedStep)
     {
+        if (gate.Automatic)
+            return false;
         var session = turn.Session;
         var progress = gate.StepNumbers.Where(number => session.Plan.Steps[number - 1].InspectsItself)
             .Where(number => number == grantedStep || session.Plan.Steps[number - 1].Inspection!.Searches.IsDefault)
             .Select(number => session.Steps[number - 1])
             .FirstOrDefault(step => step.IsAhead && step.InspectedAttempt != step.Attempt);
-        if (gate.Automatic || progress is null)
+        progress ??= EstimateRules.FindDue(session, gate, turn.DecisionContext);
+        if (progress is null)
             return false;
         if (!session.Placement.Ready)
         {
@@ -25,7 +28,10 @@ internal static partial class SessionMachine
             return true;
         }
 
-        turn.EmitEvent(CreateInspectionStarted(turn, progress.Number));
+        var started = CreateInspectionStarted(turn, progress.Number);
+        if (progress.Estimate is not null)
+            started = started with { ResultBy = turn.Now + StepEstimate.Timeout + turn.Options.ResultGracePeriod };
+        turn.EmitEvent(started);
         return true;
     }
 
@@ -49,8 +55,15 @@ internal static partial class SessionMachine
     {
         if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } host)
             return SessionTurn.CreateRefusal(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {host}", frame.StreamSeq - 1);
-        turn.EmitEvent(
-            new InspectionOutput { Step = frame.StepNumber, StreamSeq = frame.StreamSeq, Data = frame.Data, Host = frame.Host, Hosts = frame.Hosts });
+        turn.EmitEvent(new InspectionOutput
+        {
+            Step = frame.StepNumber,
+            StreamSeq = frame.StreamSeq,
+            Data = frame.Data,
+            Host = frame.Host,
+            Hosts = frame.Hosts,
+            Request = frame.KubernetesRequest,
+        });
         return turn.ToAcceptedDecision(frame.StreamSeq);
     }
 
@@ -65,6 +78,7 @@ internal static partial class SessionMachine
         }
 
         var recheck = RecheckRules.FindRunning(turn.Session.Steps[frame.StepNumber - 1]);
+        var isEstimate = EstimateRules.FindRunning(turn.Session) is not null;
         var wasStopped = run.Stop is not null || turn.Session.PauseRequested is not null;
         var outcome = frame.Status == StepOutcome.Succeeded ? StepOutcome.Succeeded : StepOutcome.Failed;
         turn.EmitEvent(new InspectionEnded
@@ -72,13 +86,14 @@ internal static partial class SessionMachine
             Step = frame.StepNumber,
             Outcome = wasStopped ? StepOutcome.Unknown : outcome,
             IsComplete = frame.IsPreviewComplete == true,
-            Detail = frame.Detail,
+            Detail = isEstimate && frame.Reason == StepReason.Cancelled ? "its target did not answer in time" : frame.Detail,
         });
+        var isRefusal = !isEstimate && frame.Reason is StepReason.BecomeRefused or StepReason.ExpectationFailed or StepReason.PolicyDenied;
         if (run.Stop is { Pauses: false } stop)
             StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
         else if (!wasStopped && recheck is not null)
             HandleRecheckResult(turn, turn.Session.Plan.Steps[frame.StepNumber - 1], recheck);
-        else if (!wasStopped && frame.Reason is StepReason.BecomeRefused or StepReason.ExpectationFailed or StepReason.PolicyDenied)
+        else if (!wasStopped && isRefusal)
             FailInspectedStep(turn, frame);
         else
             AdvanceSession(turn);
@@ -105,8 +120,15 @@ internal static partial class SessionMachine
             turn.EmitEvent(new InspectionEnded { Step = run.Key.Step, Outcome = StepOutcome.Unknown });
     }
 
-    private static void PauseAtLostInspection(SessionTurn turn, SessionReason reason)
+    private static void HandleLostInspection(SessionTurn turn, SessionReason reason)
     {
+        if (turn.Session.Run is { Stop: null } run && EstimateRules.FindRunning(turn.Session) is not null)
+        {
+            turn.EmitEvent(new InspectionEnded { Step = run.Key.Step, Outcome = StepOutcome.Failed, Detail = "the worker was lost" });
+            AdvanceSession(turn);
+            return;
+        }
+
         AbandonInspection(turn);
         var detail = "the worker was lost while it inspected the hosts, which changes nothing. Resume the run to inspect them again";
         turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = detail });

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -91,7 +92,7 @@ internal static partial class SessionMachine
             Silent = evidence == WorkerLossEvidence.Silent,
             ProcessesStopped = evidence == WorkerLossEvidence.ProcessesStopped,
         });
-        if (execution.IsInspection) PauseAtLostInspection(turn, reason);
+        if (execution.IsInspection) HandleLostInspection(turn, reason);
         else if (execution.Key.IsRollback) PauseForUnknownRollbackOutcome(turn, execution, stepReason);
         else HandleLostCommand(turn, worker, stepReason, reason, evidence);
     }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -69,12 +70,11 @@ internal static partial class SessionMachine
     /// </summary>
     private static bool TryPauseAtPreviewMismatch(SessionTurn turn, int number)
     {
-        var progress = turn.Session.Steps[number - 1];
-        if (progress.Reason != StepReason.DigestMismatch
-            || turn.Session.Plan.Steps[number - 1] is (not { Preview.IsAuto: true }) or { HostChange: null, Database: null })
+        var step = turn.Session.Plan.Steps[number - 1];
+        if (turn.Session.Steps[number - 1].Reason != StepReason.DigestMismatch || step.Preview is not { IsAuto: true })
             return false;
         // An ad hoc command fails instead, and its author submits it again.
-        if (turn.Session.Plan.Steps[number - 1].HostChange is { IsDiffOptional: true })
+        if (!ChangeKindRegistry.GetForStep(step).IsUnchangedAfterMismatch || step.HostChange is { IsDiffOptional: true })
             return false;
         PauseUnlessUnattended(
             turn, number, SessionReason.StepFailed, RunOutage.AddToDetail(turn.Session, $"step {number} did not match its approved preview"),

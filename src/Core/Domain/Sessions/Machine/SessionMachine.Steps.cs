@@ -2,6 +2,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -287,7 +288,8 @@ internal static partial class SessionMachine
     {
         if (session.Plan.RunbookId != AdHocCommand.RunbookId || step.OnFailure is not (OnFailure.Pause or OnFailure.Continue))
             return false;
-        var hasNotRun = step.Database is null && session.Steps[step.Number - 1].Outcome == StepOutcome.NotRun;
+        var hasNotRun = ChangeKindRegistry.FindForStep(step) is not { IsTransactional: true }
+            && session.Steps[step.Number - 1].Outcome == StepOutcome.NotRun;
         return (hasNotRun || step.Number == session.Steps.Length) && RollbackStepSelector.SelectAllSteps(session).IsEmpty;
     }
 

@@ -175,6 +175,7 @@ internal static partial class SessionMachine
             Origin = EmergencyLoginRules.MarkOrigin(create),
             Inputs = create.Inputs,
             Facts = create.Facts,
+            Estimates = EstimateRules.Serialize(create),
             ParentId = create.ParentId,
             IdempotencyKey = create.Idempotency?.Key,
             RunbookId = plan.RunbookId,

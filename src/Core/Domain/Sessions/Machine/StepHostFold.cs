@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -28,7 +29,7 @@ internal static class StepHostFold
     public static ImmutableSortedDictionary<string, HostProgress> ResetHostsForRetry(PlannedStep step, StepProgress progress)
     {
         var succeeded = progress.Hosts.Values.Where(h => h.State == StepState.Succeeded).Select(h => h.Host).ToHashSet(StringComparer.Ordinal);
-        var allSucceeded = !step.Hosts.IsDefault && step.Hosts.All(h => succeeded.Contains(h.Name));
+        var allSucceeded = step.HostNames.All(succeeded.Contains);
         return allSucceeded ? EmptyProgress : progress.Hosts.RemoveRange(progress.Hosts.Keys.Where(name => !succeeded.Contains(name)));
     }
 
@@ -45,9 +46,8 @@ internal static class StepHostFold
     public static ImmutableSortedDictionary<string, HostProgress> MarkHostsUnknown(
         ImmutableSortedDictionary<string, HostProgress> hosts, PlannedStep step, StepReason? reason)
     {
-        if (step.Hosts.IsDefaultOrEmpty) return hosts;
         var mayHaveStarted = GetMaxUnreportedStarts(hosts, step.Rollout ?? new(1, 1, 0));
-        return hosts.SetItems(step.Hosts.Select(h => hosts.GetValueOrDefault(h.Name) ?? new HostProgress { Host = h.Name })
+        return hosts.SetItems(step.AllHosts.Select(h => hosts.GetValueOrDefault(h.Name) ?? new HostProgress { Host = h.Name })
             .Where(h => h.State == StepState.Running || h is { State: StepState.Pending, Outcome: null })
             .Select(h => h with { Outcome = StepOutcome.Unknown })
             .Select(h => KeyValuePair.Create(h.Host, h.State == StepState.Running || mayHaveStarted-- > 0
@@ -87,9 +87,7 @@ internal static class StepHostFold
     }
 
     public static List<string> GetUnstartedHosts(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
-        step.Hosts.IsDefaultOrEmpty
-            ? []
-            : [.. step.Hosts.Select(h => h.Name).Where(name => hosts.GetValueOrDefault(name) is null or { State: StepState.Pending })];
+        [.. step.HostNames.Where(name => hosts.GetValueOrDefault(name) is null or { State: StepState.Pending })];
 
     /// <summary>Lists the hosts on which the step has not started, or returns null if there are none.</summary>
     public static string? DescribeUnstartedHosts(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
@@ -118,7 +116,7 @@ internal static class StepHostFold
     public static IEnumerable<string> ListChangedHosts(PlannedStep step, StepProgress progress)
     {
         var changedBefore = progress.HostsChangedBefore.ToHashSet(StringComparer.Ordinal);
-        return (step.Hosts.IsDefault ? [] : step.Hosts).Select(host => host.Name).Where(name => progress.Hosts.GetValueOrDefault(name) switch
+        return step.HostNames.Where(name => progress.Hosts.GetValueOrDefault(name) switch
         {
             { MayHaveActed: true } => true,
             { State: StepState.RolledBack } => false,
@@ -133,7 +131,7 @@ internal static class StepHostFold
     /// <summary>Returns a host that the worker reported but that does not belong to the step, or null if there is none.</summary>
     public static string? FindUnknownHost(PlannedStep step, StepOutputFrame frame)
     {
-        var isKnown = frame.Host is null || (!step.Hosts.IsDefaultOrEmpty && step.Hosts.Any(h => h.Name == frame.Host));
+        var isKnown = frame.Host is null || step.HostNames.Contains(frame.Host);
         return isKnown ? FindUnknownHost(step, frame.Hosts) : frame.Host;
     }
 
@@ -141,7 +139,7 @@ internal static class StepHostFold
     public static string? FindUnknownHost(PlannedStep step, ImmutableArray<HostProgress> reported)
     {
         if (reported.IsDefaultOrEmpty) return null;
-        var known = step.Hosts.IsDefaultOrEmpty ? [] : step.Hosts.Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
+        var known = step.HostNames.ToHashSet(StringComparer.Ordinal);
         return reported.FirstOrDefault(h => !known.Contains(h.Host))?.Host;
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
 
@@ -117,7 +118,10 @@ internal sealed record StepProgress
     /// <summary>For an automatic preview, whether it shows every change. Null if the worker did not say.</summary>
     public bool? IsPreviewComplete { get; init; }
 
-    /// <summary>The latest inspection, if the step <see cref="PlannedStep.InspectsItself"/>.</summary>
+    /// <summary>The inspection that informs approvers about a step whose plan has none.</summary>
+    public StepEstimate? Estimate { get; init; }
+
+    /// <summary>The latest inspection, if the step <see cref="PlannedStep.InspectsItself"/> or has an estimate.</summary>
     public StepProgress? Inspection { get; init; }
 
     /// <summary>The latest repetition of the approved preview around a stop.</summary>

@@ -1,4 +1,7 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Changes;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -48,7 +51,7 @@ internal sealed class RevivedChangeFinder(IReadOnlyList<Session> undos, IReadOnl
         select (older.Undo, older.Change);
 
     private static ImmutableArray<string?> ListHosts(PlannedStep step) =>
-        step.Hosts.IsDefaultOrEmpty ? [null] : [.. step.Hosts.Select(host => host.Name)];
+        [.. step.HostNames.DefaultIfEmpty()];
 
     private static bool RepeatsCommand(PlannedStep step, PlannedStep older) =>
         step.Rollback is { Automatic: false } rollback && rollback.Command.Argv.SequenceEqual(older.Command.Argv, StringComparer.Ordinal)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -29,7 +30,7 @@ internal static class SkippedPreparationFinder
     {
         if (step.Ask is not null)
             return progress.State == StepState.Succeeded;
-        var isRead = step.IsProvenReadOnly || step.IsRepeatableCheck || step.IsDryRun;
+        var isRead = !step.IsChange || step.IsRepeatableCheck;
         return progress.MayHaveActed && !isRead && step.Rollback is not { Automatic: true } && !ReloadDetector.IsRestartOrReload(step);
     }
 

@@ -11,11 +11,13 @@ namespace Cavra.Actors.Domain.Sessions.Views;
 internal static partial class PrivateEditFinder
 {
     public static IEnumerable<int> ListSteps(Session session) =>
-        session.Plan.Steps.Where(step => MayShowContent(step) && !IsReportedPublic(session, step)).Select(step => step.Number);
+        session.Plan.Steps.Select(step => InspectionFold.WithEstimate(session, step))
+            .Where(step => MayShowContent(step) && !IsReportedPublic(session, step))
+            .Select(step => step.Number);
 
     private static bool IsReportedPublic(Session session, PlannedStep step) =>
         InspectionFold.FindProgress(session, step) is { } preview
-        && step.Hosts.All(host => preview.Hosts.GetValueOrDefault(host.Name) is { HasOnlyPublicFiles: true });
+        && session.Plan.Steps[step.Number - 1].HostNames.All(host => preview.Hosts.GetValueOrDefault(host) is { HasOnlyPublicFiles: true });
 
     private static bool MayShowContent(PlannedStep step)
     {

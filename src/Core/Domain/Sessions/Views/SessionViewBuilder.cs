@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Machine;
@@ -131,6 +132,7 @@ internal static class SessionViewBuilder
             Effect = RefusedUndoRules.Apply(view.Effect!, session, planned),
             Fields = RefusedUndoRules.Apply(view.Fields, session, planned),
             Inspection = InspectionFold.BuildView(session, planned),
+            Probe = InspectionFold.WithEstimate(session, planned).HostChange?.Probe,
             Shell = PromptStateFold.BuildView(session, planned),
             IsUnchanged = step.IsUnchanged,
             Hosts = StepHostFold.GetAllHostProgress(planned, step.Hosts),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
@@ -74,7 +75,7 @@ internal static class SessionWaitExplainer
             _ when session.Placement.Kind == PlacementKind.Offered =>
                 $"worker {session.Placement.Worker} to acknowledge the run and pass its pre-flight checks",
             _ when session.Run is { Stop: not null } execution => $"step {execution.Key.Step} to stop",
-            _ when session.Run is { IsInspection: true } execution => $"the inspection of the hosts of step {execution.Key.Step}",
+            _ when session.Run is { IsInspection: true } execution => $"the inspection of step {execution.Key.Step}",
             _ when session.Run is { Key.IsRollback: true } execution =>
                 $"the rollback of step {execution.Key.Step} on worker {session.Placement.Worker}",
             _ when session.Run is { } execution && isQueuedOnWorker =>

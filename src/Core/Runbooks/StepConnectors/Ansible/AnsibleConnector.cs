@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
@@ -120,7 +121,7 @@ public sealed class AnsibleConnector : StepConnector
     public override NamedValue? GetDisplayNotice(PlannedStep step)
     {
         // Ignore jump hosts, whose certificates allow no commands.
-        if (step.Hosts.IsDefault || !step.Hosts.Any(h => h.Certificate))
+        if (!step.AllHosts.Any(h => h.Certificate))
             return null;
         var (accounts, duration) = (step.Hosts.Where(h => h.Certificate).Select(h => h.User).Distinct(StringComparer.Ordinal),
             TimeSpan.FromSeconds(Math.Max(step.TimeoutSeconds, step.Rollback?.TimeoutSeconds ?? 0)));
@@ -129,7 +130,7 @@ public sealed class AnsibleConnector : StepConnector
     }
 
     private static bool UsesCertificates(PlannedStep step) =>
-        !step.Hosts.IsDefault && step.Hosts.Any(h => h.ConnectionChain.Any(hop => hop.Certificate));
+        step.AllHosts.Any(h => h.ConnectionChain.Any(hop => hop.Certificate));
 
     /// <summary>Defaults to root for policy evaluation, because a playbook can switch users on its own.</summary>
     public override string? GetEffectiveUser(string? become) => become ?? "root";

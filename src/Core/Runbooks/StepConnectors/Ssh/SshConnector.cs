@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Changes;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
@@ -86,7 +88,7 @@ public sealed class SshConnector : StepConnector
             capabilities = capabilities.Add(PlannedHostChange.ContainerCapability);
         if (step.HostChange is { IsExpandedOnHost: true } or { IsUndoOptional: true })
             capabilities = capabilities.Add(PlannedHostChange.TreeCapability);
-        if (step.Inspection is not null || (!step.Hosts.IsDefault && step.Hosts.Any(host => host.SudoCredential is not null)))
+        if (step.Inspection is not null || step.AllHosts.Any(host => host.SudoCredential is not null))
             capabilities = capabilities.Add(PlannedInspection.Capability);
         if (step.Terminal?.Line is not null || PromptScript.IsPromptLine(step.Command))
             capabilities = capabilities.Add(PlannedLine.Capability);
@@ -94,16 +96,16 @@ public sealed class SshConnector : StepConnector
             capabilities = capabilities.Add(PlannedHostChange.TrailingReadCapability);
         if (step.OnUnhealthy is not null)
             capabilities = capabilities.Add(HostHealth.Capability);
-        if (!step.Hosts.IsDefault && step.Hosts.Any(host => host.LoginProfile))
+        if (step.AllHosts.Any(host => host.LoginProfile))
             capabilities = capabilities.Add(LoginProfileCapability);
-        return !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))
+        return step.AllHosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))
             ? capabilities.Add(CertificateCapability)
             : capabilities;
     }
 
     /// <summary>Returns the capabilities for the SSH options that the step's hosts and jump hosts have.</summary>
     internal static IEnumerable<string> ListOptionCapabilities(PlannedStep step) => HostFieldDefinitions.SshOptions
-        .Where(option => !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(hop => option.FormatPlanned(hop) is not null)))
+        .Where(option => step.AllHosts.Any(host => host.ConnectionChain.Any(hop => option.FormatPlanned(hop) is not null)))
         .Select(option => option.Capability);
 
     /// <inheritdoc/>

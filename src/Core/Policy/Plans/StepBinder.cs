@@ -1,0 +1,229 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Terminals;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Binds a step to its inputs, target, credentials and shell state, and collects what cannot be resolved.</summary>
+internal sealed class StepBinder(CompileRequest request, InputValidationResult checkedInputs)
+{
+    private readonly IReadOnlyDictionary<string, string> _inputs = checkedInputs.Values;
+    private readonly ProfileRules _profile = EnvironmentProfileCatalog.GetRules(request.Profile);
+    private readonly StepHostResolver _hostPlanner =
+        new(request.Hosts, EnvironmentProfileCatalog.GetRules(request.Profile).Environment) { SkippedHosts = request.SkippedHosts };
+
+    private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
+    private readonly KubeStepPlanner _kubePlanner = new(request, checkedInputs.Values);
+    private readonly DatabaseStepPlanner _databasePlanner = new(request, checkedInputs.Values);
+    private readonly SqlInputTypePlanner _sqlTypePlanner = new(request, checkedInputs.Values);
+    private readonly TerminalPlanner _terminalPlanner = new();
+
+    /// <summary>Errors from evaluating step conditions.</summary>
+    public IEnumerable<Refusal> ConditionProblems => _dataPlanner.Problems.Select(problem => Refusal.Create(
+        _dataPlanner.TooCostlySteps.Contains(problem.Key) ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
+        $"The condition of step {problem.Key} cannot be evaluated: {problem.Value}"));
+
+    /// <summary>Errors from resolving step hosts, by step number.</summary>
+    public TargetProblems HostProblems => _hostPlanner.Problems;
+
+    /// <summary>The reason why steps cannot use their Kubernetes clusters or databases, or null.</summary>
+    public Refusal? TargetRefusal => _kubePlanner.Refusal ?? _databasePlanner.Refusal;
+
+    /// <summary>Errors for template values that are not allowed at their position in a command, by step number.</summary>
+    public Dictionary<int, string> ValueProblems { get; } = [];
+
+    public RunbookStep AddInputTypes(RunbookStep step)
+    {
+        step = StepConnectorRegistry.FindByName(step.Connector)?.AddInputTypes(step, request.Runbook) ?? step;
+        return _sqlTypePlanner.AddInputTypes(step);
+    }
+
+    /// <summary>Binds the steps in order. Binding the latest step again replaces it.</summary>
+    /// <param name="rollsBackEarlier">Whether a failure rolls back any earlier step.</param>
+    public PlannedStep Bind(int number, StepPhase phase, RunbookStep step, bool rollsBackEarlier)
+    {
+        var (omitted, template) = _dataPlanner.PlanStepData(number, step);
+        var hosts = omitted is null ? _hostPlanner.ResolveHosts(number, step, _inputs) : default;
+        // Resolve values even for an omitted step, because its command is still displayed.
+        var values = StepOutputSubstitution.AddOutputPlaceholders(
+            _inputs,
+            StepOutputSubstitution.GetReferencedOutputs(step.Command).Union(step.Rollback is { } stepRollback
+                ? StepOutputSubstitution.GetReferencedOutputs(stepRollback.Command)
+                : [], StringComparer.Ordinal)
+        );
+        var connector = StepConnectorRegistry.FindByName(step.Connector) ?? throw new NotSupportedException(
+            $"this version does not support the connector {step.Connector}");
+        var valueProblem = ListCommandAndRollback(step).Select(c => connector.ValidateInputValues(c, values)).FirstOrDefault(p => p is not null);
+        if (valueProblem is not null)
+            ValueProblems[number] = valueProblem;
+        var planned = CreatePlannedStep(number, phase, step, connector, values, hosts);
+        planned = planned with
+        {
+            Template = template is not null && StepNameFormatter.ReferencesStepOutputs(planned.Name)
+                ? template with { Name = planned.Name }
+                : template,
+            Omitted = omitted,
+            OnFailure = ResolveFailureAction(phase, step, rollsBackEarlier),
+            IsUnattended = request.IsUnattended && step is { OnFailure: not OnFailure.Pause, Ask: null },
+        };
+        planned = _databasePlanner.AddDatabase(planned, step);
+        planned = AddShellState(_kubePlanner.AddCluster(PlannedStepFields.CopyToPlannedStep(planned, step, _inputs), step), step);
+        var canAssumeRead = request is { CanDeferReadChecks: true, IsReadOnly: false };
+        return canAssumeRead ? DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy) : planned;
+    }
+
+    /// <summary>Adds the names that later steps need from the step's shell. Call it after all steps are bound.</summary>
+    public PlannedStep AddSavedNames(PlannedStep planned) => request.SharedTerminal is null ? _terminalPlanner.AddSavedNames(planned) : planned;
+
+    /// <inheritdoc cref="KubeStepPlanner.Confine"/>
+    public PlannedStep Confine(PlannedStep planned, bool isReadOnly) => _kubePlanner.Confine(planned, isReadOnly);
+
+    private PlannedStep AddShellState(PlannedStep planned, RunbookStep step)
+    {
+        if (step.Prompt is { } prompt)
+            return planned with { Terminal = prompt };
+        planned = SharedTerminalBinder.AttachState(_terminalPlanner.AddExpectedState(planned, step, out var problem), request.SharedTerminal);
+        problem ??= SharedTerminalBinder.ValidateState(planned) ?? FindHostStateConflict(planned);
+        if (problem is not null)
+            ValueProblems.TryAdd(planned.Number, problem);
+        return planned;
+    }
+
+    /// <summary>A block is planned with the shell state of its first host, so the other hosts' state must not make it riskier.</summary>
+    private string? FindHostStateConflict(PlannedStep planned)
+    {
+        if (planned.Terminal is not { Scope: not null, State.Length: > 1 })
+            return null;
+        int GetStrictness(PolicyQuestion? question) =>
+            question is null ? 0 : DecisionStrictnessComparer.GetStrictnessLevel(PolicyEvaluator.Evaluate(question, request.Policy));
+        var levels = StepShellState.SplitByState(planned)
+            .Select(s => (GetStrictness(PolicyQuestion.ForStep(s, request.Profile)), GetStrictness(PolicyQuestion.ForRollback(s, request.Profile))));
+        return levels.Distinct().Count() > 1 || ShellStateVerifier.FindDenial(planned, request.Profile, request.Policy) is not null
+            ? "The policy decision for this block differs between hosts, because earlier blocks set different variable values on them. Run the block on each host separately."
+            : null;
+    }
+
+    private PlannedStep CreatePlannedStep(
+        int number,
+        StepPhase phase,
+        RunbookStep step,
+        StepConnector connector,
+        IReadOnlyDictionary<string, string> values,
+        ImmutableArray<PlannedHost> hosts
+    ) =>
+        new()
+        {
+            Number = number,
+            Name = StepNameFormatter.SubstituteInputs(step.Name, checkedInputs),
+            Phase = phase,
+            Command = step.RollbackOf is null ? connector.SubstituteInputs(step.Command, values) : step.Command,
+            TimeoutSeconds = ToWholeSeconds(step.Timeout),
+            WorkingDirectory = step.Cwd,
+            BlastRadius = step.BlastRadius,
+            Critical = step.Critical,
+            Destructive = step.Destructive,
+            Idempotent = step.Idempotent,
+            Irreversible = step.Irreversible,
+            Rollback = step.Rollback is { } rollback ? PlanRollback(rollback, connector.SubstituteInputs(rollback.Command, values)) : null,
+            RetryBackoffSeconds = ToWholeSeconds(step.RetryBackoff),
+            Credentials = CollectCredentials(step, hosts),
+            Expect = step.Expect,
+            Writable = InputSubstitution.SubstituteInputs(step.Writable, _inputs),
+            Network = CollectNetworkDestinations(step, connector, values),
+            Targets = InputSubstitution.SubstituteInputs(step.Targets, _inputs),
+            Connector = step.Connector == StepConnectorRegistry.Default ? null : step.Connector,
+            Hosts = hosts,
+            Inventory = _hostPlanner.ResolveKnownHosts(number, step, _inputs, hosts),
+            Become = step.Become,
+            Rollout = StepHostResolver.ResolveRollout(step.Rollout, hosts),
+            Wave = step.Wave is { StopAfter: > 1 } wave ? new PlannedWave(wave.Key, wave.TargetHosts, wave.StopAfter) : null,
+            Services = step.Services.IsEmpty ? default : step.Services,
+            StepId = step.StepId,
+            Outputs = step.Outputs.IsEmpty ? default : step.Outputs,
+            Files = CollectInputFiles(step),
+            Preview = step.Preview is { EffectReference: { } found } preview
+                ? new PlannedPreview(connector.SubstituteInputs(preview.Command, values), preview.Ignore, found) { IsAuto = preview.IsAuto }
+                : null,
+            IsDryRun = step.IsDryRun,
+            TestsHost = step.TestsHost,
+            Undo = step.Undo,
+            RollbackOf = step.RollbackOf,
+            SourceRunbooks = step.SourceRunbooks.IsEmpty ? default : step.SourceRunbooks,
+            Copy = step.Copy,
+            Guard = step.Guard,
+            ActionBudget = step.ActionBudget,
+            Ask = step.Ask,
+            SandboxProfile = _profile.Name,
+            Decision = PlaceholderDecision,
+            Digest = "",
+        };
+
+    private RollbackAction PlanRollback(RollbackCommand rollback, StepCommand command) =>
+        new(command, ToWholeSeconds(rollback.Timeout), rollback.Conditions)
+        {
+            Become = rollback.Become,
+            Ask = rollback.Ask,
+            Automatic = rollback.IsAutomatic,
+            LifetimeSeconds = rollback.IsAutomatic ? ToWholeSeconds(request.SavedCopyLifetime) : 0,
+        };
+
+    private OnFailure ResolveFailureAction(StepPhase phase, RunbookStep step, bool rollsBackEarlier)
+    {
+        var resolved = StepFailureRules.ResolveFailureAction(step, phase, rollsBackEarlier, _profile);
+        // A failed ad hoc command ends instead of pausing, because the user sees the result and issues the next command.
+        return resolved == OnFailure.Pause && request.IsAdHoc ? OnFailure.Fail : resolved;
+    }
+
+    /// <summary>Returns the input files that the step's command or rollback refers to, plus the step's folder.</summary>
+    private ImmutableArray<InputFile> CollectInputFiles(RunbookStep step)
+    {
+        if (checkedInputs.Files.IsEmpty && step.Folder is null)
+            return default;
+        var referencedNames = InputTemplateParser.GetReferencedNames(step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []))
+            .ToHashSet(StringComparer.Ordinal);
+        ImmutableArray<InputFile> files = [.. checkedInputs.Files.Where(f => referencedNames.Contains(f.Input))];
+        if (step.Folder is { Sha256: not null } folder)
+            files = files.Add(folder.ToInputFile());
+        return files.IsEmpty ? default : files;
+    }
+
+    /// <summary>
+    /// Returns the step's declared credentials plus the keys and passwords of its hosts, which are leased like any other credential.
+    /// </summary>
+    private static ImmutableArray<CredentialUse> CollectCredentials(RunbookStep step, ImmutableArray<PlannedHost> hosts)
+    {
+        var declared = step.Credentials.Select(c => new CredentialUse(c.Id, c.Env, ToWholeSeconds(c.Ttl)) { PathEnv = c.PathEnv })
+            .ToImmutableArray();
+        if (hosts.IsDefaultOrEmpty)
+            return declared;
+        return [.. declared, .. StepHostResolver.ListCredentials(hosts).Where(key => declared.All(use => use.Id != key.Id))];
+    }
+
+    /// <summary>Returns the step's declared network destinations plus those that its connector connects to.</summary>
+    private ImmutableArray<string> CollectNetworkDestinations(RunbookStep step, StepConnector connector, IReadOnlyDictionary<string, string> values)
+    {
+        var implied = ListCommandAndRollback(step).SelectMany(c => connector.GetNetworkDestinations(connector.SubstituteInputs(c, values)));
+        return [.. InputSubstitution.SubstituteInputs(step.Network, _inputs).Concat(implied).Distinct(StringComparer.Ordinal)];
+    }
+
+    private static IEnumerable<StepCommand> ListCommandAndRollback(RunbookStep step) =>
+        new[] { step.Command, step.Rollback?.Command }.OfType<StepCommand>();
+
+    private PolicyDecision PlaceholderDecision => new() { Verdict = Verdict.Deny, Reason = "", Revision = request.PolicyRevision };
+
+    private static int ToWholeSeconds(TimeSpan duration) => (int)Math.Ceiling(duration.TotalSeconds);
+}

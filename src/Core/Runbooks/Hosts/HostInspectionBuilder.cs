@@ -1,0 +1,127 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Hosts;
+
+/// <summary>Plans the inspection of one change on hosts: its diff or list, its undo and its sudo rules (ADR 47).</summary>
+internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope scope)
+{
+    private List<PlannedStep> Earlier => field ??= [.. HostPreviewRules.SelectChangesOnSameHosts(change, scope.EarlierChanges)];
+
+    public PlannedStep? Build()
+    {
+        var hasStableDiff = HasStableDiff();
+        var writesText = hasStableDiff || DiffOperations.List(change).Any(DiffOperations.WritesText);
+        var hasDiff = writesText && !scope.DeclinesDiff && !change.HasOutsideState;
+        var hasList = !hasStableDiff && !scope.DeclinesDiff && HostPreviewRules.CanList(change);
+        if (!hasDiff && !hasList && !HasOtherChecks())
+            return null;
+
+        var hasPreviewStep = change.Preview is not null;
+        if (!hasPreviewStep && !scope.CanRead(HostPreviewRules.ListCommand))
+            return change with { Inspection = new() { Command = HostPreviewRules.ListCommand, IsForbidden = true } };
+
+        var showsDiff = change is { Preview: not null, HostChange.Probe: null } || (hasDiff && CanReadOwnFiles());
+        var canBind = hasPreviewStep || hasList || (hasStableDiff && showsDiff);
+        var step = canBind ? AddHostChange(change) : change;
+        step = step with { Hosts = [.. step.Hosts.Select(host => host with { BecomeMethod = scope.Hosts[host.Name].BecomeMethod })] };
+        var probe = hasList && !hasPreviewStep ? CreateProbe(step) : step.HostChange?.Probe;
+        return AddInspection(step, probe, showsDiff, canBind);
+    }
+
+    private bool HasStableDiff() => change.Action switch
+    {
+        StepAction.Run => HostPreviewRules.HasStableDiff(change, scope.Tools),
+        StepAction.Copy copy => copy.File.Upload is not null,
+        _ => false,
+    };
+
+    private bool HasOtherChecks() => change is { Rollback.Automatic: true } or { Guard: not null } or { Preview: not null }
+        || change.Hosts.DistinctBy(host => host.User).Any(host => !SudoCall.List(change, host).IsEmpty);
+
+    private bool CanReadOwnFiles() => scope.CanRead(HostPreviewRules.CreateReadCommand(ListOwnItems(change)));
+
+    /// <summary>The worker holds a command to its diff or list through the host change, so a step without a rollback needs one too.</summary>
+    private PlannedStep AddHostChange(PlannedStep step)
+    {
+        if (step.HostChange is { } planned)
+            return step with { HostChange = planned with { IsDiffOptional = true } };
+        var created = HostPreviewRules.CreateChange(step, HostPreviewRules.Analyze(step, scope.Tools), scope.SavedCopyLifetime);
+        step = step with { HostChange = created with { IsDiffOptional = true } };
+        return HostChangeKind.HintsAtPrivileges(step.Command.Argv) ? StepHostResolver.AddEscalation(step, scope.Hosts) : step;
+    }
+
+    private PlannedProbe? CreateProbe(PlannedStep step)
+    {
+        if (step.HostChange!.IsExpandedOnHost && HostPreviewRules.HasStableDiff(HostPreviewRules.AnalyzeForUndo(step, scope.Tools)))
+            return null;
+        var probe = HostPreviewRules.CreateProbe(step, readsDocker: true, scope.ProtectsRootLogins);
+        return HostPreviewRules.AddEstimates(probe, step, Earlier) with { PreviewStep = step.Number };
+    }
+
+    private PlannedStep AddInspection(PlannedStep step, PlannedProbe? probe, bool showsDiff, bool canBind)
+    {
+        var listsProject = probe is not null && ProbeAnalyzer.Analyze(probe).Calls.Any(call => call.Compose is not null);
+        var items = showsDiff || listsProject ? ListItems(step) : [];
+        if (listsProject && !items.Any(item => item.IsChangedPath))
+            items = [];
+        // The list of a project shows values from its edited .env file.
+        if (listsProject && step.Preview is null && items.Any(item => scope.IsCredentialFile(item.Target)))
+            probe = probe! with { IsPrivileged = true };
+
+        var accounts = ListAccounts(step, probe, showsDiff);
+        var userSwitch = accounts.Count == 0 ? UserSwitch.Allowed : scope.CheckUserSwitch(step, accounts);
+        var canSwitch = userSwitch != UserSwitch.Forbidden;
+        var isExact = probe is null ? !HostPreviewRules.IsDisturbed(items, Earlier) : canSwitch || !probe.IsPrivileged;
+        var isBinding = canBind && isExact;
+        if (isBinding && probe is not null)
+            step = step with { HostChange = step.HostChange! with { Probe = probe } };
+
+        var readsFiles = showsDiff && !items.IsEmpty;
+        var inspection = new PlannedInspection
+        {
+            Command = readsFiles ? HostPreviewRules.CreateReadCommand(items) : HostPreviewRules.ListCommand,
+            Items = items,
+            Accounts = canSwitch ? [.. accounts] : [],
+            IsBinding = isBinding || step.Preview is not null,
+            ChecksUndo = step.Rollback is { Automatic: true } && (canSwitch || !accounts.Contains(step.HostChange!.Account ?? "")),
+            RequiresSudo = !scope.DeclinesDiff && !SudoCall.MayBeOptional(step),
+            IsGranted = userSwitch == UserSwitch.Granted,
+            ProtectsRootLogins = scope.ProtectsRootLogins,
+            CredentialFiles = scope.CredentialFiles,
+        };
+        return step with { Inspection = inspection };
+    }
+
+    private static IEnumerable<HostChangeItem> ListOwnItems(PlannedStep step) => DiffOperations.List(step).SelectMany(DiffOperations.ListItems);
+
+    /// <summary>The inspection comes before all commands, so it also needs the files of the earlier ones.</summary>
+    private ImmutableArray<HostChangeItem> ListItems(PlannedStep step)
+    {
+        var earlier = Earlier.Where(HostPreviewRules.IsCalculable).SelectMany(other => other.HostChange!.Items);
+        var savers = (step.HostChange?.Items ?? []).Where(item => item.Action == "user");
+        return [.. earlier.Concat(ListOwnItems(step)).Concat(savers).Distinct()];
+    }
+
+    /// <summary>Lists the users other than the login user. Root comes first, because it can read what all of them change.</summary>
+    private static List<string> ListAccounts(PlannedStep step, PlannedProbe? probe, bool showsDiff)
+    {
+        List<string?> accounts = [];
+        if (showsDiff)
+            accounts.AddRange(DiffOperations.List(step).Where(operation => operation.Kind != HostOperationKind.Service).Select(each => each.Account));
+        if (step.Rollback is { Automatic: true })
+            accounts.Add(step.HostChange!.Account);
+        if (step.Guard is { IsOptional: false })
+            accounts.Add("root");
+        if (probe is not null)
+            accounts.AddRange(HostPreviewRules.ListAccounts(probe));
+        var others = accounts.OfType<string>().Distinct(StringComparer.Ordinal).Where(account => step.Hosts.Any(host => host.User != account));
+        return [.. others.OrderBy(account => account != "root")];
+    }
+}

@@ -1,0 +1,108 @@
+using System.Collections.Immutable;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Hosts;
+
+/// <summary>Decides what a diff or a list of matches can show of a command on hosts. Inspections and <c>preview: auto</c> share these rules.</summary>
+internal static class HostPreviewRules
+{
+    /// <summary>What policy and approvers see as the command of a list, or of an inspection that reads no files.</summary>
+    public static readonly StepCommand ListCommand = new() { Argv = ["ls"] };
+
+    public static HostCommandEffects Analyze(PlannedStep step, ImmutableArray<DeclaredTool> tools) =>
+        HostCommandAnalyzer.Analyze(step, StepShellState.GetCommandWithState(step, isRollback: false), tools);
+
+    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, ImmutableArray<DeclaredTool> tools) =>
+        HostCommandAnalyzer.AnalyzeForUndo(step, StepShellState.GetCommandWithState(step, isRollback: false), tools);
+
+    /// <summary>Returns whether a step changes files in a way that can be previewed, and that will look the same after the approval.</summary>
+    public static bool HasStableDiff(PlannedStep step, ImmutableArray<DeclaredTool> tools) => HasStableDiff(Analyze(step, tools));
+
+    public static bool HasStableDiff(HostCommandEffects effects) =>
+        effects.PreviewProblem is null && InstalledSourceFinder.ChangesOnlyStableFiles(effects.Operations);
+
+    public static bool CanProbe(PlannedStep step) =>
+        step is { HasOutsideState: false, Copy: null } && StepConnectorRegistry.GetForStep(step).SupportsScripts;
+
+    public static bool CanList(PlannedStep step, bool readsDocker = true) =>
+        CanProbe(step) && ProbeAnalyzer.Analyze(step.Command, readsDocker).NeedsList;
+
+    /// <summary>Returns what the command's own text says about its files, services and user.</summary>
+    public static PlannedHostChange CreateChange(PlannedStep step, HostCommandEffects effects, TimeSpan lifetime)
+    {
+        var saved = effects.Operations.SelectMany(HostChangeItems.ListSaved);
+        var read = effects.Operations.SelectMany(HostChangeItems.ListRead).Distinct();
+        var accounts = ListAccounts(effects).DefaultIfEmpty(step.Become).ToList();
+        return new()
+        {
+            Items = [.. saved, .. read],
+            Account = accounts.Contains("root") ? "root" : accounts[0],
+            IsExpandedOnHost = effects.IsExpandedOnHost,
+            IsPartial = effects.Problem is not null,
+            LifetimeSeconds = (int)lifetime.TotalSeconds,
+        };
+    }
+
+    /// <summary>Returns the command that policy and approvers see for a diff, which reads the same files as the login user.</summary>
+    public static StepCommand CreateReadCommand(IEnumerable<HostChangeItem> items) =>
+        new() { Argv = ["cat", .. items.Where(item => item.IsChangedPath || item.Action == "read").SelectMany(ListReadPaths).Distinct()] };
+
+    public static PlannedProbe CreateProbe(PlannedStep step, bool readsDocker, bool protectsRootLogins)
+    {
+        var command = ProbeAnalyzer.Analyze(step.Command, readsDocker);
+        return new()
+        {
+            Command = step.Command,
+            Become = step.Become,
+            IsPrivileged = step.Become is not null || command.SwitchesUser || protectsRootLogins,
+            ListsContainers = command.Calls.Any(call => call.UsesDocker),
+        };
+    }
+
+    /// <summary>Marks the calls whose lists the earlier changes can affect.</summary>
+    public static PlannedProbe AddEstimates(PlannedProbe probe, PlannedStep owner, IEnumerable<PlannedStep> earlier)
+    {
+        var impacts = earlier.DistinctBy(step => step.Command).SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts).ToList();
+        var estimated = ProbeAnalyzer.Analyze(probe).Calls.Index().Where(call => IsEstimate(call.Item, owner, impacts));
+        return probe with { EstimatedCalls = [.. estimated.Select(call => call.Index)] };
+    }
+
+    /// <summary>Returns whether a later diff can take the step's changes into account.</summary>
+    public static bool IsCalculable(PlannedStep step) =>
+        step.HostChange is not null && HostCommandAnalyzer.Analyze(step, step.Command).PreviewProblem is null;
+
+    /// <summary>Returns whether an earlier step may change the same files in a way that cannot be calculated.</summary>
+    public static bool IsDisturbed(ImmutableArray<HostChangeItem> items, IEnumerable<PlannedStep> earlier) => earlier
+        .Where(step => !IsCalculable(step))
+        .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts)
+        .Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal))
+        .Any(impact => items.Any(item => impact.Overlaps(item.Target)));
+
+    public static IEnumerable<PlannedStep> SelectChangesOnSameHosts(PlannedStep owner, IEnumerable<PlannedStep> steps)
+    {
+        var hosts = owner.HostNames.ToHashSet(StringComparer.Ordinal);
+        return steps.Where(step => !step.IsProvenReadOnly && step.HostNames.Any(hosts.Contains));
+    }
+
+    public static IEnumerable<string?> ListAccounts(HostCommandEffects effects) =>
+        effects.Operations.Where(operation => operation.Kind != HostOperationKind.EnterDirectory).Select(operation => operation.Account).Distinct();
+
+    public static IEnumerable<string> ListAccounts(PlannedProbe probe) =>
+        ProbeAnalyzer.Analyze(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
+
+    private static IEnumerable<string> ListReadPaths(HostChangeItem item) =>
+        item.Name.Length == 0 ? [item.Target] : [item.Target, $"{item.Target}/{item.Name}"];
+
+    // A guard must run the command unchanged. A long list in the environment would keep the host from removing the step's input files.
+    private static bool IsEstimate(ProbeCall call, PlannedStep owner, List<HostImpact> impacts) =>
+        (!call.IsAlsoCompared && impacts.Exists(call.IsDisturbedBy))
+        || (owner.Guard is not null && call.Enforcement == MatchEnforcement.Limited)
+        || (!owner.Files.IsDefaultOrEmpty && call.Impacts.Any(impact => impact.Kind == HostImpacts.Deletion));
+}

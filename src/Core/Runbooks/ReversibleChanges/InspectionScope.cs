@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.ReversibleChanges;
+
+/// <summary>What a <see cref="ChangeKind"/> can ask about the run and the policy while it plans the inspection of one step.</summary>
+internal sealed record InspectionScope
+{
+    /// <summary>The changes that run between the inspection and the step, on any target.</summary>
+    public required IEnumerable<PlannedStep> EarlierChanges { get; init; }
+
+    /// <summary>Returns whether the command, run as a read on the step's target, needs no approval.</summary>
+    public required Func<StepCommand, bool> CanRead { get; init; }
+
+    /// <summary>Returns whether an inspection may switch to these users on the hosts of a step.</summary>
+    public required Func<PlannedStep, List<string>, UserSwitch> CheckUserSwitch { get; init; }
+
+    public required Func<string, bool> IsCredentialFile { get; init; }
+
+    /// <inheritdoc cref="PlannedInspection.CredentialFiles"/>
+    public required ImmutableArray<string> CredentialFiles { get; init; }
+
+    /// <inheritdoc cref="PlannedInspection.ProtectsRootLogins"/>
+    public required bool ProtectsRootLogins { get; init; }
+
+    public required ImmutableArray<DeclaredTool> Tools { get; init; }
+
+    public required IReadOnlyDictionary<string, InventoryHost> Hosts { get; init; }
+
+    /// <summary>Whether the requester wants no diff and no list, and accepts that sudo may refuse the command.</summary>
+    public required bool DeclinesDiff { get; init; }
+
+    public required TimeSpan SavedCopyLifetime { get; init; }
+}
+
+internal enum UserSwitch
+{
+    Forbidden,
+    Allowed,
+
+    /// <summary>Only the requester's read grant allows it.</summary>
+    Granted,
+}
