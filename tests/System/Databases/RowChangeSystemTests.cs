@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.SystemTests.Callers;
 using Cavra.Actors.SystemTests.Credentials;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
@@ -298,6 +299,41 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
 
         $"{(await Client.WaitForEndAsync(run))[^1]["payload"]!["reason"]}".ShouldBe("rolled_back");
         (await ReadAsync()).ShouldBe(isDelivered ? Original : Original.Replace(Planted, "theirs"));
+    }
+
+    [Fact]
+    public async Task Update_EveryCaller_ShowsItsRows_ExceptThatARunbookIsOnlyChecked()
+    {
+        // A sequence is not rolled back, so it counts the executions.
+        await fixture.QueryAsync("""
+            CREATE SEQUENCE updates OWNED BY accounts.id; GRANT USAGE ON updates TO writer;
+            CREATE OR REPLACE FUNCTION count_update() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM nextval('updates'); RETURN NEW; END$$
+            """);
+        var table = new CallerTable(fixture.Installation, Client, "database", _name) { RunbookRollback = "irreversible: true" };
+        foreach (var caller in table.Callers.Where(caller => caller != "runbook"))
+        {
+            await fixture.QueryAsync("UPDATE accounts SET plan = 'basic' WHERE id = 1");
+            (await table.RunAsync(caller, Upgrade)).Review.ShouldMatch(@"(?s)- +1 +basic\n *\+ +1 +pro", caller);
+        }
+
+        await fixture.QueryAsync("CREATE TRIGGER counted BEFORE UPDATE ON accounts FOR EACH ROW EXECUTE FUNCTION count_update()");
+        var outcome = await table.RunAsync("runbook", Upgrade);
+
+        outcome.Review.ShouldContain("checked, but not run");
+        (await fixture.QueryAsync("SELECT last_value FROM updates")).ShouldBe("1");
+    }
+
+    [Theory]
+    [InlineData("mcp")]
+    [InlineData("runbook")]
+    public async Task Estimate_SqlWouldFail_WarnsWithoutRefusing(string caller)
+    {
+        var table = new CallerTable(fixture.Installation, Client, "database", _name) { RunbookRollback = "irreversible: true" };
+
+        var outcome = await table.RunAsync(caller, "TRUNCATE seats", () => fixture.QueryAsync("GRANT TRUNCATE ON seats TO writer"));
+
+        outcome.Review.ShouldContain("would fail as writer");
+        (await fixture.QueryAsync("SELECT count(*) FROM seats")).ShouldBe("0");
     }
 
     private static JsonNode FindEvidence(List<JsonNode> events) =>

@@ -1,6 +1,5 @@
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using Cavra.Actors.Cli;
+using Cavra.Actors.SystemTests.Callers;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Hosts;
@@ -14,32 +13,31 @@ public sealed partial class HostRollbackSystemTests
         umask 077; printf 'neighbor\nmode=old\n' | tee private.conf >.pgpass; ln -s .pgpass link.cnf
         """;
 
-    private static readonly string[] Callers = ["terminal", "script", "json", "shell", "console", "mcp"];
-
     [Theory]
     [InlineData("sudo sed -i s/old/new/ /srv/seen/app/app.conf", "none", "+mode=new")]
     [InlineData("sudo sed -i s/old/new/ /srv/seen/[ab].conf", "exact", "+mode=new")]
     [NightlyData("echo more | sudo tee -a /srv/seen/a.conf", "exact", "+more")]
-    [NightlyData("sudo rm /srv/seen/big.log", "none", "space is freed")]
+    [NightlyData("sudo rm /srv/seen/big.log", "none", "space is freed", "irreversible")]
     [NightlyData("sudo systemctl restart consumer", "state", "service consumer")]
-    public async Task Inspection_EveryCaller_GetsTheSameEffectAndOutcome(string command, string reversal, string shown)
+    public async Task Inspection_EveryCaller_GetsTheSameEffectAndOutcome(
+        string command, string reversal, string shown, string? shownForRunbook = null)
     {
         const string ListFiles = "cd /srv/seen; find . -type f -exec sha256sum {} + | sort";
         var expected = await _site.RunOnWebAsync($"({InspectedFiles}); {command.Replace("sudo ", "", StringComparison.Ordinal)} >/dev/null; {ListFiles}");
         var effects = new HashSet<string>();
-        foreach (var caller in Callers)
+        var table = new CallerTable(_site.Installation, _site.Client, "hosts", "web-1")
+        {
+            RunbookRollback = reversal == "none" ? "irreversible: true" : "rollback: auto",
+        };
+        foreach (var caller in table.Callers)
         {
             await _site.RunOnWebAsync(InspectedFiles);
-            var ticket = $"SAME-{Guid.NewGuid():N}";
-            var call = SubmitAsCallerAsync(caller, command, ticket);
-            var request = await WaitForRequestAsync(ticket);
-            var run = request["session_id"]!.GetValue<long>();
 
-            (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain(shown, customMessage: caller);
-            effects.Add(request["steps"]![0]!["effect"]!.ToJsonString());
-            var session = await _site.ApproveAsync(run, "completed");
-            await call;
+            var (review, request, session) = await table.RunAsync(caller, command);
 
+            review.ShouldContain(caller == "runbook" ? shownForRunbook ?? shown : shown, customMessage: caller);
+            if (caller != "runbook")
+                effects.Add(request["steps"]![0]!["effect"]!.ToJsonString());
             (await _site.RunOnWebAsync(ListFiles)).ShouldBe(expected, caller);
             (session["undoable_until"] is null).ShouldBe(reversal == "none", caller);
             if (caller != "script")
@@ -91,63 +89,24 @@ public sealed partial class HostRollbackSystemTests
         (await _site.RunOnWebAsync("cat /srv/seen/a.conf")).ShouldBe(content.Replace("new", "old", StringComparison.Ordinal));
     }
 
-    private async Task<JsonNode> WaitForRequestAsync(string ticket)
+    [Theory]
+    [InlineData("signed", "sed -i s/old/new/ /srv/seen/a.conf", "+mode=new")]
+    [InlineData("web-1", "find /srv/seen -name '*.log' -size +1M -delete", "big.log")]
+    public async Task Estimate_RunbookStep_InformsWithoutBindingTheStep(string host, string command, string shown)
     {
-        using var approver = _site.Installation.CreateClient("approver");
-        JsonNode? request = null;
-        await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(100)).UntilAsync(async () =>
-        {
-            var page = await approver.GetFromJsonAsync<JsonNode>("/api/v1/approvals");
-            request = page!["items"]!.AsArray().FirstOrDefault(item => item!["ticket_id"]!.ToString() == ticket);
-            return request is not null;
-        });
-        return request!;
-    }
+        await _site.RunOnWebAsync(InspectedFiles + "; chown -R deploy .");
+        var run = await _site.StartAsync($"hosts: {host}\nsteps: [{{command: \"{command}\", irreversible: true}}]");
+        await _site.WaitForAsync(run, "waiting_for_approval");
 
-    private Task SubmitAsCallerAsync(string caller, string command, string ticket) => caller switch
-    {
-        "terminal" => TypeAtTerminalAsync("do", "--ticket", ticket, "--hosts", "web-1", command),
-        "script" => _site.RunCliAsync("do", "--ticket", ticket, "--hosts", "web-1", command),
-        "json" => _site.RunCliAsync("do", "--ticket", ticket, "--hosts", "web-1", "-o", "json", command),
-        "shell" => SubmitInShellAsync(command, ticket),
-        // The request of the console's command box.
-        "console" => SubmitCommandAsync(command, "web-1", new() { ["diff"] = true, ["ticket_id"] = ticket }, "attended, inline-previews"),
-        _ => SubmitAsAgentAsync(command, ticket),
-    };
+        var review = await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(100))
+            .ReadUntilAsync(() => _site.RunCliAsync("approvals", $"{run}"), text => !text.Contains("no pending"));
 
-    private async Task SubmitInShellAsync(string command, string ticket)
-    {
-        await using var terminal = new TmuxTerminal();
-        await terminal.StartAsync(_site.Installation, "true", "shell", "web-1", "--ticket", ticket);
-        await terminal.EnterAsync(command, "$");
-        await terminal.EnterAsync(":submit", "$");
-    }
-
-    private async Task SubmitAsAgentAsync(string command, string ticket)
-    {
-        using var http = _site.Installation.CreateClient();
-        http.DefaultRequestHeaders.Add("Accept", "application/json, text/event-stream");
-        using var response = await http.PostAsJsonAsync("/mcp", JsonNode.Parse($$"""
-            {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "run_commands", "arguments":
-              {"reason": "repair", "ticket_id": "{{ticket}}", "commands": [{"hosts": ["web-1"], "command": "{{command}}"}]} } }
-            """));
-        response.EnsureSuccessStatusCode();
-    }
-
-    private async Task TypeAtTerminalAsync(params string[] arguments)
-    {
-        var data = _site.Installation.Data.Root;
-        var exitCode = await CliApplication.RunAsync(arguments, new CliContext
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            In = TextReader.Null,
-            IsTerminal = true,
-            CanPrompt = true,
-            GetVariable = name => name == "CAVRA_DATA" ? data : null,
-            CurrentDirectory = data,
-        });
-        exitCode.ShouldBe(0);
+        review.ShouldContain("Estimate");
+        review.ShouldContain(shown);
+        (await _site.RunOnWebAsync("cd /srv/seen; cat a.conf; ls big.log")).ShouldBe("mode=old\nbig.log");
+        await _site.RunOnWebAsync("cd /srv/seen; echo other=old >>a.conf; cp big.log later.log");
+        (await _site.ApproveAsync(run, "completed"))["steps"]!.AsArray().Count.ShouldBe(1);
+        (await _site.RunOnWebAsync("cd /srv/seen; grep -q other=new a.conf || test ! -e later.log; echo $?")).ShouldBe("0");
     }
 
     /// <summary>Both hosts are one machine, so they share all storage.</summary>
