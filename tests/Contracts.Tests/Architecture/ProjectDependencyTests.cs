@@ -56,9 +56,6 @@ public class ProjectDependencyTests
         // Connects a worker to a silo's gateway.
         [GrainClient] = "Cluster.Tests",
 
-        // Its readers are checked through the plans that they lead to.
-        ["Hosts"] = "Policy.Tests",
-
         // Runs in the compiler, and its output is the client.
         ["Client.Generator"] = "Client.Tests",
     };

@@ -37,7 +37,7 @@ public sealed partial class HostChangePlanTests
         var step = Compile(FormatStep(command, "rollback: auto")).Plan!.Steps[0];
 
         step.Decision.Verdict.ShouldBe(Verdict.Deny);
-        ProbeAnalyzer.Analyze(step.Command).Calls.ShouldBeEmpty();
+        HostCommandAnalyzer.ReadMatches(step.Command).Calls.ShouldBeEmpty();
     }
 
     [Theory]

@@ -42,7 +42,7 @@ public sealed class HostProbePlanTests
     [InlineData("kill -9 -4312", "")]
     public void Analyze_Command_EnforcesOnlyWhatItKnowsAndPassesOnNoCode(string text, string expected)
     {
-        var calls = ProbeAnalyzer.Analyze(CreateRequest(Chosen, text).Runbook.Steps[0].Command).Calls;
+        var calls = HostCommandAnalyzer.ReadMatches(CreateRequest(Chosen, text).Runbook.Steps[0].Command).Calls;
 
         string.Join(' ', calls.Select(call => call.Enforcement)).ShouldBe(expected);
         string.Concat(calls.SelectMany(call => call.Arguments).Select(word => word.Code)).ShouldNotContain("poolctl");

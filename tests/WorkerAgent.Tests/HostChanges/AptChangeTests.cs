@@ -153,7 +153,7 @@ public sealed class AptChangeTests(SandboxFixture sandbox, PackageHost host) : I
     [InlineData("apt-get -s install jq; apt-get update", "")]
     public void Analyze_Command_SimulatesOnlyKnownArguments(string text, string expected)
     {
-        var calls = ProbeAnalyzer.Analyze(new StepCommand { Argv = [text], Shell = true }).Calls;
+        var calls = HostCommandAnalyzer.ReadMatches(new StepCommand { Argv = [text], Shell = true }).Calls;
 
         string.Join(", ", calls.Select(call => $"{call.Function} {call.Enforcement}")).ShouldBe(expected);
     }

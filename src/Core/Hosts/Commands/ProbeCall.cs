@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Commands;
@@ -30,7 +31,7 @@ internal sealed record HostImpact(HostImpacts Kind, string PathStart = "")
 /// <param name="Unit">What the matches are, as a plural noun.</param>
 /// <param name="Script">The name of the script that defines the functions.</param>
 public sealed record ProbeCall(
-    string Action, string Unit, string Script, string Function, ImmutableArray<ProbeWord> Arguments, MatchEnforcement Enforcement)
+    string Action, string Unit, string Script, string Function, ImmutableArray<HostWord> Arguments, MatchEnforcement Enforcement)
 {
     /// <summary>Whether a limited call also needs a new approval if its list has changed.</summary>
     public bool IsAlsoCompared { get; init; }
@@ -60,6 +61,9 @@ public sealed record ProbeCall(
     public string Directory => Site.EnterDirectory + Site.EnterInnerDirectory;
 
     internal bool UsesDocker { get; init; }
+
+    /// <summary>Whether the list is the output of the call before the pipe, and so needs that call's user.</summary>
+    internal bool ListsProducer { get; init; }
 
     public bool IsSignal => Impacts is [{ Kind: HostImpacts.Signal }];
 
@@ -97,11 +101,11 @@ public sealed record ProbeCall(
         if (Impacts is not [{ Kind: HostImpacts.Deletion }, ..])
             return false;
         var stepImpacts = changes.Where(step => !step.Hosts.IsDefault && step.Hosts.Any(other => other.Name == host))
-            .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts);
+            .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts);
         return LaterImpacts.Concat(stepImpacts).Any(impact => !impact.IsCleanup);
     }
 
-    public bool DependsOnStep(PlannedStep step) => ProbeAnalyzer.Analyze(step.Command).Impacts.Any(IsDisturbedBy);
+    public bool DependsOnStep(PlannedStep step) => HostCommandAnalyzer.ReadMatches(step.Command).Impacts.Any(IsDisturbedBy);
 
     internal bool IsDisturbedBy(HostImpact impact) =>
         !IsIndependent && (DependsOn | HostImpacts.Unknown).HasFlag(impact.Kind) && PathStarts.Any(impact.Overlaps);
@@ -124,7 +128,7 @@ internal sealed record ProbeSite
 
     public string? Account { get; init; }
 
-    /// <inheritdoc cref="TypedCall.KeepsEnvironment"/>
+    /// <inheritdoc cref="ProgramCall.KeepsEnvironment"/>
     public bool KeepsEnvironment { get; init; }
 }
 
@@ -133,6 +137,8 @@ internal sealed record ProbeSite
 /// <param name="HasOtherChanges">Whether another part of the command may change more than the state of a service.</param>
 public sealed record ProbedCommand(string Text, ImmutableArray<ProbeCall> Calls, bool HasOtherChanges)
 {
+    internal static readonly ProbedCommand Unknown = new("", [], HasOtherChanges: true);
+
     public bool SwitchesUser => Calls.Any(call => call.Site.Account is not null);
 
     internal ImmutableArray<HostImpact> Impacts { get; init; } = [new(HostImpacts.Unknown)];

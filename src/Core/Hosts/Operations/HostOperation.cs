@@ -93,4 +93,6 @@ public sealed record HostCommandEffects(ImmutableArray<HostOperation> Operations
     public bool CanSkipOperations { get; init; }
 
     public bool IsExpandedOnHost => Operations.Any(operation => operation.IsExpandedOnHost);
+
+    internal static HostCommandEffects ForProblem(string problem) => new([], problem, problem);
 }

@@ -17,8 +17,7 @@ internal static partial class PathPatternReader
     public static bool HasWildcard(string path) => path.AsSpan().ContainsAny("*?[");
 
     /// <summary>Returns null if the word has any other unknown part.</summary>
-    /// <param name="account">The user of the shell that expands the word.</param>
-    public static ShellWord? ReadWord(UnexpandedWord word, string? account, Func<UnexpandedWord, ShellWord> expandConstant)
+    public static string? ReadPattern(UnexpandedWord word, Func<UnexpandedWord, ShellWord> expandConstant)
     {
         var text = new StringBuilder();
         foreach (var piece in word.Pieces)
@@ -26,10 +25,10 @@ internal static partial class PathPatternReader
             var isHome = piece is { Kind: ShellWordPieceKind.Unknown, Symbol: "~" }
                 or { Kind: ShellWordPieceKind.Variable, Text: "HOME", IsAssigned: false };
             if (isHome && text.Length == 0)
-                text.Append('~').Append(account);
+                text.Append('~');
             else if (piece is { Kind: ShellWordPieceKind.Pattern, Symbol: not null })
                 text.Append(piece.Symbol);
-            else if (expandConstant(new([piece])) is { Dynamic: false } constant && IsPlain(constant.Text, text, account))
+            else if (expandConstant(new([piece])) is { Dynamic: false } constant && IsPlain(constant.Text, text))
                 text.Append(constant.Text);
             else
                 return null;
@@ -37,7 +36,15 @@ internal static partial class PathPatternReader
 
         var pattern = text.ToString();
         var hasOtherBrackets = PortableBracketRegex().Replace(pattern, "").Contains('[', StringComparison.Ordinal);
-        return hasOtherBrackets ? null : new ShellWord(pattern) { IsPattern = true };
+        return hasOtherBrackets ? null : pattern;
+    }
+
+    /// <param name="account">The user of the shell that expands the pattern, or null for the login user.</param>
+    public static ShellWord ToWord(string pattern, string? account)
+    {
+        if (pattern is ['~', .. var rest])
+            pattern = $"~{account}{rest}";
+        return new(pattern) { IsPattern = true };
     }
 
     /// <summary>Returns null if the word cannot be written as such a path.</summary>
@@ -59,11 +66,11 @@ internal static partial class PathPatternReader
         return start.Length > 0 && rest == "/" ? start : start + rest;
     }
 
-    private static bool IsPlain(string text, StringBuilder before, string? account)
+    private static bool IsPlain(string text, StringBuilder before)
     {
         if (text.AsSpan().ContainsAny(SpecialCharacters) || (before.Length == 0 && text.StartsWith('~')))
             return false;
-        return text is "" or ['/', ..] || !before.Equals($"~{account}".AsSpan());
+        return text is "" or ['/', ..] || !before.Equals("~".AsSpan());
     }
 
     // Shells and locales disagree about ^, classes and ranges of letters.

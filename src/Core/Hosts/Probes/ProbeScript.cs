@@ -26,7 +26,7 @@ public static class ProbeScript
     {
         version ??= HostScriptVersion.Current;
         var probe = step.HostChange!.Probe!;
-        var calls = ProbeAnalyzer.Analyze(probe).Calls;
+        var calls = HostCommandAnalyzer.ReadMatches(probe).Calls;
         var script = new StringBuilder("set +eux\nexec 2>/dev/null\n").Append(FormatLibrary(calls, step, version));
         foreach (var (index, call) in calls.Index())
         {
@@ -44,7 +44,7 @@ public static class ProbeScript
     public static PlannedStep CreateLimitedStep(PlannedStep step, HostScriptVersion? version = null)
     {
         version ??= HostScriptVersion.Current;
-        var command = ProbeAnalyzer.Analyze(step.HostChange!.Probe!);
+        var command = HostCommandAnalyzer.ReadMatches(step.HostChange!.Probe!);
         var limited = command.Calls.Index().Where(entry => entry.Item.Enforcement == MatchEnforcement.Limited).ToList();
         var functions = new StringBuilder(FormatLibrary(limited.Select(entry => entry.Item), step, version));
         var text = command.Text;

@@ -18,7 +18,7 @@ internal static class EstimatedDiffRule
 
     public static bool IsDisturbed(ImmutableArray<HostChangeItem> items, IEnumerable<PlannedStep> earlier) => earlier
         .Where(step => !IsCalculable(step))
-        .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts)
+        .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts)
         .Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal))
         .Any(impact => items.Any(item => impact.Overlaps(item.Target)));
 

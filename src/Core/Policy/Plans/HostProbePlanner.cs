@@ -16,7 +16,7 @@ internal static class HostProbePlanner
     private static readonly StepCommand DisplayedCommand = new() { Argv = ["ls"] };
 
     public static bool CanList(PlannedStep step, bool readsDocker = true) =>
-        CanProbe(step) && ProbeAnalyzer.Analyze(step.Command, readsDocker).NeedsList;
+        CanProbe(step) && HostCommandAnalyzer.ReadMatches(step.Command, readsDocker).NeedsList;
 
     /// <summary>Returns whether a list takes the place of a diff. The diff of an ad hoc command must also look the same after the approval.</summary>
     public static bool PrefersList(HostCommandEffects effects, Runbook runbook) => effects.PreviewProblem is not null
@@ -26,7 +26,7 @@ internal static class HostProbePlanner
     {
         if (!request.CanProbeHosts || !PrefersList(effects, request.Runbook) || !CanProbe(step))
             return null;
-        var command = ProbeAnalyzer.Analyze(step.Command, readsDocker: request.HasTenthFormat);
+        var command = HostCommandAnalyzer.ReadMatches(step.Command, readsDocker: request.HasTenthFormat);
         if (!command.NeedsList && request.Runbook.RunbookId == AdHocCommand.RunbookId)
             return null;
         // This preview only tells approvers that there is none, which takes no privileges.
@@ -58,8 +58,8 @@ internal static class HostProbePlanner
         PlannedProbe probe, List<(PlannedStep Planned, RunbookStep Step)> steps, int index, List<PlannedStep> owners)
     {
         var impacts = owners.SelectMany(owner => ListEarlierChanges(steps, index, owner)).DistinctBy(step => step.Command)
-            .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts).ToList();
-        var estimated = ProbeAnalyzer.Analyze(probe).Calls.Index().Where(call => IsEstimate(call.Item, owners[0], impacts));
+            .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts).ToList();
+        var estimated = HostCommandAnalyzer.ReadMatches(probe).Calls.Index().Where(call => IsEstimate(call.Item, owners[0], impacts));
         return probe with { EstimatedCalls = [.. estimated.Select(call => call.Index)] };
     }
 

@@ -58,7 +58,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         if (Analyze(preview) is null)
             return null;
         var command = SubstituteInputs(preview);
-        var probed = ProbeAnalyzer.Analyze(command);
+        var probed = HostCommandAnalyzer.ReadMatches(command);
         if (!probed.NeedsList || !HostProbePlanner.PrefersList(HostCommandAnalyzer.Analyze(command, preview.Cwd, null, []), runbook))
             return null;
         return earlier.Where(step => !step.IsDryRun).All(LeavesListUnchanged);
@@ -67,7 +67,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         {
             if (Analyze(step) is null || !HostChangeKind.IsOnHosts(step))
                 return LeavesHostsPredictable(step);
-            return !ProbeAnalyzer.Analyze(SubstituteInputs(step)).Impacts
+            return !HostCommandAnalyzer.ReadMatches(SubstituteInputs(step)).Impacts
                 .Any(impact => probed.Calls.Any(call => call.Compose is not null || call.IsDisturbedBy(impact)));
         }
     }

@@ -40,7 +40,7 @@ public static class PrivilegedPreviewRule
     }
 
     internal static IEnumerable<string> ListAccounts(PlannedProbe probe) =>
-        ProbeAnalyzer.Analyze(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
+        HostCommandAnalyzer.ReadMatches(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
 
     private static List<string> ListAccounts(PlannedStep step) =>
         step.Inspection is { IsGranted: true } inspection ? [.. inspection.Accounts] : [.. ListAccounts(step.HostChange!.Probe!)];

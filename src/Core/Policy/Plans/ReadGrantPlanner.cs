@@ -71,7 +71,7 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         var question = PolicyQuestion.ForStep(step, request.Profile);
         if (!NeedsOnlyReadApproval(step with { Decision = step.Decision with { Rules = others } }) || request.Mode is not null
             || step.Terminal is { Line: { ReadsStatus: true } or { Sources.IsEmpty: false } }
-            || !HostChangePlanner.AnalyzeForUndo(step, request).Operations.IsEmpty || !ProbeAnalyzer.Analyze(step.Command).Calls.IsEmpty
+            || !HostChangePlanner.AnalyzeForUndo(step, request).Operations.IsEmpty || !HostCommandAnalyzer.ReadMatches(step.Command).Calls.IsEmpty
             || CredentialReadFinder.FindRead(question, question.AnalyzeCommand(request.Policy), request.Policy) is not null)
             return plan;
 

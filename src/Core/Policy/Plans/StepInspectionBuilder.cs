@@ -32,7 +32,7 @@ internal sealed class StepInspectionBuilder(CompileRequest request, List<(Planne
     {
         step = step with { Hosts = [.. step.Hosts.Select(host => host with { BecomeMethod = request.Hosts[host.Name].BecomeMethod })] };
         var probe = step.Preview is null && wanted.IsBinding ? CreateProbe(step) : step.HostChange?.Probe;
-        var readsEdits = probe is not null && ProbeAnalyzer.Analyze(probe).Calls.Any(call => call.Compose is not null);
+        var readsEdits = probe is not null && HostCommandAnalyzer.ReadMatches(probe).Calls.Any(call => call.Compose is not null);
         var items = wanted.ShowsDiff || readsEdits ? ListItems(step) : [];
         if (readsEdits && !items.Any(item => item.IsChangedPath))
             items = [];

@@ -37,7 +37,7 @@ internal sealed class ComposeQueue(PendingChanges pending, QueuedEdits? edits)
     internal IEnumerable<ComposeCall> ListEarlierCalls(ProbeCall call) =>
         from step in _earlier
         where step.WorkingDirectory == _change.WorkingDirectory && step.HostChange?.Probe is not null
-        from other in ProbeAnalyzer.Analyze(step.HostChange!.Probe!).Calls
+        from other in HostCommandAnalyzer.ReadMatches(step.HostChange!.Probe!).Calls
         where other.Compose?.Project == call.Compose!.Project && other.Directory == call.Directory
         select other.Compose;
 
@@ -55,9 +55,9 @@ internal sealed class ComposeQueue(PendingChanges pending, QueuedEdits? edits)
         // The host renders only the last version of the files.
         if (before.SkipWhile(operation => operation is not { IsContainer: true, Source: "up" or "up orphans" }).Any(each => each.ChangesFiles))
             return true;
-        var ownCalls = ProbeAnalyzer.Analyze(_change.Command).Calls.TakeWhile(other => other.Compose?.Project != call.Compose!.Project);
+        var ownCalls = HostCommandAnalyzer.ReadMatches(_change.Command).Calls.TakeWhile(other => other.Compose?.Project != call.Compose!.Project);
         return ownCalls.Any(other => MayBeAlias(_change, other, call))
-            || _earlier.Exists(step => ProbeAnalyzer.Analyze(step.Command).Calls.Any(other => MayBeAlias(step, other, call)));
+            || _earlier.Exists(step => HostCommandAnalyzer.ReadMatches(step.Command).Calls.Any(other => MayBeAlias(step, other, call)));
     }
 
     /// <summary>Other options or variables can select the same containers, as in <c>--profile tools down</c> before a plain <c>up</c>.</summary>
@@ -68,7 +68,8 @@ internal sealed class ComposeQueue(PendingChanges pending, QueuedEdits? edits)
     private bool IsCalculated(PlannedStep step)
     {
         if (step.HostChange?.Probe is { ListsContainers: true } probe)
-            return ProbeAnalyzer.Analyze(probe) is { HasOtherChanges: false } command && command.Calls.All(call => call.Compose is not null);
+            return HostCommandAnalyzer.ReadMatches(probe) is { HasOtherChanges: false } command
+                && command.Calls.All(call => call.Compose is not null);
         var effects = HostCommandAnalyzer.Analyze(step, step.Command);
         var hasEdits = Edits is not null && step.HostChange is not null;
         return effects.PreviewProblem is null && (hasEdits || !effects.Operations.Any(operation => operation.ChangesFiles));

@@ -131,7 +131,7 @@ internal sealed class HostInspector(
         var edits = probe.ListsContainers ? QueuedEdits.Find(report, diff, probe.IsPrivileged) : null;
         if (!_change.Inspection!.ShowsDiff)
             diff = null;
-        if (diff is not null && (!probe.EstimatedCalls.IsEmpty || ProbeAnalyzer.Analyze(probe).Calls.Any(call => call.IsDisturbed)))
+        if (diff is not null && (!probe.EstimatedCalls.IsEmpty || HostCommandAnalyzer.ReadMatches(probe).Calls.Any(call => call.IsDisturbed)))
             diff = diff with { IsEstimate = true };
         var runner = new HostProbeRunner(commands, invocation)
         {

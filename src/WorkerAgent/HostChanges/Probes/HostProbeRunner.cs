@@ -22,7 +22,7 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
     private static readonly StepExecutionResult Success = new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
     private readonly StepExecution _step = invocation.Step;
     private readonly PlannedProbe _probe = invocation.Step.Planned!.HostChange!.Probe!;
-    private readonly ProbedCommand _command = ProbeAnalyzer.Analyze(invocation.Step.Planned!.HostChange!.Probe!);
+    private readonly ProbedCommand _command = HostCommandAnalyzer.ReadMatches(invocation.Step.Planned!.HostChange!.Probe!);
     private readonly MatchListClient _store = new(invocation.Step, invocation.Host!.Name);
     private bool _hasPrivateGap;
 

@@ -26,7 +26,7 @@ internal static class LimitedCommandRunner
 
     private static bool SurvivesStop(StepExecution step, HostMatches approved)
     {
-        var calls = ProbeAnalyzer.Analyze(step.Planned!.HostChange!.Probe!).Calls;
+        var calls = HostCommandAnalyzer.ReadMatches(step.Planned!.HostChange!.Probe!).Calls;
         return approved.Lists.Any(list => list.Enforcement == MatchEnforcement.Limited && calls[list.Call].SurvivesStop);
     }
 }

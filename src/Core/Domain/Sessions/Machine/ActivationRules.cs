@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy.Rules;
@@ -10,8 +9,6 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Tells the rollbacks that restore files or data from the activations, which only make them take effect.</summary>
 internal static class ActivationRules
 {
-    private static readonly ConditionalWeakTable<StepCommand, HostCommandEffects> EffectsByCommand = [];
-
     /// <summary>Returns whether a written rollback restarts or reloads services, or repeats its own step.</summary>
     public static bool IsWrittenActivation(PlannedStep step) => HasWrittenRollback(step) && (IsOwnRollback(step) || IsRolledBackByReload(step));
 
@@ -22,7 +19,7 @@ internal static class ActivationRules
     {
         if (!HasWrittenRollback(step) || step.Database is not null || !step.Command.Equals(step.Rollback!.Command))
             return false;
-        var effects = EffectsByCommand.GetValue(step.Command, command => HostCommandAnalyzer.Analyze(step, command));
+        var effects = HostCommandAnalyzer.Analyze(step, step.Command);
         return effects.Operations.All(operation => operation.Kind is not (HostOperationKind.Edit or HostOperationKind.Move));
     }
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Domain.Sessions.Machine.HostChangeRules;
 
@@ -9,8 +11,6 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// </summary>
 internal static class HostRollbackOrder
 {
-    private static readonly char[] WordSeparators = [' ', '\t', '\n', ';', '&', '|', '/', '"', '\''];
-
     /// <param name="numbers">The steps to roll back, newest first.</param>
     public static ImmutableArray<int> PutFilesBeforeServices(SessionPlan plan, ImmutableArray<int> numbers) =>
         PutFilesBeforeServices([.. numbers.Select(number => plan.Steps[number - 1])], plan.Steps);
@@ -48,12 +48,9 @@ internal static class HostRollbackOrder
     {
         if (IsRestoredOnHosts(step))
             return ListServices(step, "stop").Contains(service);
-        var words = step.Command.Argv.SelectMany(argument => argument.Split(WordSeparators)).Select(RemoveUnitSuffix).ToList();
-        return words.Contains("stop") && words.Contains(service);
+        return ServiceStopAnalyzer.MayStop(step, service);
     }
 
     private static IEnumerable<string> ListServices(PlannedStep step, params string[] verbs) => step.HostChange!.Items
-        .Where(item => item.Action == HostChangeItem.Service && verbs.Contains(item.Name)).Select(item => RemoveUnitSuffix(item.Target));
-
-    private static string RemoveUnitSuffix(string name) => name.Replace(".service", "", StringComparison.Ordinal);
+        .Where(item => item.Action == HostChangeItem.Service && verbs.Contains(item.Name)).Select(item => ServiceIntent.RemoveSuffix(item.Target));
 }

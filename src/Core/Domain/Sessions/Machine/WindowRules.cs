@@ -73,7 +73,7 @@ internal static class WindowRules
     public static bool IsApprovedDeletionList(Session session, StepProgress preview) =>
         preview.State == StepState.Succeeded
         && session.Plan.Steps[preview.Number - 1] is { IsDryRun: true, HostChange.Probe: { } probe }
-        && ProbeAnalyzer.Analyze(probe).Calls is [_, ..] calls
+        && HostCommandAnalyzer.ReadMatches(probe).Calls is [_, ..] calls
         && calls.All(call => call.Enforcement == MatchEnforcement.Limited);
 
     private static string? DescribeLoss(string id, DecisionContext context) => context.Grants?.FirstOrDefault(grant => grant.GrantId == id) switch

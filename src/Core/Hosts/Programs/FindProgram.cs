@@ -1,11 +1,13 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis.Spelling;
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Hosts.Commands;
+namespace Cavra.Actors.Hosts.Programs;
 
 /// <summary>Reads a call of <c>find</c> that consists of known tests and ends with one action. The probe never receives the action.</summary>
-internal static class FindCallReader
+internal sealed class FindProgram : IHostProgram
 {
     private static readonly FrozenSet<string> Switches = WordSet.FromText("""
         ( ) ! -a -and -o -or -not -daystart -depth -empty -executable -false -ignore_readdir_race -mount -nogroup -nouser -prune -readable -true
@@ -17,8 +19,36 @@ internal static class FindCallReader
         -name -newer -newerat -newerct -newermt -path -perm -regex -regextype -samefile -size -type -uid -user -wholename -xtype
         """);
 
-    public static ProbeCall? Read(TypedCall call)
+    /// <summary>The tests with which a change of permissions can be undone.</summary>
+    private static readonly FrozenSet<string> UndoableTests =
+        WordSet.FromText("-group -iname -maxdepth -mindepth -mmin -mtime -name -path -perm -size -type -user");
+
+    public IEnumerable<string> Names => ["find", "xargs"];
+
+    /// <summary>Reads a search that changes permissions as a change of its whole trees.</summary>
+    public IEnumerable<HostOperation>? ReadOperations(ProgramCall call, OperationScope scope)
     {
+        if (call.Program != "find" || !scope.ReadsTrees || call.HasUnknownArguments)
+            return null;
+        var roots = call.Arguments.TakeWhile(word => word.Text is not (['-', ..] or "!" or "(")).ToList();
+        var rest = call.Arguments.Skip(roots.Count).Select(word => word.Text).ToList();
+        if (rest is not [.. var tests, "-exec", ("chmod" or "chown" or "chgrp") and var program, [not '-', ..], "{}", "+" or ";"])
+            return null;
+        var pairs = tests.Chunk(2).ToList();
+        if (roots.Count == 0 || !pairs.TrueForAll(pair => pair.Length == 2 && UndoableTests.Contains(pair[0])))
+            return null;
+
+        // These programs follow a link that find passes to them.
+        if (!pairs.Exists(pair => pair is ["-type", "f" or "d"]))
+            return null;
+        var kind = program == "chmod" ? HostOperationKind.ChangeMode : HostOperationKind.ChangeOwner;
+        return roots.Select(root => new HostOperation(kind, scope.ToPath(root)) { Switches = "R", FollowsLink = FileProgram.EntersLink(root) });
+    }
+
+    public ProbeCall? ReadMatches(ProgramCall call)
+    {
+        if (call.Program == "xargs")
+            return ReadPipedSearch(Split(call.Producer?.SkipEnvironment()));
         if (Split(call) is not { } search)
             return null;
         return search.Action switch
@@ -32,15 +62,17 @@ internal static class FindCallReader
         };
     }
 
-    /// <summary>Reads a call whose output goes to <c>xargs</c>.</summary>
-    public static ProbeCall? ReadPipedSource(TypedCall call) => Split(call) switch
+    /// <summary>Reads a search whose output goes to <c>xargs</c>.</summary>
+    private static ProbeCall? ReadPipedSearch(Search? search)
     {
-        { Action: [], Tests: [_, ..] } search => CreateEstimate(search with { Tests = ["(", .. search.Tests, ")"] }, "run xargs on"),
-        { Action: [] or ["-print" or "-print0"] } search => CreateEstimate(search, "run xargs on"),
-        _ => null,
-    };
+        if (search is not { Action: [] or ["-print" or "-print0"] })
+            return null;
+        if (search is { Action: [], Tests: [_, ..] })
+            search = search with { Tests = ["(", .. search.Tests, ")"] };
+        return CreateEstimate(search, "run xargs on") with { ListsProducer = true };
+    }
 
-    private static Search? Split(TypedCall call)
+    private static Search? Split(ProgramCall? call)
     {
         if (call is not { Program: "find", IsPlain: true })
             return null;
@@ -54,20 +86,23 @@ internal static class FindCallReader
             length += Switches.Contains(words[length]) ? 1 : 2;
         if (length > words.Length || words[length..] is not ([] or ["-delete" or "-exec" or "-execdir" or "-print" or "-print0" or "-ls", ..]))
             return null;
-        return new(roots.IsEmpty ? [ProbeWord.FromText(".")] : roots, words[..length], words[length..]);
+        return new(roots.IsEmpty ? [HostWord.FromText(".")] : roots, words[..length], words[length..]);
     }
 
     private static ProbeCall ReadExecution(Search search, ImmutableArray<string> words)
     {
-        var inner = TypedCall.FromWords([.. words.Select(ProbeWord.FromText)]);
-        if (inner is { Program: "rm" } && inner.Parse(FileCallReader.RemoveOptions) is { Operands: [{ Literal: "{}" }] } removal
-            && !removal.Has("d", "--dir"))
+        if (words is not [var name, .. var arguments])
+            return CreateEstimate(search, "run a command on");
+        var inner = new ProgramCall(HostWord.FromText(name), [.. arguments.Select(HostWord.FromText)]);
+        var program = HostPrograms.Find(inner) as FileProgram;
+        if (program is RemoveProgram && program.ParseForMatches(inner) is { Operands: [{ Literal: "{}" }] } removal && !removal.Has("d", "--dir"))
         {
-            var scan = FileCallReader.IsRecursive(removal) ? "found-trees" : "found-files";
-            return CreateDeletion(search, scan, removal.Has("v", "--verbose") ? "dv" : "d") with { Mode = string.Join(' ', search.Action) };
+            var scan = removal.IsRecursive ? "found-trees" : "found-files";
+            var flags = removal.Has("v", "--verbose") ? "dv" : "d";
+            return CreateDeletion(search, scan, flags) with { Mode = string.Join(' ', search.Action) };
         }
 
-        if (inner is null || FileCallReader.Read(inner) is not { Enforcement: MatchEnforcement.Compared } known)
+        if (program?.ReadMatches(inner) is not { Enforcement: MatchEnforcement.Compared } known)
             return CreateEstimate(search, "run a command on");
         if (known.Arguments is not [{ Literal: "entries" or "followed-entries" } flatScan, _, { Literal: "{}" }])
             return CreateEstimate(search, known.Action);
@@ -99,15 +134,15 @@ internal static class FindCallReader
 
     private static ProbeCall CreateCall(Search search, string action, string scan, HostImpacts impact, string flags)
     {
-        var call = FileCallReader.CreateCall(action, scan, search.Roots, impact, flags);
+        var call = FileProgram.CreateListing(action, scan, search.Roots, impact, flags);
         var readsMetadata = search.Tests.Any(test => test is "-perm" or "-user" or "-group" or "-uid" or "-gid" or "-cmin" or "-ctime");
         return call with
         {
-            Arguments = [.. call.Arguments, .. search.Tests.Select(ProbeWord.FromText)],
+            Arguments = [.. call.Arguments, .. search.Tests.Select(HostWord.FromText)],
             DependsOn = call.DependsOn | (readsMetadata ? HostImpacts.Metadata : HostImpacts.None),
             IsObvious = false,
         };
     }
 
-    private sealed record Search(ImmutableArray<ProbeWord> Roots, ImmutableArray<string> Tests, ImmutableArray<string> Action);
+    private sealed record Search(ImmutableArray<HostWord> Roots, ImmutableArray<string> Tests, ImmutableArray<string> Action);
 }

@@ -1,23 +1,25 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis.Spelling;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Hosts.Commands;
+namespace Cavra.Actors.Hosts.Programs;
 
 /// <summary>Reads the calls of <c>kill</c>, <c>pkill</c> and <c>killall</c>. <c>match-processes.sh</c> describes the arguments.</summary>
-internal static class SignalCallReader
+internal sealed class SignalProgram : IHostProgram
 {
-    private const string PkillOptions = "finox =gGPstuUF --exact --full --ignore-case --newest --oldest --euid= --uid= --parent= --pidfile=";
-
     // The kernel cuts off longer names, which killall and pgrep then treat differently.
     private const int MaxProcessNameLength = 14;
 
+    private static readonly OptionTable PkillOptions = new(
+        matchesOnly: "finox =gGPstuUF --exact --full --ignore-case --newest --oldest --euid= --uid= --parent= --pidfile=");
+
     private static readonly FrozenSet<string> Signals = WordSet.FromText("ABRT ALRM CONT HUP INT KILL QUIT STOP TERM TSTP TTIN TTOU USR1 USR2 WINCH");
 
-    public static ProbeCall? Read(TypedCall call)
+    public IEnumerable<string> Names => ["kill", "pkill", "killall"];
+
+    public ProbeCall? ReadMatches(ProgramCall call)
     {
-        if (call.Program is not ("kill" or "pkill" or "killall"))
-            return null;
         var (signal, targets) = SplitSignal(call);
         if (targets.IsEmpty)
             return null;
@@ -26,14 +28,14 @@ internal static class SignalCallReader
         if (targets.Any(word => word.Literal is null))
             return null;
         if (call.Program == "pkill")
-            return (call with { Arguments = targets }).Parse(PkillOptions) is null ? null : CreateSearch(signal, targets);
+            return PkillOptions.ParseForMatches(targets) is null ? null : CreateSearch(signal, targets);
         if (!targets.All(word => IsProcessName(word.Start)))
             return null;
         var names = targets.Select(word => word.Start.Replace(".", "[.]", StringComparison.Ordinal));
-        return CreateSearch(signal, [ProbeWord.FromText("-x"), ProbeWord.FromText(string.Join('|', names))]);
+        return CreateSearch(signal, [HostWord.FromText("-x"), HostWord.FromText(string.Join('|', names))]);
     }
 
-    private static (string Signal, ImmutableArray<ProbeWord> Targets) SplitSignal(TypedCall call)
+    private static (string Signal, ImmutableArray<HostWord> Targets) SplitSignal(ProgramCall call)
     {
         var words = call.Arguments;
         if (words is [{ Literal: { } option }, { Literal: { } value }, ..] && ToSignal(value) is { } named
@@ -61,18 +63,18 @@ internal static class SignalCallReader
     private static bool IsProcessName(string text) =>
         text is [not '-', ..] and { Length: <= MaxProcessNameLength } && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
 
-    private static ProbeCall? ReadKill(string signal, ImmutableArray<ProbeWord> targets) =>
+    private static ProbeCall? ReadKill(string signal, ImmutableArray<HostWord> targets) =>
         targets.All(word => word.IsComputed || IsPositiveNumber(word.Literal))
             ? CreateCall(signal, "ids", targets) with { IsIndependent = !targets.Any(word => word.IsComputed) }
             : null;
 
     /// <summary>The pattern stays out of the process list, where it would match itself.</summary>
-    private static ProbeCall CreateSearch(string signal, ImmutableArray<ProbeWord> arguments) =>
+    private static ProbeCall CreateSearch(string signal, ImmutableArray<HostWord> arguments) =>
         CreateCall(signal, "search", arguments) with { IsExpandedAsAccount = true };
 
-    private static ProbeCall CreateCall(string signal, string selection, ImmutableArray<ProbeWord> arguments)
+    private static ProbeCall CreateCall(string signal, string selection, ImmutableArray<HostWord> arguments)
     {
-        ImmutableArray<ProbeWord> words = [ProbeWord.FromText(signal), ProbeWord.FromText(selection), .. arguments];
+        ImmutableArray<HostWord> words = [HostWord.FromText(signal), HostWord.FromText(selection), .. arguments];
         return new($"send signal {signal} to", "processes", "match-processes", "processes", words, MatchEnforcement.Limited)
         {
             Impacts = [new(HostImpacts.Signal)],

@@ -1,16 +1,41 @@
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hosts.Commands;
+namespace Cavra.Actors.Hosts.Programs;
 
-/// <summary>An argument that a probe can expand without running the requester's code. It is rebuilt from its parts, and never copied.</summary>
-/// <param name="Code">The word as shell code.</param>
-/// <param name="Literal">Its value, or null if only the host can tell.</param>
-public sealed record ProbeWord(string Code, string? Literal)
+/// <summary>An argument of a call: what is known about its value in advance, and the code with which a host can expand it.</summary>
+public sealed record HostWord
 {
+    private static readonly ShellWord UnknownValue = new("", Dynamic: true);
+
+    private HostWord(string code, string? literal)
+    {
+        Code = code;
+        Start = literal ?? "";
+        Value = literal is null ? UnknownValue : new(literal);
+    }
+
+    /// <summary>The word as shell code. It is rebuilt from its parts, and never copied, so that it cannot run the requester's code.</summary>
+    public string Code { get; private init; }
+
+    /// <summary>The word's value, or null if only the host can tell.</summary>
+    public string? Literal => Value is { Dynamic: false, IsPattern: false } ? Value.Text : null;
+
+    /// <summary>Whether the word has a <see cref="Code"/>.</summary>
+    internal bool CanBeRebuilt { get; init; } = true;
+
+    /// <summary>The word's only possible value, or else a dynamic word.</summary>
+    internal ShellWord Value { get; init; }
+
+    internal string Text => Value.Text;
+
+    /// <summary>The word as <see cref="PathPatternReader"/> writes it, if wildcards and <c>~</c> are its only unknown parts.</summary>
+    internal string? Pattern { get; private init; }
+
     /// <summary>The text before the first expansion. <c>/</c> stands for the home directory.</summary>
-    internal string Start { get; private init; } = Literal ?? "";
+    internal string Start { get; private init; }
 
     internal bool HasWildcard { get; private init; }
 
@@ -24,14 +49,23 @@ public sealed record ProbeWord(string Code, string? Literal)
         var path => Literal is null ? path : path + "/",
     };
 
-    internal static ProbeWord FromText(string text) => new(ShellQuoting.QuoteAlways(text), text);
+    internal static HostWord FromText(string text) => new(ShellQuoting.QuoteAlways(text), text);
 
-    /// <summary>Returns null for a word with any other expansion.</summary>
-    internal static ProbeWord? FromWord(UnexpandedWord word, ShellWordExpander expander)
+    internal static HostWord FromWord(UnexpandedWord word, ShellWordExpander expander)
     {
-        var parts = word.Pieces.Select(piece => FromPiece(piece, expander)).OfType<ProbeWord>().ToList();
+        var value = ExpandConstant(word);
+        var pattern = value.Dynamic ? PathPatternReader.ReadPattern(word, ExpandConstant) : null;
+        return Rebuild(word, expander) with { Value = value, Pattern = pattern };
+
+        ShellWord ExpandConstant(UnexpandedWord part) =>
+            expander.ExpandArguments([part]).Take(2).ToList() is [[var only]] ? only : UnknownValue;
+    }
+
+    private static HostWord Rebuild(UnexpandedWord word, ShellWordExpander expander)
+    {
+        var parts = word.Pieces.Select(piece => FromPiece(piece, expander)).OfType<HostWord>().ToList();
         if (parts.Count < word.Pieces.Count)
-            return null;
+            return new("", null) { CanBeRebuilt = false };
         var start = string.Concat(parts.Select(part => part.Literal).TakeWhile(text => text is not null));
         if (parts.Find(part => part.Literal is null) is not { } expansion)
             return FromText(start);
@@ -43,7 +77,7 @@ public sealed record ProbeWord(string Code, string? Literal)
         };
     }
 
-    private static ProbeWord? FromPiece(ShellWordPiece piece, ShellWordExpander expander) => piece switch
+    private static HostWord? FromPiece(ShellWordPiece piece, ShellWordExpander expander) => piece switch
     {
         { Kind: ShellWordPieceKind.Literal, Symbol: { } text } when text.All(IsPatternCharacter) => new(text, text),
         { Kind: ShellWordPieceKind.Literal } => FromText(piece.Text),
@@ -57,7 +91,7 @@ public sealed record ProbeWord(string Code, string? Literal)
         _ => null,
     };
 
-    private static ProbeWord? FromVariable(ShellWordPiece piece, ShellWordExpander expander)
+    private static HostWord? FromVariable(ShellWordPiece piece, ShellWordExpander expander)
     {
         if (expander.GetAssignedValues(piece.Text) is not [{ Dynamic: false, Text: var value }])
             return null;
@@ -66,7 +100,7 @@ public sealed record ProbeWord(string Code, string? Literal)
         return value.Length > 0 && value.All(IsPatternCharacter) ? new(value, value) : null;
     }
 
-    private static ProbeWord FromOutput(IEnumerable<string> command) =>
+    private static HostWord FromOutput(IEnumerable<string> command) =>
         new($"$({string.Join(' ', command.Select(ShellQuoting.QuoteAlways))})", null) { IsComputed = true };
 
     // Quotes would change what these mean between brackets or after a tilde.

@@ -1,0 +1,28 @@
+using System.Collections.Frozen;
+
+namespace Cavra.Actors.Hosts.Programs;
+
+/// <summary>The programs whose changes Cavra knows.</summary>
+internal static class HostPrograms
+{
+    private static readonly IHostProgram[] All =
+    [
+        new AptProgram(),
+        new ArchiveProgram(),
+        new CopyProgram(),
+        new DockerProgram(),
+        new FindProgram(),
+        new PermissionProgram(),
+        new RemoveProgram(),
+        new SedProgram(),
+        new ServiceProgram(),
+        new SignalProgram(),
+        new WriteProgram(),
+    ];
+
+    private static readonly FrozenDictionary<string, IHostProgram> ProgramsByName = All
+        .SelectMany(program => program.Names.Select(name => KeyValuePair.Create(name, program)))
+        .ToFrozenDictionary(StringComparer.Ordinal);
+
+    public static IHostProgram? Find(ProgramCall call) => ProgramsByName.GetValueOrDefault(call.Program);
+}

@@ -1,0 +1,21 @@
+using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Operations;
+
+namespace Cavra.Actors.Hosts.Programs;
+
+/// <summary>Reads the calls of one family of programs. Register it in <see cref="HostPrograms"/>.</summary>
+/// <remarks>
+/// Workers read the plan's commands again, so a released reader must keep its results. The read-only proof has its own tables, so that a
+/// mistake here cannot make a change look like a read.
+/// </remarks>
+internal interface IHostProgram
+{
+    IEnumerable<string> Names { get; }
+
+    /// <summary>Returns every change that the call makes, for its diff and undo, or null if they are not known.</summary>
+    /// <exception cref="CommandAnalysis.Proof.UnsupportedShellException">They are not known, for the reason in the message.</exception>
+    IEnumerable<HostOperation>? ReadOperations(ProgramCall call, OperationScope scope) => null;
+
+    /// <summary>Returns how a host lists what the call affects, or null if it cannot.</summary>
+    ProbeCall? ReadMatches(ProgramCall call) => null;
+}
