@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Stops and starts services for a restore, and confirms that they stay up.
 
 # The services that this call has started or restarted, and those that it has reloaded.

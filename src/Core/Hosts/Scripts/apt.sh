@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2016,SC2154
+# shellcheck shell=sh disable=SC2016
 # Lists what apt or apt-mark would do, and runs it only if it does exactly that. Each function gets the program and its arguments.
 #
 # A key is "ACTION NAME OLD NEW", where a dash stands for no version. ACTION is install, remove, purge, or a verb of apt-mark.

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Reports before an approval why `save` would refuse a step. It changes nothing, and reads no file's content.
 
 # Everyone who can view the run sees the reason, so it names no file that took privileges to find.

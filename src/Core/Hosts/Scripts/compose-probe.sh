@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2016,SC2034,SC2154
+# shellcheck shell=dash disable=SC2016
 # The probe of a Compose command. Its functions take the words for select_project, the verb and the verb's arguments.
 #
 # list_compose prints "fact" lines, from which ComposePreviewer makes the list. $approved has its requests, one on each line:

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Compares the recorded changes with the host's present state, and reports what a restore would do. It changes nothing.
 
 # See superseded.sh.

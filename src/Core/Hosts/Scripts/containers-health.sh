@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2016,SC2034,SC2154
+# shellcheck shell=dash disable=SC2016
 # Judges a release whose rollback nobody requested (ADR 49). It changes nothing. HealthReport describes the verdicts.
 
 # Further fields of a container's line: 15 restarts, 16 creation time, and then the writable mounts.

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2016,SC2034,SC2154
+# shellcheck shell=dash disable=SC2016
 # Restores the containers that containers-save.sh has recorded. It pulls nothing, and never removes a volume.
 #
 # `container_plan` has a line "ACTION first|later NAME TARGET up|down REPLICAS EARLIER PRESENT" for each. The last two are lines of

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2016,SC2034,SC2154
+# shellcheck shell=dash disable=SC2016
 # Saves and records the containers of a step (ADR 49). A target is "container NAME", "compose WORD... in DIRECTORY",
 # or "images" for a prune after those.
 

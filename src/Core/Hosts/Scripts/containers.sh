@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2016,SC2034,SC2154
+# shellcheck shell=dash disable=SC2016
 # Reads the state of Docker and of a Compose project. It changes nothing, and prints no environment value.
 compose_program='docker compose' compose_options='' compose_variables='' compose_root='' docker_problem=''
 

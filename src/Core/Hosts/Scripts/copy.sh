@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2154
+# shellcheck shell=dash
 # Receives or sends one file for FileCopyScript. An upload leaves what `cp -T` would, but touches the file only after every byte has arrived.
 # Login certificates contain a hash of this code without its comment lines.
 

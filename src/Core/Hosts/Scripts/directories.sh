@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Renames directories back and moves new ones aside. It removes nothing, and uses only names directly in open, checked directories.
 
 from=/proc/self/fd/7 into=/proc/self/fd/8

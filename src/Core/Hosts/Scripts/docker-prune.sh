@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2016,SC2154
+# shellcheck shell=dash disable=SC2016
 # Lists what `docker volume rm` and `docker OBJECT prune` delete.
 
 # say_objects KIND: reads "KEY NAME" lines.

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Applies a patch on the host, so that secrets never leave it. FileEditScript writes the patch as calls of the first four functions.
 
 keep_lines() {

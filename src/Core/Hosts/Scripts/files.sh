@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Functions that examine files on a host with GNU or BusyBox tools. They change nothing. HostChangeScript combines the files in this folder, and
 # HostReport reads their output: lines of tab-separated fields.
 #

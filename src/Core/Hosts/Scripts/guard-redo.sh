@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Takes an undo back for a lockout guard, from the log of guard-undo.sh.
 
 # note_service NAME TIMING ACTION: writes what returns the service to its present state. The guard itself handles sshd.

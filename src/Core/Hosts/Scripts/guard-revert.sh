@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Restores a step's files for a lockout guard, with the functions of restore.sh. Nobody can be asked about conflicts, so it overwrites them and
 # keeps those versions.
 

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # The part of a lockout guard that systemd runs. It needs no worker, network, sudo or PAM.
 
 run_as_rollback_user() {

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154,SC2317
+# shellcheck shell=dash disable=SC2317
 # Makes an undo store its log of changes, one numbered file each, from which a lockout guard takes it back. The guard creates `undo_log`.
 
 logged_count=0

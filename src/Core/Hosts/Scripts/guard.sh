@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # The worker's requests to a lockout guard, which run as root. GuardScript defines the settings, and ADR 41 lists the files of the record.
 # A host has one guard at a time, because a revert could otherwise overwrite another guarded change. The steps of a unit share one:
 # each but the last holds it, and the next joins it.

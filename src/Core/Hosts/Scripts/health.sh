@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Reports how the services and containers of a step are doing now. It changes nothing. HealthReport describes the verdicts.
 
 # The worker asks for the health after recording, so that it can stop the wait and repeat it.

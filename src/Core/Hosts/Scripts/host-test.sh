@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Says what will work on a host, with the functions of inspection.sh. It only asks sudo, and runs nothing as root.
 
 # Sets `obstacle` to the reason why root cannot save a change.

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Reports what the worker needs to calculate a preview. It runs as the login user and changes nothing.
 
 visited='' directories='' files=''

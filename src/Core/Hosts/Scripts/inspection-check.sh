@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # The checks of an inspection that do not depend on the command's files.
 
 check_store() {

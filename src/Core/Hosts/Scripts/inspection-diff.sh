@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Runs inspect.sh for an inspection, as the user who will make the change.
 
 fail() {

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2154
+# shellcheck shell=dash
 # Reports a credential file or private key that a read would print. InspectionScript sets `credentials` and `public` to expressions for paths,
 # and defines `list_below` and `select_matching` for each search. Lists have one path per line.
 

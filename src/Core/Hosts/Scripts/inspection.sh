@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # The inspection before an approval (ADR 47). It starts as the login user and changes nothing. InspectionScript sets `library`,
 # and defines `ask_sudo`, `describe_change` and `check_change` with the functions here.
 

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Resolves a step's items to the paths that it may change, and collects how it uses each. HostUseHints defines the letters of a use.
 
 # The paths to save, the directories that the step creates, and the paths at which it may create symbolic links.

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Locates a run's saved copies, and performs the request in CAVRA_CHANGE. A login certificate does not cover the request, so it can name only
 # entries and steps of this run.
 

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Keeps what a restore removes or overwrites, and logs each change so that the restore itself can be taken back.
 
 changes='' kept_count=0

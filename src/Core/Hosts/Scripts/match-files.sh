@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2016,SC2154
+# shellcheck shell=sh disable=SC2016
 # Lists and deletes files. Nothing is written to disk, which may be full. Most functions take SCAN FLAGS ARGUMENT...
 #
 # SCAN is entries, files (no directories) or trees for paths, with the prefix followed- if links among the paths are followed. For the

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh
 # Lists and signals processes. The functions take SIGNAL ids ID... or SIGNAL search PGREP_ARGUMENT...
 # A process is identified by its ID, its start time and the boot, because IDs are reused.
 

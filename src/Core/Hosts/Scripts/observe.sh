@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Prints a checksum of the paths and services in CAVRA_CHANGE. It changes nothing. If the checksum is the same after a failed command, the
 # command's written rollback has nothing to reverse.
 

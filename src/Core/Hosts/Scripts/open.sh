@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Prints a header and the content of a file, for OpenedFile. It changes nothing.
 
 can_write() {

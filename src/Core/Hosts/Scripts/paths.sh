@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Restores the files, directories and unit links of one entry.
 
 read_old_state() {

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Expands the items of ExpandedChangeItems. A pattern may match more here than for the command, because only recorded changes are restored.
 
 fail_count() {

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2016,SC2034,SC2154
+# shellcheck shell=dash disable=SC2016
 # Restores the owners and modes in a tree where other users may be replacing files. Each entry is opened, identified by its descriptor, and
 # changed through /proc/self/fd. An entry is found by its identity, so a rotated log is restored under its new name.
 

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Decides what a restore does with services. It changes nothing. `services` has a line "NAME first|later ACTION" for each, in the order in which
 # to start them. `first` means that the service stops before its files are restored.
 

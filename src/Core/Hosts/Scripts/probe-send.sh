@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh
 # Runs in the step's own shell, whose input is the value of ProbeScript.ApprovedVariable.
 
 { read -r cavra_limited; cavra_approved=$(cat); } 2>/dev/null

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2034
+# shellcheck shell=sh
 # The functions of a ProbeCall run in /bin/sh as the call's user.
 #
 # list_FUNCTION changes nothing. If it fails, the call has no list and runs as typed. It prints these lines, with tabs between the fields:

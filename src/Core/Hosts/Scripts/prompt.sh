@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016,SC2030,SC2031,SC2154
+# shellcheck shell=bash disable=SC2016,SC2030,SC2031
 # Runs in the shell of a line of `cavra shell`, which is sh only on a host without bash (ADR 48). ShellCaptureScript describes the snapshots.
 unset cavra_hooks
 cavra_sudo_path=''

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Records what a step left, and tells its changes from those of other programs. A restore reverses only what is recorded here.
 
 open_entry() {

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Restores the saved entries of a run. Every stage can be repeated after an interruption.
 
 # An undo can set these lists. Each line of the first two is "DIRECTORY STEPS REQUIRED_STEPS", for the runs to restore after this one and for

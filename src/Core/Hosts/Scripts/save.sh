@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Saves what a step may change. Each attempt gets a numbered entry in the run's directory (ADR 41 lists its files).
 
 total=0 log_bytes=0 step_file=step

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Finds out what a step did to services. An entry's file `services` has a line "NAME VERB STATE" for each planned use of a service. Recording
 # keeps only the lines of what happened.
 

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Reports when each path in CAVRA_CHANGE last changed, followed by the host's time. It changes nothing. Unlike the modification time, the status
 # change time cannot be set, and a rename updates it too.
 visit() {

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Applies sshd's configuration where systemd listens for it. A reload can end such an sshd, and a restart keeps the socket's old port.
 
 # is_ssh_socket NAME.socket: with Accept=yes, each login starts its own sshd, which needs no reload.

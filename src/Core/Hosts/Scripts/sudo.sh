@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2034,SC2154
+# shellcheck shell=sh
 # Functions that start a command through sudo or sudo-rs on a host. They recognize a refusal without knowing the host's language, and they leave
 # the command's environment as it is. The caller sets cavra_account, cavra_keep (an option or empty) and, if there is one, cavra_password, and
 # defines cavra_enter, which changes to the command's folder.

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Keeps an undo from bringing back an older run's change, which a saved copy contains but which has been undone since. It changes nothing.
 #
 # If that undo replaced the file, the newer change went with it, and the record is listed in `superseded`. If it only restored permissions,

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Reads the text file or crontab that `cavra edit` opens or changes. FileEditScript sets `subject_kind` and `subject`, and adds files.sh.
 
 # The exit code tells the worker that nothing has changed.

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Compares recorded trees with the host, and tells older records where newer trees have taken their paths. It changes nothing.
 
 # The lines "KIND PATH SOURCE" of the trees that are restored before the record at hand, oldest first.

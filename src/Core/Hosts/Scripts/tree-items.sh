@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Collects the directories that a step renames, creates or changes the permissions of, and refuses what could not be reversed.
 
 has_tree_functions=yes

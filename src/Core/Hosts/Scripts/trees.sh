@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Examines and records the directories that a step changes as a whole. None of their content is copied. An entry's file `trees` has a line
 # "KIND PATH SOURCE IDENTITY" for each, oldest first. The kind is `rename`, `create`, `fill` (an empty directory) or `permissions`.
 

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2154
+# shellcheck shell=dash
 # Answers the password prompt of each sudo in a command, through a wrapper on the PATH. Only one background process has the password, and it
 # answers only requests, so no variable, argument or readable pipe exposes it. TypedSudoScript sets cavra_wrapper and cavra_askpass.
 

@@ -1,4 +1,4 @@
-# shellcheck shell=dash disable=SC2034,SC2154
+# shellcheck shell=dash
 # Reads and controls services, with or without systemd.
 
 has_systemd() {

@@ -1,0 +1,101 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Probes;
+using Cavra.Actors.Hosts.Scripts;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Tests.HostChanges;
+
+/// <summary>The code that a worker sends to a host, for enough kinds of step to use every file of <c>Core/Hosts/Scripts</c>.</summary>
+internal static partial class AssembledScriptSamples
+{
+    public static readonly Dictionary<string, string> Parts = typeof(HostScriptVersion).Assembly.GetManifestResourceNames()
+        .Where(name => name.StartsWith("changes/", StringComparison.Ordinal))
+        .Select(name => Path.GetFileNameWithoutExtension(name))
+        .ToDictionary(name => name, name => HostScriptVersion.Current.Load(name));
+
+    public static readonly string[] Uses =
+    [
+        "inspect", "save", "save file", "save trees", "restore", "observe", "undo", "sources", "check", "list", "limit", "open", "edit", "upload",
+        "guard", "guard undo", "guarded undo", "inspection", "host test", "compose save", "compose list", "compose limit",
+        "become", "typed sudo", "prompt",
+    ];
+
+    private static readonly PlannedHost Host = CertifiedCallSamples.Host with { Certificate = false };
+
+    /// <summary>Returns the programs of one call that consist of the parts. Most are quoted inside another.</summary>
+    public static List<string> ListPrograms(string use) => FindPrograms(new SshConnector().CreateLaunch(CreateCall(use)).InputScript!);
+
+    private static List<string> FindPrograms(string script)
+    {
+        var quoted = QuotedTextRegex().Matches(script).Select(match => match.Groups["text"].Value.Replace(@"'\''", "'", StringComparison.Ordinal));
+        var inner = quoted.SelectMany(FindPrograms).ToList();
+        if (inner.Count == 0 && !Parts.Values.Any(script.Contains))
+            return [];
+        return [script, .. inner];
+    }
+
+    private static ConnectorCall CreateCall(string use)
+    {
+        if (CreateNewerStep(use) is { } newer)
+        {
+            var host = Host with { SudoCredential = use == "typed sudo" ? "password" : null };
+            return new(newer, newer.Command, host, "nonce") { Become = newer.Become };
+        }
+
+        var (step, purpose) = CertifiedCallSamples.Get(use);
+        var calls = new CertifiedCallFactory(new() { Step = step, RunKey = "1-0" }, purpose, isRollback: use == "restore", "nonce");
+        return calls.CreateCurrentCall() with { Host = Host };
+    }
+
+    private static PlannedStep? CreateNewerStep(string use)
+    {
+        var saved = CertifiedCallSamples.Get("save trees").Step;
+        var guardedUndo = CertifiedCallSamples.Get("guard").Step with { Undo = CertifiedCallSamples.Get("undo").Step.Undo };
+        var compose = saved with
+        {
+            OnUnhealthy = OnUnhealthy.Wait,
+            HostChange = new()
+            {
+                Items = [new("service", "compose in /srv", "restart", "up")],
+                Probe = new() { Command = CreateScript("docker compose up -d; docker volume prune"), ListsContainers = true },
+            },
+        };
+        var inspection = new PlannedInspection
+        {
+            Command = saved.Command,
+            Items = [new("write", "/etc/a")],
+            Accounts = ["root"],
+            ChecksUndo = true,
+            Searches = [new("/etc", IsRecursive: true, [], [])],
+        };
+        return use switch
+        {
+            "guard undo" => GuardScript.CreateStep(guardedUndo, "1-0", Host),
+            "guarded undo" => HostChangeScript.CreateStep(guardedUndo, "1-0", Host, isRollback: false),
+            "inspection" => InspectionScript.CreateStep(saved with { Inspection = inspection }, Host),
+            "host test" => InspectionScript.CreateStep(saved with { TestsHost = true }, Host),
+            "compose save" => HostChangeScript.CreateStep(compose, "1-0", Host, isRollback: false),
+            "compose list" => ProbeScript.CreateListStep(compose with { IsDryRun = true }),
+            "compose limit" => ProbeScript.CreateLimitedStep(compose),
+            "become" => saved with { Become = "root" },
+            "typed sudo" => saved with { Command = CreateScript("sudo true") },
+            "prompt" => saved with
+            {
+                Command = CreateScript($"{AdHocScript.Header}eval \"$cavra_hooks\"\ntrue"),
+                Terminal = new() { Line = new() { ReadsStatus = true } },
+            },
+            _ => null,
+        };
+    }
+
+    private static StepCommand CreateScript(string text) => new() { Argv = [text], Shell = true };
+
+    /// <summary>A value or argument of several lines, as <c>ShellQuoting.QuoteAlways</c> writes it.</summary>
+    [GeneratedRegex(@"(?<=\w=|\w'? )'(?=(?:[^'\n]|'\\'')*\n)(?<text>(?>(?:[^']+|'\\'')*))'(?=[\s;]|$)", RegexOptions.None, 60_000)]
+    private static partial Regex QuotedTextRegex();
+}
