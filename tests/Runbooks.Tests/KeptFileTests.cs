@@ -2,7 +2,6 @@ using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Tests;

@@ -5,7 +5,6 @@ using Cavra.Actors.Cli.Parsing;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Refusals;

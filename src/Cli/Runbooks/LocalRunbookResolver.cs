@@ -1,6 +1,5 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Cli.Runbooks;

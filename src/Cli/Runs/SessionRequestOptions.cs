@@ -4,7 +4,6 @@ using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 using GeneratedTicket = Cavra.Actors.Sessions.GeneratedTicket;
 

@@ -1,7 +1,6 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

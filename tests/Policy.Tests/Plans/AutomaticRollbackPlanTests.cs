@@ -5,7 +5,6 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;

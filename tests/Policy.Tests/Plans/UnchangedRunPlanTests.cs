@@ -1,6 +1,5 @@
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Sessions.OnFailure;
 

@@ -3,7 +3,6 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;

@@ -4,7 +4,6 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Presets;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Presets;

@@ -5,7 +5,6 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Presets;

@@ -5,7 +5,6 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Presets.TeamPlanFixture;

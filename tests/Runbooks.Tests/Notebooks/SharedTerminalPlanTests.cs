@@ -2,7 +2,6 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Approvals;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Hosts;
 

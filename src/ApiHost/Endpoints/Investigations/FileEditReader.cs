@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Registries;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Operations;

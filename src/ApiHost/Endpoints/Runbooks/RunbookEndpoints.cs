@@ -10,7 +10,6 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;

@@ -3,7 +3,6 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;

@@ -2,7 +2,6 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;

@@ -5,7 +5,6 @@ using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Hosts.TrailingReads;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 

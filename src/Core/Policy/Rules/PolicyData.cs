@@ -8,7 +8,6 @@ using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;

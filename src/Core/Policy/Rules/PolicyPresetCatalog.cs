@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Security.Cryptography;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;

@@ -1,6 +1,5 @@
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepData;
 
 namespace Cavra.Actors.Runbooks.Loading;

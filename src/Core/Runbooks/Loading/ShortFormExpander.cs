@@ -1,6 +1,5 @@
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 
 namespace Cavra.Actors.Runbooks.Loading;

@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Pages;

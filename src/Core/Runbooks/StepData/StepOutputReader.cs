@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepData;

@@ -1,6 +1,5 @@
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Uses;
