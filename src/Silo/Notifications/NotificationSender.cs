@@ -252,7 +252,7 @@ internal sealed partial class NotificationSender(
         };
         if (await getAudience().IsPrivateAsync(notification.Tenant, notice.Payload, cancellationToken))
             notice = PrivateRunRedactor.Redact(notice);
-        else if (provider.Provider is SlackNotificationProvider)
+        else
             notice = await getPrivateEdits().RedactAsync(notification.Tenant, notice, cancellationToken);
         var people = names.GetNames(notification.Tenant);
         notice = await ApprovalDetailsLoader.AddObjectionsAsync(getApprovalReader(), notification.Tenant, notice, people);

@@ -40,6 +40,8 @@ internal static class NotificationServiceExtensions
     /// <summary>Adds the background service that delivers notifications from the outbox.</summary>
     public static IServiceCollection AddNotificationSender(this IServiceCollection services, NotificationSettings settings) => services
         .AddNotificationClient(nameof(NotificationSender), settings, settings.Timeout)
+        .AddSingleton<PrivateEditReader>()
+        .AddSingleton<PrivateEditRedactor>()
         .AddSlackApps()
         .AddHostedService(s => new NotificationSender(
             settings,

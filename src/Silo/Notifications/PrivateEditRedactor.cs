@@ -39,7 +39,7 @@ internal sealed class PrivateEditRedactor(PrivateEditReader edits)
 
     private static JsonElement HideQuotes(NotificationContent notice)
     {
-        var payload = PrivateRunRedactor.RemoveCommands(notice);
+        var payload = PrivateRunRedactor.RemoveCommands(notice, "A change that may be private");
         if (notice.GetFieldText("runbook_id") == PlannedUndo.RunbookId && payload["sentence"] is { } sentence)
             payload["sentence"] = HideUndoTitle($"{sentence}", $"{notice.Payload.GetProperty("title")}");
         return JsonElement.Parse(payload.ToJsonString());

@@ -12,16 +12,15 @@ internal static class PrivateRunRedactor
 
     public static NotificationContent Redact(NotificationContent notice)
     {
-        var payload = RemoveCommands(notice);
-        payload["title"] = "A private read";
+        var payload = RemoveCommands(notice, "A private read");
         payload.Remove("grant_problem");
         return notice with { Payload = JsonElement.Parse(payload.ToJsonString()), Details = null };
     }
 
-    public static JsonObject RemoveCommands(NotificationContent notice)
+    public static JsonObject RemoveCommands(NotificationContent notice, string title)
     {
         var payload = JsonObject.Create(notice.Payload)!;
-        payload.Remove("title");
+        payload["title"] = title;
         payload.Remove("detail");
         foreach (var step in StepLists.SelectMany(list => payload[list]?.AsArray() ?? [])) step!["name"] = HiddenName;
         return payload;

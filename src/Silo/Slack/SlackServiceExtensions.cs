@@ -16,8 +16,6 @@ internal static class SlackServiceExtensions
         services.TryAddSingleton<UndoHistoryReader>();
         return services
             .AddSingleton(s => s.GetRequiredKeyedService<NotificationClient>(nameof(NotificationSender)).Slack)
-            .AddSingleton<PrivateEditReader>()
-            .AddSingleton<PrivateEditRedactor>()
             .AddSingleton<SlackRequestReader>()
             .AddSingleton<SlackApproverFinder>()
             .AddSingleton<SlackMessageBuilder>()
