@@ -36,6 +36,8 @@ internal sealed class ChangeRunner(
     private async Task<StepExecutionResult> RunAsync(PlannedHost? host, Func<Task> recordStart, CancellationToken cancellationToken)
     {
         var invocation = CreateInvocation(recordStart) with { Host = host };
+        if (step.ChangeScope is { UncheckedHosts: { IsDefault: false } down } && down.FirstOrDefault(each => each.Name == host!.Name) is { } skipped)
+            return StepExecutionResult.CreateNotRun(StepReason.Unreachable, skipped.Value);
         if (step.ChangeScope?.Recheck is { } recheck)
             return await RecheckAsync(invocation, recheck, cancellationToken);
         if (step.ChangeScope is { RecheckedHosts.IsDefault: false } scope && scope.RecheckedHosts.Contains(host!.Name))

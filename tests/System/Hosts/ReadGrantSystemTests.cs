@@ -21,6 +21,7 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
         (await site.RunCliAsync("do", "--hosts", "web-1", "sudo id").WaitAsync(TimeSpan.FromMinutes(1))).ShouldContain("uid=0");
         await AssertRemovalIsListedAsync(true);
         await AssertOnlyReadsThatPrintASecretAskAsync();
+        await AssertUncheckedHostIsNotReadAsync();
         var granted = await StartReadAsync("completed");
         await site.RunCliAsync("evidence", "get", granted, "-o", "read.zip");
         string[] reports =
@@ -70,6 +71,17 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
             (await site.RunCliAsync("approvals", run)).ReplaceLineEndings(" ").ShouldContain("would print");
             await site.RunCliAsync("run", "cancel", run, "--reason", "a test");
         }
+    }
+
+    /// <summary>The host ends the session that checks a link, and would accept the read's.</summary>
+    private async Task AssertUncheckedHostIsNotReadAsync()
+    {
+        await site.RunOnWebAsync("echo 'rm ~/.bashrc; exit 1' >~deploy/.bashrc");
+
+        var run = await StartAsync("""{"command":"sudo cat /srv/named/chain","hosts":["web-1"]}""", "failed");
+
+        (await site.RunCliAsync("run", "logs", run)).ShouldNotContain("hidden");
+        (await site.RunCliAsync("run", "show", run)).ShouldMention("unreachable ... login shell");
     }
 
     private async Task AssertRemovalIsListedAsync(bool isListed)

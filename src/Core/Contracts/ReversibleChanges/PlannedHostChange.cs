@@ -105,6 +105,9 @@ public sealed record HostChangeScope(string RunKey)
     /// <summary>Set if an inspection repeats a preview that is already approved.</summary>
     [Id(661), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RecheckKind? Recheck { get; init; }
 
+    /// <summary>For a read under a grant, the hosts that were down when their files were checked, each with the error. The read skips them.</summary>
+    [Id(662), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedValue> UncheckedHosts { get; init; }
+
     /// <summary>For a step without a preview step, the digest of its approved inspection on each host.</summary>
     [Id(540), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedValue> ApprovedEffects { get; init; }
 

@@ -78,13 +78,14 @@ internal sealed class HostInspector(
     /// <summary>Succeeds only if every account has completed its searches without finding credentials.</summary>
     private StepExecutionResult JudgeSearches(HostReport report)
     {
-        // The read will report that a host is down. Nobody needs to approve that.
-        var isDown = report.Result.Reason == StepReason.Unreachable && _change.Inspection!.Searches.All(search => search.IsNamedFile);
+        // The read will skip this host, and report that it is down. Nobody needs to approve that.
+        if (report.Result.Reason == StepReason.Unreachable && _change.Inspection!.Searches.All(search => search.IsNamedFile))
+            return new() { Outcome = StepOutcome.Succeeded, ExitCode = 0, Reason = StepReason.Unreachable, Detail = report.Result.Detail };
         var isSearched = !report.HasFailed && report.GetLines("searched").Count() >= Math.Max(1, _change.Inspection!.Accounts.Length);
         string problem;
         if (report.GetValue("credential") is { } path)
             problem = $"it would print {path}, which can contain credentials";
-        else if (!isSearched && !isDown)
+        else if (!isSearched)
             problem = $"its files could not be checked: {report.GetValue("unavailable") ?? report.Result.Detail}";
         else
             return new() { Outcome = StepOutcome.Succeeded, ExitCode = 0, ReusedLogin = report.Result.ReusedLogin };

@@ -35,6 +35,14 @@ internal static class GrantRules
         session.Plan.Steps[step - 1].Inspection is not { Searches.IsDefault: false }
         || session.Steps[step - 1].Inspection is { State: StepState.Succeeded };
 
+    /// <summary>Lists the hosts that passed only because they were down. One that is back must not print files that nobody checked.</summary>
+    public static ImmutableArray<NamedValue> ListUncheckedHosts(StepProgress step)
+    {
+        if (step.Inspection is not { State: StepState.Succeeded } inspection || step.InspectedAttempt != step.Attempt) return default;
+        var down = inspection.Hosts.Values.Where(host => host.Reason == StepReason.Unreachable).ToList();
+        return down.Count == 0 ? default : [.. down.Select(host => new NamedValue(host.Host, host.Detail ?? ""))];
+    }
+
     public static RuleHit ExplainFailedSearch(StepProgress inspection)
     {
         var host = inspection.Hosts.Values.FirstOrDefault(host => host.State == StepState.Failed);

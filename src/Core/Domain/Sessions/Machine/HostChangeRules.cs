@@ -25,6 +25,8 @@ internal static class HostChangeRules
             return scope with { Steps = [.. neighbors.Where(number => session.Steps[number - 1].IsAhead)] };
         if (step.IsDryRun)
             return scope with { Steps = [.. neighbors.Where(number => number > step.Number && session.Steps[number - 1].IsAhead)] };
+        if (step.Inspection is { Searches.IsDefault: false })
+            scope = scope with { UncheckedHosts = GrantRules.ListUncheckedHosts(session.Steps[step.Number - 1]) };
         if (!isRollback)
             return AddApproval(scope, session, step);
         var progress = session.Steps[step.Number - 1];
