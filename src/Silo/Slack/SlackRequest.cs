@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Notifications;
@@ -39,7 +40,7 @@ internal sealed record SlackRequest(ApprovalItem Item, SessionView Run)
 
     private static bool HasMoreToShow(ApprovalStep step) =>
         step is { Effect.Preview: PreviewCoverage.Incomplete } or { Files.IsDefaultOrEmpty: false }
-        || (!step.Fields.IsDefault && step.Fields.Any(field => field.Name == PlannedProbe.Field));
+        || (!step.Fields.IsDefault && step.Fields.Any(field => field.Name is PlannedProbe.Field or RepeatedStepMerger.OmittedVariantsField));
 
     private bool HasPrivateDiff() =>
         HasPrivateStep

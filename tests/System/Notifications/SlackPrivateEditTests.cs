@@ -97,6 +97,28 @@ public sealed class SlackPrivateEditTests : IClassFixture<SlackHostFixture>
         await RejectAsync(RequestAsync("run", "start", $"rb-{_number}", "--profile", "prod-standard"), access);
     }
 
+    [Theory]
+    [InlineData(11, true)]
+    [InlineData(12, false)]
+    public async Task RollingUpdate_HasButtonsOnlyIfTheMessageShowsEveryCommand(int hostCount, bool hasButtons)
+    {
+        var hosts = Enumerable.Range(1, hostCount).Select(index => $"n{_number}-{index:00}").ToList();
+        string[] add = ["host", "add", "--user", "deploy", "--env", "prod", "--yes", "--key-file", _site.Hosts.KeyFile];
+        await _site.RunCliAsync([.. add, .. hosts.Select(host => $"{host}={_site.Hosts["web-1"].Address}")]);
+        using var client = new RetryingSessionClient(_site.Installation);
+        await client.PutRunbookAsync($"rb-{_number}", $$$"""
+            steps:
+              - hosts: n{{{_number}}}-*
+                steps: [{name: Mark, command: [touch, "/tmp/{{host.name}}"], rollback: {command: ["true"]}}]
+            """);
+
+        var run = await client.StartSessionAsync(Ticket, $"rb-{_number}", "prod-standard");
+
+        var message = await _site.Slack.WaitForCallAsync(SlackSetup.Channel, "chat.postMessage", $"Run {run} for {Ticket}");
+        (await _site.RunCliAsync("run", "show", $"{run}")).ShouldContain($"touch /tmp/{hosts[^1]}");
+        (SlackStandIn.FindButtonValue(message) is not null).ShouldBe(hasButtons, message.ToJsonString());
+    }
+
     private async Task CreateFileAsync(string access) =>
         await _site.Hosts.RunCommandAsync("web-1", $"sudo sh -ec 'umask 022; mkdir {Folder}; cd {Folder}; seq -f {Word}-%g 3 >app.conf; {access}'");
 

@@ -12,6 +12,9 @@ namespace Cavra.Actors.Policy.Plans;
 /// </summary>
 public static class RepeatedStepMerger
 {
+    /// <summary>The name of the field that stands for the commands that are not listed.</summary>
+    public const string OmittedVariantsField = "for the other hosts";
+
     private const int MaxListedVariants = 10;
 
     /// <summary>A step prepared for display, with all the hosts that it runs for and the fields shown next to its command.</summary>
@@ -96,7 +99,7 @@ public static class RepeatedStepMerger
         }
 
         if (variants.Count > MaxListedVariants + 1)
-            yield return new("for the other hosts", "see the run's steps");
+            yield return new(OmittedVariantsField, "see the run's steps");
     }
 
     /// <summary>
