@@ -69,6 +69,58 @@ public sealed partial class HostRollbackSystemTests
         (await ReadSaverAsync()).ShouldBe("active old other");
     }
 
+    [Theory]
+    [InlineData("signed")]
+    [NightlyData("web-1")]
+    public async Task Drift_ListOfARunbookChanges_AsksBeforeTheStop(string host)
+    {
+        await StartSaverAsync();
+        await BuildRepositoryAsync();
+        var run = await _site.StartAsync($$"""
+            hosts: {{host}}
+            steps:
+              - {command: {{StopSaver}}, rollback: auto}
+              - {command: sudo apt-get install -y thumbs=1.0, irreversible: true, preview: auto}
+              - {command: {{StartSaver}}, rollback: auto}
+            """);
+        await _site.WaitForAsync(run, "waiting_for_approval");
+        await _site.RunOnWebAsync("unset TMPDIR; /packages publish");
+
+        await _site.ApproveAsync(run, "waiting_for_approval");
+
+        (await ReadSaverAsync()).ShouldBe("active old");
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain("libthumb 1.10");
+        await _site.ApproveAsync(run, "completed");
+        (await _site.RunOnWebAsync("/packages state")).ShouldStartWith("libthumb=1.10");
+    }
+
+    [Fact]
+    public async Task Drift_WithAnApprovalPerStep_IsFoundAtItsOwnStep_AndRestartsNothing()
+    {
+        await StartSaverAsync();
+        await _site.Client.PutRunbookAsync("rb-per-step", $$"""
+            hosts: web-1
+            steps: [{command: {{StopSaver}}, rollback: auto}, {command: {{EditSaver}}, rollback: auto, preview: auto}]
+            """);
+        var request = RetryingSessionClient.BuildCreateRequest("STEP-1", "rb-per-step", "prod-standard");
+        request["validation_mode"] = "per_step";
+        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/executions", request);
+        var body = await response.Content.ReadAsStringAsync();
+        var run = (long)JsonNode.Parse(body)!["session_id"].ShouldNotBeNull(body);
+        while ((await _site.WaitForAsync(run, "waiting_for_approval"))["current_step"]!.GetValue<int>() < 3)
+            await _site.ApproveWithoutWaitingAsync(run);
+        var shown = await _site.RunCliAsync("approvals", $"{run}");
+        await _site.RunOnWebAsync(EditByOthers);
+
+        var session = await _site.ApproveAsync(run, "paused");
+
+        session["steps"]![2]!["reason"]!.ToString().ShouldBe("digest_mismatch");
+        (await ReadSaverAsync()).ShouldBe("inactive old saved other");
+        shown.ShouldNotContain("not known yet");
+        shown.ShouldNotContain("Down now");
+        await _site.Client.CancelSessionAsync(run);
+    }
+
     [Fact]
     public async Task Drift_AfterOnlyAStop_RestartsTheService()
     {

@@ -37,7 +37,7 @@ internal sealed class PendingChanges
 
     // A runbook's step reads only its own files, so it cannot simulate an earlier step that combines them with others.
     private bool CanBeRechecked => Change.Inspection?.IsBinding
-        ?? (Change is { Undo: null, HostChange: { Probe: null } own } && Earlier.TrueForAll(step => IsWithinOrApart(step, own)));
+        ?? (Change is { Undo: null, HostChange: { } own } && (own.Probe is not null || Earlier.TrueForAll(step => IsWithinOrApart(step, own))));
 
     private static bool IsWithinOrApart(PlannedStep step, PlannedHostChange own)
     {
