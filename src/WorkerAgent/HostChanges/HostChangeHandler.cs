@@ -67,7 +67,7 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         var step = invocation.Step;
         var undo = step.Planned!.Undo;
         var client = new HostScriptClient(commands, invocation);
-        var report = await client.SendAsync(undo is null ? "inspect" : $"survey {FormatSelection(undo)}", cancellationToken);
+        var report = await client.SendAsync(undo is null ? "inspect" : FormatSurvey(invocation, undo), cancellationToken);
         if (report.HasFailed)
             return report.Result;
         if (undo is not null)
@@ -147,6 +147,14 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
 
     private static IEnumerable<string> ListRunKeys(PlannedUndo? undo) =>
         undo?.ListRuns().Concat(undo.Assumed.IsDefault ? [] : undo.Assumed).Select(run => run.RunKey) ?? [];
+
+    /// <summary>A user cannot read the saved entries of another, so the host has to be told that some are restored first.</summary>
+    private static string FormatSurvey(CommandInvocation invocation, PlannedUndo undo)
+    {
+        var pending = new PendingChanges(invocation.Step, invocation.Host!.Name);
+        var followsOtherUser = pending.Earlier.Exists(step => step.Undo is not null && step.Become != pending.Change.Become);
+        return $"survey {FormatSelection(undo)}{(followsOtherUser ? " yes" : "")}";
+    }
 
     private static string FormatSelection(PlannedUndo undo)
     {

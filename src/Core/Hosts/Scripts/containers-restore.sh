@@ -9,7 +9,8 @@ with_containers() {
   "$@"
 }
 
-# Reads the present containers, and then the records, oldest first.
+# Reads the present containers, and then the records, oldest first. If another user's entries are restored first, they are taken to explain a
+# container that was or is down. Otherwise this preview would no longer match once that restore has stopped it.
 awk_plan_containers='
   function version(line,  fields) { split(line, fields, " "); return fields[8] " " fields[10] }
   function runs(line,  fields) { split(line, fields, " "); return is_up(fields[5]) }
@@ -22,6 +23,9 @@ awk_plan_containers='
   $3 == "-" || substr($3, 1, length($2) + 65) != substr($4, 1, length($2) + 65) { is_replaced[$2] = 1 }
   { later[$2] = $4 }
   END {
+    if (follows_other_user) for (name in later) if (!runs(later[name]) || !(name in present) || !runs(present[name])) {
+      if (later[name] == "-") delete present[name]; else present[name] = later[name]
+    }
     for (name in earlier) if (!(name in present)) { present[name] = "-"; if (earlier[name] != "-") lacks[service(earlier[name])] = 1 }
     for (name in earlier) {
       old = earlier[name]; now = present[name]
@@ -65,7 +69,8 @@ plan_containers() {
   if is_run_intact; then has_files=0; fi
   present=$(read_containers) || fail 'Docker does not answer'
   container_plan=$(printf '%s\n' "$present" "$records" |
-    awk -F "$tab" -v OFS="$tab" -v has_files="$has_files" "$awk_is_up$awk_plan_containers" | sort -k 3)
+    awk -F "$tab" -v OFS="$tab" -v has_files="$has_files" -v follows_other_user="${follows_other_user-}" \
+      "$awk_is_up$awk_plan_containers" | sort -k 3)
   for_each require_image "$(select_planned recreate 7)"
 }
 

@@ -132,9 +132,9 @@ end_failed_restore() {
   with_containers recover_containers
 }
 
-# survey STEP STEPS REQUIRED_STEPS SCOPE: reports what `restore` would do, assuming that the newer entries are restored before then.
+# survey STEP STEPS REQUIRED_STEPS SCOPE [FOLLOWS_OTHER_USER]: reports what `restore` would do once the newer entries are restored.
 survey() {
-  scope=$4
+  scope=$4 follows_other_user=${5-}
   select_runs "$@"
   assumed=$newer
   find_conflicts
