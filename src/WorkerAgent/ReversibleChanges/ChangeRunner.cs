@@ -53,7 +53,7 @@ internal sealed class ChangeRunner(
         }
 
         // On shared storage, another of the step's hosts can make the same change first, even between the preview and the start.
-        var shared = step.Planned!.Hosts is { IsDefault: false, Length: > 1 } ? approved : null;
+        var shared = InspectedPreviewCache.MayShareStorage(step.Planned!) ? approved : null;
         for (var canRepeat = shared is not null; ; canRepeat = false)
         {
             var current = await RepeatPreviewAsync(invocation with { Step = previewStep }, cancellationToken);

@@ -163,4 +163,18 @@ public sealed partial class HostRollbackSystemTests
 
         (await _site.ApproveAsync(run, state)).ToJsonString().Contains("digest_mismatch", StringComparison.Ordinal).ShouldBe(state == "failed");
     }
+
+    [Theory]
+    [InlineData("sudo sed -i s/old/new/ /srv/shared.conf")]
+    [NightlyData("sudo cp /srv/shared.new /srv/shared.conf")]
+    public async Task Inspection_QueueChangesASharedFile_CompletesOnEveryHost(string edit)
+    {
+        await _site.RunOnWebAsync("mkdir -p /srv; echo old >/srv/shared.conf; echo new >/srv/shared.new");
+        var check = new JsonObject { ["command"] = "grep new /srv/shared.conf", ["hosts"] = new JsonArray("signed, web-1") };
+        var run = await SubmitCommandAsync(edit, "signed, web-1", new() { ["then"] = new JsonArray(check), ["host_by_host"] = true });
+
+        var session = await _site.ApproveAsync(run, "completed");
+
+        session["steps"]!.AsArray().Count.ShouldBe(4, "each host has its own steps");
+    }
 }

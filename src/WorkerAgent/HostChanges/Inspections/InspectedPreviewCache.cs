@@ -18,6 +18,10 @@ internal sealed class InspectedPreviewCache
 
     private readonly ConcurrentDictionary<(string WorkFolder, int Step, string Host), StepExecutionResult> _results = [];
 
+    /// <summary>Returns whether other hosts make the same change. A queue has a separate step for each of them.</summary>
+    internal static bool MayShareStorage(PlannedStep change) =>
+        change is { Hosts: { IsDefault: false, Length: > 1 } } or { Repeat.LineStep: not null };
+
     internal void Replace(CommandInvocation inspection, PlannedStep change, StepExecutionResult result)
     {
         var key = (inspection.Step.WorkFolder, change.Number, inspection.Host!.Name);
@@ -26,7 +30,7 @@ internal sealed class InspectedPreviewCache
             return;
         var isSufficient = CanReplaceInspection(change, before);
         // Hosts that share storage need the approved result in any case.
-        if (!isSufficient && change.Hosts.Length == 1)
+        if (!isSufficient && !MayShareStorage(change))
             return;
         if (_results.Count >= MaxEntries)
             _results.Clear();
