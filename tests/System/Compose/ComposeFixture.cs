@@ -26,6 +26,9 @@ public sealed class ComposeFixture : IAsyncLifetime
     /// <summary>Whether Compose resolves tags when asked to, which version 2.26 does not.</summary>
     internal bool ReportsDigests { get; private set; }
 
+    /// <summary>Whether Compose knows its version, on which its treatment of dependents depends. conda-forge's version 5 says <c>dev</c>.</summary>
+    internal bool ReportsVersion { get; private set; }
+
     public async ValueTask InitializeAsync()
     {
         if (SkipReason is not null)
@@ -40,6 +43,7 @@ public sealed class ComposeFixture : IAsyncLifetime
         await _host.RunAsync($"mkdir {Folder}; /opt/release shop:1 1; /opt/release shop:2 2; /opt/release shop:3 3 unhealthy");
         var resolved = await RunAsync("echo 'services: {a: {image: 127.0.0.1:5000/shop:1}}' | docker compose -f - config --resolve-image-digests");
         ReportsDigests = resolved.Contains("@sha256:", StringComparison.Ordinal);
+        ReportsVersion = await RunAsync("docker compose version --short") != "dev";
     }
 
     public async ValueTask DisposeAsync()

@@ -74,12 +74,14 @@ public sealed partial class ComposeSystemTests
         foreach (var lines in queues)
         {
             var run = await _site.SubmitAsync(lines);
-            var entries = EntryRegex().Matches(await _site.WaitForAsync(run, Waiting));
+            var request = await _site.WaitForAsync(run, Waiting);
+            var entries = EntryRegex().Matches(request);
             await _site.Client.CancelSessionAsync(run);
 
             var after = await ReadContainersAsync(lines);
 
             var real = before.Concat(after).Select(service => service.Key).Distinct(StringComparer.Ordinal)
+                .Where(service => _site.ReportsVersion || !request.Contains($"not known yet  {service}: ", StringComparison.Ordinal))
                 .Select(service => (Action: NameChange([.. before[service]], [.. after[service]]), service))
                 .Where(change => change.Action is not null).Select(change => $"{change.Action} {change.service}").ToList();
             real.ShouldNotBeEmpty(lines);
