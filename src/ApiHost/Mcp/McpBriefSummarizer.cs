@@ -13,7 +13,7 @@ internal static class McpBriefSummarizer
     private const int MaxDetailLength = 200;
     private const int MaxOutputsLength = 300;
 
-    private static readonly string[] StepFields = ["step_number", "name", "state", "is_preview", "step_id", "preview_id"];
+    private static readonly string[] StepFields = ["step_number", "name", "state", "is_preview", "serves_step", "step_id", "preview_id"];
 
     private static readonly string[] RunFields =
     [

@@ -54,7 +54,8 @@ internal static class McpSessionSummarizer
     private static JsonObject SummarizePlannedStep(JsonObject step)
     {
         var planned = CopyProperties(
-            step, "step_number", "name", "command", "when", "verdict", "reason", "blast_radius", "irreversible", "effect", "is_preview");
+            step, "step_number", "name", "command", "when", "verdict", "reason", "blast_radius", "irreversible", "effect", "is_preview",
+            "serves_step");
         if (step["hosts"] is JsonArray { Count: > 0 } hosts)
             planned["hosts"] = new JsonArray([.. hosts.Select(h => (h as JsonObject)?["name"]?.DeepClone() ?? h?.DeepClone())]);
         if (step["gate"] is JsonObject gate) planned["gate"] = CopyProperties(gate, "quorum", "automatic");

@@ -221,7 +221,7 @@ public sealed class EvidenceReportBuilder(
     /// <summary>The output of a database step has its row counts. Its rows are stored separately.</summary>
     private async Task<SessionView> AddRowCountsAsync(SessionView view, CancellationToken cancellationToken)
     {
-        var changes = view.Steps.Where(step => step is { Database.CanWrite: true, IsPreview: false }).Select(step => step.StepNumber).ToArray();
+        var changes = view.Steps.Where(step => step is { Database.CanWrite: true, ServesStep: null }).Select(step => step.StepNumber).ToArray();
         if (changes.Length == 0)
             return view;
         var outputs = await sessions.GetShortOutputTailsAsync(view.TenantId, view.SessionId, changes, view.LastEventSeq, cancellationToken);

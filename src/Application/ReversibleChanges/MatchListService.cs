@@ -68,7 +68,8 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
         WorkerId worker, SessionView run, StepView preview, SavedObjectRequest request, CancellationToken cancellationToken)
     {
         var number = (int)(request.Position % SavedObject.PositionsPerAttempt);
-        var current = FindRunningStep(run);
+        var storing = FindStoringStep(run);
+        var current = storing ?? FindLoadingStep(run);
         var isLoading = request.Action == SavedObjectAction.LoadChunk;
         var storingStep = current?.Probe?.PreviewStep ?? current?.Inspection?.StepNumber ?? current?.StepNumber;
         var isCurrent = storingStep == preview.StepNumber && current!.Attempt == SavedObject.GetAttempt(request.Position);
@@ -77,13 +78,13 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
             && run.Steps.Any(step => step is { State: StepState.Approved, Inspection: null } && step.Probe?.PreviewStep == preview.StepNumber);
         if (isLoading && (isCurrent || isRecheck))
             return await LoadAsync(GetStepId(run, preview), number, cancellationToken);
-        if (!isCurrent || !current!.IsPreview)
+        if (!isCurrent || storing is null)
             return (null, Refusal.Create(ApiError.StaleAssignment, $"This attempt of step {preview.StepNumber} is no longer running."));
         if (request.Content.Length > FileCopy.ChunkBytes)
             return (null, Refusal.Create(ApiError.FileTooLarge, "The page of the list is too large."));
         try
         {
-            var id = CreateId(GetStepId(run, preview), number, current.Attempt);
+            var id = CreateId(GetStepId(run, preview), number, storing.Attempt);
             var isSaved = await store.TrySaveAsync(id, worker, await _cipher.EncryptAsync(id, request.Content));
             return (null, isSaved ? null : Refusal.Create(ApiError.FilesFull, $"A run can store at most {SavedObject.MaxBytesPerRun >> 20} MiB."));
         }
@@ -104,18 +105,26 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
 
     /// <summary>Presents a step's own inspection as a preview step.</summary>
     private static StepView ToPreview(StepView step) => step.Inspection is { } inspection && inspection.StepNumber == step.StepNumber
-        ? step with { IsPreview = true, State = inspection.State, Attempt = inspection.Attempt, StartedAt = inspection.StartedAt }
+        ? step with { State = inspection.State, Attempt = inspection.Attempt, StartedAt = inspection.StartedAt }
         : step;
 
     /// <summary>A step that repeats the work of its preview step before a stop does so under an inspection's attempt.</summary>
     private static StepView ToRecheck(StepView step) => step with { Attempt = step.Inspection!.Attempt };
 
-    private static StepView? FindRunningStep(SessionView run)
+    /// <summary>Returns the preview or inspection that is running, which alone can store lists.</summary>
+    private static StepView? FindStoringStep(SessionView run)
     {
         if (run.State != SessionState.Executing)
             return null;
-        return run.Steps.Select(ToPreview).FirstOrDefault(step => step is { IsPreview: true, State: StepState.Running })
-            ?? run.Steps.Where(step => step.Inspection is { State: StepState.Running }).Select(ToRecheck).FirstOrDefault()
+        var reporters = run.Steps.Where(step => step.ServesStep is not null || step.Inspection?.StepNumber == step.StepNumber);
+        return reporters.Select(ToPreview).FirstOrDefault(step => step.State == StepState.Running);
+    }
+
+    private static StepView? FindLoadingStep(SessionView run)
+    {
+        if (run.State != SessionState.Executing)
+            return null;
+        return run.Steps.Where(step => step.Inspection is { State: StepState.Running }).Select(ToRecheck).FirstOrDefault()
             ?? run.Steps.FirstOrDefault(step => step.StepNumber == run.CurrentStep);
     }
 
@@ -146,7 +155,7 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
 
     private async Task<bool> AuthorizeAsync(ChangeAuthor reader, SessionView run, StepView preview, CancellationToken cancellationToken)
     {
-        var owner = run.Steps.First(step => !step.IsPreview && step.Probe?.PreviewStep == preview.StepNumber);
+        var owner = run.Steps.First(step => step.ServesStep is null && step.Probe?.PreviewStep == preview.StepNumber);
         var requests = await approvals.ListBySessionAsync(run.TenantId, run.SessionId, cancellationToken);
         var isAllowed = owner.State == StepState.Succeeded || requests
             .Where(request => request.StepNumbers.Contains(owner.StepNumber) && request.RequestedAt >= preview.StartedAt)

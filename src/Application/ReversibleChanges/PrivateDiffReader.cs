@@ -22,7 +22,7 @@ public sealed class PrivateDiffReader(MatchListService lists, IAuditLog audit, T
         foreach (var step in item.Steps.Where(step => step.Inspection is { HasPrivateDiff: true }))
         {
             var number = step.Inspection!.StepNumber;
-            if (findings.Steps.FirstOrDefault(each => each.IsPreview && each.StepNumber == number) is not { } finding)
+            if (findings.Previews.FirstOrDefault(each => each.StepNumber == number) is not { } finding)
                 continue;
             await AuditAsync(item, approver, cancellationToken);
             var copies = step.Inspection.ListSteps();

@@ -59,7 +59,7 @@ public sealed class ApprovalConfirmationHandler(
         if (ExtendsGrant(confirmation, item)) details.Add(("Also approves", item.GrantExtension!.Summary));
         foreach (var step in await shellState.DecryptStepsAsync(confirmation.Tenant, item.Steps))
             details.AddRange(DescribeStep(step, item.Commands[item.StepNumbers.IndexOf(step.StepNumber)]));
-        foreach (var preview in (item.Findings?.Steps ?? []).Where(finding => finding.IsPreview))
+        foreach (var preview in item.Findings?.Previews ?? [])
             details.Add((preview.HasMore ? "Preview (shortened)" : "Preview", preview.Output));
         if (item.Findings is { HasMorePreviews: true }) details.Add(("More previews", "See the console."));
         return new($"Approve run {item.SessionId} in {item.Environment.ToWireName()}", $"/executions/{item.SessionId}", details);
@@ -95,7 +95,7 @@ public sealed class ApprovalConfirmationHandler(
 
     private static IEnumerable<(string, string?)> DescribeStep(ApprovalStep step, StepCommand command)
     {
-        yield return ($"Step {step.StepNumber}", command.ToString());
+        yield return (step.Label is null ? $"Step {step.StepNumber}" : "Command", command.ToString());
         if (!step.Hosts.IsDefault) yield return ("Hosts", string.Join(", ", step.Hosts));
         if (!step.Fields.IsDefault) yield return ("Settings", string.Join('\n', step.Fields.Select(entry => $"{entry.Name}: {entry.Value}")));
         yield return ("Credentials", string.Join(", ", step.Credentials));

@@ -49,7 +49,8 @@ internal static class ApprovalChooser
         }
         else if (approve) choices.Add(("approve", "[a]pprove"));
         choices.Add(("reject", "[r]eject"));
-        var question = $"Step {ApprovalRequestPrinter.FormatSteps(request)} of run {request.SessionId} ({request.TicketId}, "
+        var subject = request.IsNumbered() ? $"Step {ApprovalRequestPrinter.FormatSteps(request)} of run" : "Run";
+        var question = $"{subject} {request.SessionId} ({request.TicketId}, "
             + $"{request.Environment}): {string.Join(", ", choices.Select(choice => choice.Label))} or [q]uit";
         var letters = choices.ConvertAll(choice => choice.Word[..1]);
         string[] answers = [.. letters, .. choices.Select(choice => choice.Word), "q", "quit", ""];

@@ -109,7 +109,8 @@ internal static class ApprovalCommands
     private static async Task<int> ReportVoteAsync(
         ApiCommandContext call, ApprovalDecision vote, SessionView response, bool shouldWatch, bool usesExitStatus)
     {
-        var summary = $"run {vote.RunId}: step {vote.Step} {(vote.IsApproved ? "approved" : "rejected")}; "
+        var subject = response.IsNumbered() ? $"step {vote.Step} " : "";
+        var summary = $"run {vote.RunId}: {subject}{(vote.IsApproved ? "approved" : "rejected")}; "
             + $"now {StateNameFormatter.FormatRunState(response)}{FormatQuorumProgress(response, vote.Step)}"
             + FormatGrant(response, vote);
         if (!shouldWatch && !usesExitStatus)

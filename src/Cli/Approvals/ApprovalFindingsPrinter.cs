@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 
@@ -7,26 +8,36 @@ namespace Cavra.Actors.Cli.Approvals;
 internal static class ApprovalFindingsPrinter
 {
     /// <param name="listSteps">The previews whose lists have been printed instead.</param>
-    internal static void PrintFindings(CliOutputPrinter printer, ApprovalFindings findings, DateTimeOffset now, List<long> listSteps)
+    internal static void PrintFindings(CliOutputPrinter printer, ApprovalItem approval, DateTimeOffset now, List<long> listSteps)
     {
-        var steps = findings.Steps;
-        foreach (var preview in steps.Where(s => s.IsPreview && !listSteps.Contains(s.StepNumber)).Reverse())
+        var (previews, others) = approval.Findings.Split();
+        foreach (var preview in previews.Where(s => !listSteps.Contains(s.StepNumber)))
         {
-            printer.PrintLine($"  {preview.Name}{(preview.HasMore ? " (truncated)" : "")}, covered by the approval:");
+            printer.PrintLine($"  {FormatHeading(approval, preview)}{(preview.HasMore ? " (truncated)" : "")}, covered by the approval:");
             PrintOutput(printer, preview);
         }
 
-        if (findings.HasMorePreviews)
+        if (approval.Findings.HasMorePreviews)
             printer.PrintLine("  The approval also covers changes that are not shown here. To see them all, use cavra run output.");
-        if (steps.Any(s => !s.IsPreview)) printer.PrintLine("  output of earlier steps (not covered by the approval):");
-        foreach (var step in steps.Where(s => !s.IsPreview))
+        foreach (var check in others.Where(s => s.ServesStep is not null))
+            printer.PrintLine($"  {check.Label}: {check.Output.Trim()}");
+        var earlier = others.FindAll(s => s.ServesStep is null);
+        if (earlier.Count > 0) printer.PrintLine("  output of earlier steps (not covered by the approval):");
+        foreach (var step in earlier)
         {
             var exitCodeText = step.ExitCode is { } exitCode ? $", exit code {exitCode}" : "";
             var truncationNote = step.HasMore ? ", last lines of output" : "";
-            printer.PrintLine($"  step {step.StepNumber}, {step.Name}: "
-                + $"{StateNameFormatter.FormatStepState(step.State)}{exitCodeText}, {FormatTimeSinceEnd(step, now)}{truncationNote}");
+            var subject = step.Label.Length > 0 ? step.Label : $"step {step.StepNumber}, {step.Name}";
+            printer.PrintLine(
+                $"  {subject}: {StateNameFormatter.FormatStepState(step.State)}{exitCodeText}, {FormatTimeSinceEnd(step, now)}{truncationNote}");
             PrintOutput(printer, step);
         }
+    }
+
+    private static string FormatHeading(ApprovalItem approval, StepFinding preview)
+    {
+        if (preview.Label.Length == 0) return preview.Name;
+        return approval.Steps.Count == 1 ? "What would change" : $"What would change: {preview.Label}";
     }
 
     private static void PrintOutput(CliOutputPrinter printer, StepFinding step)

@@ -60,7 +60,8 @@ internal static class ApprovalListCommand
         requests,
         emptyMessage,
         new("RUN", item => item.SessionId.ToText()),
-        new("STEP", ApprovalRequestPrinter.FormatSteps),
+        // Scripts pass this column to --step.
+        new("STEP", item => item.IsNumbered() || printer.MaxWidth is null ? ApprovalRequestPrinter.FormatSteps(item) : ""),
         new("TICKET", item => item.TicketId),
         new("RUNBOOK", item => item.RunbookId),
         new("BLAST RADIUS", item => item.BlastRadius) { IsOptional = true },
@@ -91,8 +92,8 @@ internal static class ApprovalListCommand
     {
         await ApprovalRequestPrinter.PrintAsync(call, request);
         // Include the approval ID so that the vote applies only to the request printed above. A later attempt has a different ID.
-        call.Printer.PrintLine($"  {CliExecutable.Name} approve {request.SessionId} --step {request.StepNumbers[0]} "
-            + $"--approval-id {request.ApprovalId}");
+        var step = request.IsNumbered() ? $" --step {request.StepNumbers[0]}" : "";
+        call.Printer.PrintLine($"  {CliExecutable.Name} approve {request.SessionId}{step} --approval-id {request.ApprovalId}");
         call.Printer.PrintLine($"  console: {ConsoleLinks.GetRunUrl(call, request.SessionId)}");
     }
 

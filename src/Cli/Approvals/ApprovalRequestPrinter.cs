@@ -40,6 +40,15 @@ internal static class ApprovalRequestPrinter
 
     internal static string FormatSteps(ApprovalItem approval) => ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);
 
+    /// <summary>An ad hoc step is named after its command, which follows.</summary>
+    private static string FormatSubject(ApprovalItem approval, long number, PreviewStep step)
+    {
+        if (step.Label.Length == 0) return $"step {number} ";
+        if (approval.RunbookId != Actors.Runbooks.AdHocCommand.RunbookId) return $"“{step.Label}” ";
+        if (step.IsGenerated()) return "the preview ";
+        return number == approval.StepNumbers[0] ? "" : "then ";
+    }
+
     private static void PrintGrantExtension(CliOutputPrinter printer, ApprovalItem approval)
     {
         var offer = approval switch
@@ -94,7 +103,7 @@ internal static class ApprovalRequestPrinter
             var sheet = sheets.GetValueOrDefault(step, PreviewStep.Empty);
             if (!sheet.Exists && sheets.Count > 0) continue;
             var account = StepDetailsPrinter.GetBecomeUser(sheet.Fields);
-            printer.PrintLine($"  step {step} runs{(account.Length > 0 ? " as " + account : "")}:");
+            printer.PrintLine($"  {FormatSubject(approval, step, sheet)}runs{(account.Length > 0 ? " as " + account : "")}:");
             printer.PrintIndented(command.ToCommandText().ToCommandBlock());
             StepDetailsPrinter.PrintStepDetails(printer, sheet, isUndo: approval.RunbookId == Sessions.PlannedUndo.RunbookId);
             foreach (var listStep in MatchListPrinter.FindListSteps(sheet.Fields))
@@ -102,10 +111,10 @@ internal static class ApprovalRequestPrinter
         }
         if (approval.ReadOnlySuggestion is { Length: > 0 } suggestion) printer.PrintLine($"  if this only reads, an admin can run: {suggestion}");
         var listSteps = MatchListPrinter.FindListSteps(approval.Steps.SelectMany(step => step.Fields));
-        ApprovalFindingsPrinter.PrintFindings(printer, approval.Findings, call.Context.Time.GetUtcNow(), listSteps);
+        ApprovalFindingsPrinter.PrintFindings(printer, approval, call.Context.Time.GetUtcNow(), listSteps);
         if (approval.Findings.Steps.Count == 0 || !sheets.Values.Any(sheet => sheet.Connector == "database"))
             return;
-        foreach (var preview in approval.Findings.Steps.Where(step => step.IsPreview).Reverse())
+        foreach (var preview in approval.Findings.Split().Previews)
             await new SqlResultPrinter(call).PrintExcerptAsync(approval.SessionId, preview.StepNumber);
         printer.PrintLine($"  to see all rows: {CliExecutable.Name} run result {approval.SessionId}");
     }

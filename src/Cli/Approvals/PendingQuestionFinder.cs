@@ -34,7 +34,7 @@ internal static class PendingQuestionFinder
             var session = await BriefResponseReader.GetRunAsync(call, id);
             return RunAnswerCommand.FindStepAwaitingAnswer(session) is not { } step
                 ? null
-                : $"run {id} is waiting for an answer at step {step.StepNumber} {step.Name}: {CliExecutable.Name} run show {id}, "
+                : $"run {id} is waiting for an answer at {(step.Label.Length > 0 ? step.Label : $"step {step.StepNumber} {step.Name}")}: {CliExecutable.Name} run show {id}, "
                     + $"then {RunAnswerCommand.FormatAnswerCommand(session, step)}";
         }
         catch (CliFailureException e) when (e.Code is not null)

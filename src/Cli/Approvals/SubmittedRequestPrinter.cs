@@ -64,7 +64,7 @@ internal static class SubmittedRequestPrinter
         var printer = call.Printer;
         StepDetailsPrinter.PrintUndoWarnings(printer, request.RunbookId, request.Steps[0].Fields);
         if (request.RunbookId == "command") printer.PrintLine($"effect: {new PreviewStep(request.Steps[0].Json).ReadEffect().ToSummary()}");
-        foreach (var preview in request.Findings.Steps.Where(step => step.IsPreview))
+        foreach (var preview in request.Findings.Split().Previews)
         {
             foreach (var line in preview.Output.Split('\n')) printer.PrintLine(line);
             await new SqlResultPrinter(call).PrintExcerptAsync(request.SessionId, preview.StepNumber);

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Models = Cavra.Actors.Client.Models;
@@ -43,7 +44,33 @@ internal static class ResponseFacts
         return PhraseFallback.InferCause(problem.Code, message, errors);
     }
 
+    /// <summary>Returns whether Cavra added the step to preview or check a later one.</summary>
+    internal static bool IsGenerated(this Models.StepView step) => IsGenerated(step.ServesStep, step.Name, step.Command.Text);
+
+    /// <inheritdoc cref="IsGenerated(Models.StepView)"/>
+    internal static bool IsGenerated(this Models.PreviewStep step) => IsGenerated(step.ServesStep, step.Name, step.Command.Text);
+
+    /// <summary>Returns whether people know the run's steps by their numbers. An earlier server labels no step.</summary>
+    internal static bool IsNumbered(this Models.SessionView run) => run.Steps.All(step => step.Label.Length == 0);
+
+    /// <inheritdoc cref="IsNumbered(Models.SessionView)"/>
+    internal static bool IsNumbered(this Models.ApprovalItem approval) => approval.Steps.All(step => step.Label.Length == 0);
+
+    /// <summary>Returns the number of a person's own steps in each state.</summary>
+    internal static IReadOnlyList<Models.StepsInState> ReadOwnTotals(this Models.RunSummary summary) =>
+        summary.WithoutPreviews.Count > 0 ? summary.WithoutPreviews : summary.StepStates;
+
+    /// <summary>Splits the findings into previews, in step order, and the output of other steps, most recent first.</summary>
+    internal static (List<Models.StepFinding> Previews, List<Models.StepFinding> Others) Split(this Models.ApprovalFindings findings)
+    {
+        var groups = findings.Steps.ToLookup(step => step.IsPreview);
+        return ([.. groups[true].Reverse()], [.. groups[false]]);
+    }
+
     internal static bool IsWaitingForLock(this Models.SessionView run) => run.WaitsForLock || PhraseFallback.IsLockWait(run.Detail);
+
+    private static bool IsGenerated(long? servedStep, string name, string command) =>
+        servedStep is not null || PhraseFallback.IsPreviewStepName(name) || command == SqlScript.PrecheckCommand;
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 

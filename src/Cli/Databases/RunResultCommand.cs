@@ -32,7 +32,7 @@ internal static class RunResultCommand
             foreach (var selected in steps)
             {
                 if (steps.Count > 1)
-                    call.Printer.PrintStatus($"--- step {selected.StepNumber}: {selected.Name}");
+                    call.Printer.PrintStatus($"--- {selected.ToHeading()}");
                 var printer = new SqlResultPrinter(call);
                 hasResult |= await printer.TryPrintAsync(run.SessionId, selected.StepNumber, call.GetValue(rollback));
                 if (printer.IsExportIncomplete)

@@ -4,7 +4,6 @@ using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.Databases;
 
 namespace Cavra.Actors.Cli.Databases;
 
@@ -38,17 +37,17 @@ internal static class SqlRunWatcher
         var ended = session.Steps.Where(step => step.Outcome.Length > 0).Skip(seen?.Steps.Count(step => step.Outcome.Length > 0) ?? 0).ToList();
         var isExportIncomplete = false;
         // A preview or check matters only if the run stopped there.
-        foreach (var step in ended.Where(step => step.StepId.Length == 0 || step.StepNumber == ended[^1].StepNumber))
+        foreach (var step in ended.Where(step => !step.IsGenerated() || step.StepNumber == ended[^1].StepNumber))
         {
-            if (step.StepId.Length == 0 && session.Steps.Count(other => other.StepId.Length == 0) > 1)
-                call.Printer.PrintStatus($"--- step {step.StepNumber}: {step.Name}");
+            if (!step.IsGenerated() && session.Steps.Count(other => !other.IsGenerated()) > 1)
+                call.Printer.PrintStatus($"--- {step.ToHeading()}");
             var printer = new SqlResultPrinter(call, isExpanded);
             await PrintStepAsync(call, printer, run.Id, step);
             isExportIncomplete |= printer.IsExportIncomplete;
         }
 
         // After several commands, the summary tells whether the earlier ones were rolled back.
-        var isExplained = run.State == "failed" && ended is [.., { Outcome: not "succeeded" }] && ended.Count(step => step.StepId.Length == 0) <= 1;
+        var isExplained = run.State == "failed" && ended is [.., { Outcome: not "succeeded" }] && ended.Count(step => !step.IsGenerated()) <= 1;
         if (run.State != "completed" && !isExplained)
             run.PrintSummary(call.Printer.PrintStatus);
         else if (NextActionFormatter.FormatUndoHint(session) is { } undo)
@@ -78,6 +77,8 @@ internal static class SqlRunWatcher
     /// <summary>Shows the row counts of a preview, and what the run waits for.</summary>
     private sealed class WaitingView(ApiCommandContext call, SessionView session) : SessionWatchView
     {
+        private readonly HashSet<long?> _previews = [.. session.Steps.Where(step => step.IsPreview).Select(step => step.StepNumber)];
+
         internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
 
         internal override void PrintEvent(SessionEvent envelope)
@@ -86,17 +87,14 @@ internal static class SqlRunWatcher
                 PrintStatus(hint);
             if (envelope.Event == "approval.requested")
             {
-                var subject = envelope.Payload.StepNumbers.All(number => IsPreview(number)) ? " of the preview" : "";
+                var subject = envelope.Payload.StepNumbers.All(number => _previews.Contains(number)) ? " of the preview" : "";
                 PrintStatus($"waiting for approval{subject} ({envelope.Payload.Quorum}): {CliExecutable.Name} approve {session.SessionId}");
             }
 
-            if (envelope.Event != "execution.step.output" || !IsPreview(envelope.StepNumber))
+            if (envelope.Event != "execution.step.output" || !_previews.Contains(envelope.StepNumber))
                 return;
             foreach (var line in envelope.Payload.Data.Split('\n', StringSplitOptions.RemoveEmptyEntries))
                 PrintStatus("preview: " + line);
         }
-
-        private bool IsPreview(long? number) =>
-            session.Steps.Any(step => step.StepNumber == number && step.StepId is not ("" or SqlScript.PrecheckStepId));
     }
 }

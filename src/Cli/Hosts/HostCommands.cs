@@ -106,7 +106,7 @@ internal static class HostCommands
         var steps = await call.Client.Hosts[host.Name].History.GetAsync(new() { Limit = 20 }, call.CancellationToken);
         await call.LoadNamesAsync();
         call.Printer.PrintTable(
-            steps.Items.Where(step => !PreviewSteps.IsFolded(step, steps.Items)),
+            steps.Items.Where(step => !IsFolded(step)),
             "no steps ran on this host in the last 30 days",
             new("AT", step => step.At.ToLocalTimeText()),
             new("RUN", step => step.SessionId.ToText()),
@@ -117,6 +117,10 @@ internal static class HostCommands
             new("BY", step => call.Printer.FormatPerson(step.RequestedBy)) { IsOptional = true },
             new("DETAIL", step => step.Detail) { IsFreeText = true });
         if (steps.NextCursor.Length > 0) call.Printer.PrintStatus($"to see more: {CliExecutable.Name} run list --host {host.Name}");
+
+        // A preview keeps its row until a later step of its run has reached the host.
+        bool IsFolded(HostStep step) => !StepTablePrinter.HasOwnRow(step.IsGenerated, step.State)
+            && steps.Items.Any(other => other.SessionId == step.SessionId && other.StepNumber > step.StepNumber && !other.IsGenerated);
     }
 
     private static string FormatLogin(InventoryHost host)

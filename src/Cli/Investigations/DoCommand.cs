@@ -141,7 +141,7 @@ internal sealed class DoCommand
         var session = await submitter.StartAsync(call, request);
         WarnIfClusterIsMissing(call, session, command);
         if (isWatched) return await WatchCommandAsync(call, session, piped is null ? stdin : null);
-        var hasReport = session.Steps.Any(step => step.IsPreview || step.Inspection is { Exists: true, State: not "skipped" });
+        var hasReport = session.Steps.Any(step => step.IsGenerated() || step.Inspection is { Exists: true, State: not "skipped" });
         return hasReport ? await SubmittedRequestPrinter.PrintAsync(call, session) : ReportDetached(call, session);
     }
 

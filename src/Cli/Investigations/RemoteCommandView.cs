@@ -124,9 +124,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         return hosts.Count > 1 ? hosts.Max(host => host.Length) : 0;
     }
 
-    // Among the steps of commands, only generated previews have an ID.
     private static bool IsDiff(SessionView session, StepView step) =>
-        session.RunbookId == AdHocCommand.RunbookId && step is { StepId.Length: > 0, Connector: not "database" };
+        session.RunbookId == AdHocCommand.RunbookId && step.IsGenerated() && step.Connector != "database";
 
     private static string FormatFailure(string reason, string detail) => (reason, detail) switch
     {

@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Reading;
@@ -12,7 +13,7 @@ internal static class StopHint
     {
         if (envelope.Event != "execution.step.started")
             return null;
-        var first = run.Steps.FirstOrDefault(step => step is { IsPreview: false, Effect.Action: "change" });
+        var first = run.Steps.FirstOrDefault(step => !step.IsGenerated() && step.Effect.Action == "change");
         if (first is null || first.StepNumber != envelope.StepNumber)
             return null;
         var limit = DurationFormat.Format(TimeSpan.FromSeconds(first.Args.Timeout));

@@ -28,6 +28,6 @@ internal static class JobUndoStarter
             return;
         StepDetailsPrinter.PrintUndoWarnings(call.Printer, run.RunbookId, run.Steps.SelectMany(step => step.Fields));
         foreach (var change in run.NotUndone)
-            call.Printer.PrintLine($"not undone: run {change.SessionId}, step {change.StepNumber} ({change.Name}): {change.Detail}");
+            call.Printer.PrintLine($"not undone: run {change.SessionId}, “{change.Name}”: {change.Detail}");
     }
 }

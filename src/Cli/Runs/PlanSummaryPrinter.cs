@@ -47,8 +47,7 @@ internal static class PlanSummaryPrinter
         if (reasons.Count > 0) printer.PrintLine("");
         foreach (var group in reasons.Take(MaxReasonsShown))
         {
-            var numbers = RangeListFormatter.FormatNames(group.Select(s => s.StepNumber.ToText()));
-            var label = $"{(group.Count() > 1 ? "Steps" : "Step")} {numbers}";
+            var label = FormatSteps([.. group]);
             printer.PrintWrapped(group.Key, group.Key.StartsWith(label + " ", StringComparison.Ordinal) ? "" : label + ": ");
         }
         if (reasons.Count > MaxReasonsShown) printer.PrintLine($"... and {reasons.Count - MaxReasonsShown} more reason(s).");
@@ -78,6 +77,14 @@ internal static class PlanSummaryPrinter
     internal static bool RunsWithoutApproval(PreviewSheet plan) =>
         GetActiveSteps(plan) is { Count: > 0 } steps && !steps.Exists(step => IsDenied(step) || NeedsApproval(step));
 
+    private static string FormatSteps(List<PreviewStep> steps) => steps switch
+    {
+        [{ Label: "" } only] => $"Step {only.StepNumber}",
+        [{ Label: "" }, ..] => $"Steps {RangeListFormatter.FormatNames(steps.Select(step => step.StepNumber.ToText()))}",
+        [var only] => $"“{only.Label}”",
+        _ => $"“{steps[0].Label}” and {steps.Count - 1} more",
+    };
+
     // An earlier server reports a problem as plain text.
     private static string FormatProblem(PlanProblem problem) =>
         ApiValue.From(problem) is { IsObject: false } value ? value.Text : $"{problem.Code}: {problem.Detail}";
@@ -91,7 +98,7 @@ internal static class PlanSummaryPrinter
     }
 
     private static List<PreviewStep> GetActiveSteps(PreviewSheet plan) =>
-        [.. plan.Steps.Where(s => s.Omitted.Length == 0 && !StepTablePrinter.IsRoutinePreview(s))];
+        [.. plan.Steps.Where(s => s.Omitted.Length == 0 && StepTablePrinter.HasOwnRow(s))];
 
     private static bool IsDenied(PreviewStep step) => step.Verdict == "deny";
 

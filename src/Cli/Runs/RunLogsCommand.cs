@@ -16,7 +16,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
 
     private const int StepPageSize = 200;
     private readonly OutputLineAssembler _lines = new();
-    private readonly Dictionary<long, string> _stepNames = session.Steps.ToDictionary(s => s.StepNumber, s => s.Name);
+    private readonly Dictionary<long, string> _headings = session.Steps.ToDictionary(s => s.StepNumber, s => s.ToHeading());
     private readonly bool _isLargeRun = BriefResponseReader.IsExcerpt(session);
     private (int Step, string Heading)? _section;
     private bool _canLoadStepNames = BriefResponseReader.IsExcerpt(session) && !call.Printer.IsJson;
@@ -86,15 +86,15 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
     /// <summary>Loads the name of a step that the brief form omitted, together with the other names on its page.</summary>
     private async Task LoadStepNameAsync(long id, int step, bool follow)
     {
-        if (!_canLoadStepNames || _stepNames.ContainsKey(step)) return;
+        if (!_canLoadStepNames || _headings.ContainsKey(step)) return;
         ExecutionsItemStepsGetOptions query = stepFilter is not null ? new() { From = step, Limit = 1 }
             : hostFilter is not null ? new() { From = step, Limit = StepPageSize, Host = hostFilter }
             : new() { From = step - ((step - 1) % StepPageSize), Limit = StepPageSize };
         try
         {
             var page = await GetWithReconnectAsync(() => call.Client.Executions[id].Steps.GetAsync(query, call.CancellationToken), follow);
-            foreach (var item in page.Items) _stepNames[item.StepNumber] = item.Name;
-            _stepNames.TryAdd(step, "");
+            foreach (var item in page.Items) _headings[item.StepNumber] = item.ToHeading();
+            _headings.TryAdd(step, $"step {step}");
         }
         catch (CliFailureException e) when (e is not LoginRequiredException)
         {
@@ -145,8 +145,9 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
     {
         var host = envelope.Payload.Host;
         if ((int?)envelope.StepNumber is not { } step || (stepFilter ?? step) != step || (hostFilter ?? host) != host) return;
+        var subject = session.Steps.FirstOrDefault(each => each.StepNumber == step)?.ToMention() ?? $"step {step}";
         foreach (var line in _lines.AppendChunk(step, "inspection", envelope.Payload.Data, host))
-            call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline($"before step {step}: {host} | {line}"));
+            call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline($"before {subject}: {host} | {line}"));
     }
 
     private void PrintWaitingStatus(long id, string state) => call.Printer.PrintStatus($"run {id} is {state}; to stop following, press Ctrl-C");
@@ -154,9 +155,8 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
     private void PrintChunk(int step, SessionEventPayload payload)
     {
         var suffix = payload.IsRollback ? " (rollback)" : payload.Attempt is > 1 and var n ? $" (attempt {n})" : "";
-        var name = _stepNames.GetValueOrDefault(step);
-        var heading = $"==> step {step}{(string.IsNullOrEmpty(name) ? "" : $": {name}")}{suffix}";
-        if (_section?.Heading != heading)
+        var heading = $"==> {_headings.GetValueOrDefault(step, $"step {step}")}{suffix}";
+        if (_section != (step, heading))
         {
             FlushSection();
             call.Printer.PrintLine(heading);

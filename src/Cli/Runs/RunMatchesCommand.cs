@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
@@ -25,7 +26,7 @@ internal static class RunMatchesCommand
                 throw CliFailureException.WithCode(ApiError.NoResult, $"Run {run.SessionId} has no such list of matches.");
             foreach (var selected in steps.DistinctBy(found => found.LineStep ?? found.StepNumber))
             {
-                call.Printer.PrintStatus($"--- step {selected.StepNumber}: {selected.Name}");
+                call.Printer.PrintStatus($"--- {selected.ToHeading()}");
                 await new MatchListPrinter(call, run.SessionId, selected.StepNumber).PrintAllAsync(call.GetValue(host));
             }
 

@@ -40,7 +40,7 @@ internal static class RunPreviewCommand
                 + $"approval mode {mode}"),
             ("hosts", PlanSummaryPrinter.FormatHosts(plan)),
             ("sandbox", verbose ? FormatSandbox([.. plan.Steps.Where(s => !StepDetailsPrinter.IsManualStep(s))]) : ""),
-            ("rollback", plan.PointOfNoReturn is { } lastStep ? $"not possible after step {lastStep}" : ""));
+            ("rollback", FormatPointOfNoReturn(plan)));
         printer.PrintLine("");
         StepTablePrinter.PrintPlan(printer, plan);
         if (verbose)
@@ -51,6 +51,13 @@ internal static class RunPreviewCommand
         PlanSummaryPrinter.PrintReasons(printer, plan);
         printer.PrintLine("");
         printer.PrintLine("To see each step in full, add --verbose.");
+    }
+
+    private static string FormatPointOfNoReturn(PreviewSheet plan)
+    {
+        if (plan.PointOfNoReturn is not { } number) return "";
+        var label = plan.Steps.FirstOrDefault(step => step.StepNumber == number)?.Label;
+        return string.IsNullOrEmpty(label) ? $"not possible after step {number}" : $"not possible after “{label}”";
     }
 
     private static void PrintStep(CliOutputPrinter printer, PreviewStep step)

@@ -47,7 +47,7 @@ internal static class RunRecordPrinter
     /// <summary>Returns the previews that approvers accepted, oldest first. An earlier server keeps none.</summary>
     internal static async Task<List<ApprovalFindings>> LoadApprovedChangesAsync(ApiCommandContext call, SessionView run)
     {
-        var hasPreviews = BriefResponseReader.IsExcerpt(run) || run.Steps.Any(step => step.IsPreview || step.Inspection.Exists);
+        var hasPreviews = BriefResponseReader.IsExcerpt(run) || run.Steps.Any(step => step.PreviewId.Length > 0 || step.Inspection.Exists);
         if (!hasPreviews || !run.Approvals.Any(approval => approval.State == "approved"))
             return [];
         try
@@ -67,8 +67,8 @@ internal static class RunRecordPrinter
     {
         var printer = call.Printer;
         // A step that has asked again runs under its latest approval.
-        var previews = changes.SelectMany(findings => findings.Steps.Reverse()).GroupBy(step => step.StepNumber);
-        foreach (var preview in previews.Select(same => same.LastOrDefault(step => step.IsPreview, same.First())))
+        var previews = changes.SelectMany(findings => findings.Split().Previews).GroupBy(step => step.StepNumber);
+        foreach (var preview in previews.Select(same => same.Last()))
         {
             printer.PrintLine("--- approved changes" + FormatSubject(run, preview));
             printer.PrintIndented(preview.Output.ExpandTabs());
@@ -89,10 +89,10 @@ internal static class RunRecordPrinter
         if (run.State != "waiting_for_approval" || inspected.Count == 0)
             return;
         var page = await call.Client.Approvals.GetAsync(new() { State = "open", SessionId = run.SessionId }, call.CancellationToken);
-        var findings = page.Items.SelectMany(item => item.Findings.Steps.Reverse());
-        foreach (var found in findings.Where(step => step.IsPreview && inspected.Contains(step.StepNumber)))
+        var findings = page.Items.SelectMany(item => item.Findings.Split().Previews);
+        foreach (var found in findings.Where(step => inspected.Contains(step.StepNumber)))
         {
-            call.Printer.PrintLine($"--- step {found.StepNumber} inspection");
+            call.Printer.PrintLine("--- inspection" + FormatSubject(run, found));
             call.Printer.PrintIndented(found.Output.ExpandTabs());
         }
     }
@@ -111,6 +111,8 @@ internal static class RunRecordPrinter
 
     private static string FormatSubject(SessionView run, StepFinding preview)
     {
+        if (preview.Label.Length > 0)
+            return run.Steps.Count(step => !step.IsGenerated()) == 1 ? "" : $" of “{preview.Label}”";
         if (run.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Inspection.StepNumber == step.StepNumber))
             return $" of step {preview.StepNumber}";
         var id = run.Steps.FirstOrDefault(step => step.StepNumber == preview.StepNumber)?.StepId;

@@ -131,23 +131,23 @@ internal static class RunShowCommand
 
     private static void PrintSteps(CliOutputPrinter printer, SessionView session, bool verbose)
     {
-        StepTablePrinter.PrintRun(printer, session, showsPreviews: verbose);
+        StepTablePrinter.PrintRun(printer, session, showsAll: verbose);
         foreach (var step in session.Steps.Where(s => s.Detail.Length > 0 || (verbose && s.Fields.Count > 0)))
         {
-            printer.PrintWrapped($"step {step.StepNumber} {StateNameFormatter.FormatStepState(step.State)}"
+            printer.PrintWrapped($"{step.ToMention()} {StateNameFormatter.FormatStepState(step.State)}"
                 + (step.Detail is { Length: > 0 } detail ? ": " + detail : ""));
             if (verbose) StepDetailsPrinter.PrintStepFields(printer, step.Fields);
         }
 
         foreach (var step in session.Steps.Where(s => FileEditCommand.Parse(s.Command.Text) is { Action: not FileEditAction.Open }))
         {
-            printer.PrintLine($"--- step {step.StepNumber} diff");
+            printer.PrintLine($"--- {step.ToMention()} diff");
             printer.PrintIndented(step.Command.Text.ToCommandBlock());
         }
 
         foreach (var step in session.Steps.Where(s => s.Rollback.State == "failed"))
             printer.PrintLine(
-                $"step {step.StepNumber} was not rolled back: its rollback {FormatRollbackFailure(step.Rollback)}");
+                $"{step.ToMention()} was not rolled back: its rollback {FormatRollbackFailure(step.Rollback)}");
     }
 
     /// <summary>Prints the last lines of the latest step and of the failed steps, or of all steps if <paramref name="verbose"/> is true.</summary>
@@ -162,7 +162,7 @@ internal static class RunShowCommand
         foreach (var (number, output, step) in all.Where(o => verbose || o.Number == all[^1].Number || HasFailed(o.Step)).TakeLast(MaxOutputsShown))
         {
             var headingSuffix = step.Hosts.Count > 1 ? ", all hosts interleaved" : "";
-            PrintOutputTail(printer, step.IsPreview ? $"{number} (preview)" : number, output, headingSuffix, verbose ? int.MaxValue : MaxOutputLines);
+            PrintOutputTail(printer, step.Exists ? step.ToMention() : $"step {number}", output, headingSuffix, verbose ? int.MaxValue : MaxOutputLines);
         }
         printer.PrintLine($"--- all output: {CliExecutable.Name} run logs {session.SessionId}");
     }
@@ -201,7 +201,7 @@ internal static class RunShowCommand
     /// Returns whether to print per-host results. For a single host, the step's row is enough unless the host reported a problem.
     /// </summary>
     private static bool ShouldShowHostResults(StepView step) =>
-        (step.Hosts.Count > 1 && !PreviewSteps.IsFolded(step.Name, step.State)) || step.Hosts.Any(h => h.Detail.Length > 0);
+        (step.Hosts.Count > 1 && StepTablePrinter.HasOwnRow(step.IsGenerated(), step.State)) || step.Hosts.Any(h => h.Detail.Length > 0);
 
     private static void PrintHostResults(CliOutputPrinter printer, StepView step)
     {
@@ -210,7 +210,7 @@ internal static class RunShowCommand
             .ToLookup(h => !hasManyHosts || HostResultFormatter.HasFailed(h) || h.State == "running" || h.Detail.Length > 0);
         var omittedCounts = hosts[false].CountBy(h => h.State)
             .Select(s => $"{s.Value} {StateNameFormatter.FormatStepState(s.Key)}").ToList();
-        printer.PrintLine($"--- step {step.StepNumber} by host{(omittedCounts.Count == 0 ? "" : $": {string.Join(", ", omittedCounts)}; use -o json to list them")}");
+        printer.PrintLine($"--- {step.ToMention()} by host{(omittedCounts.Count == 0 ? "" : $": {string.Join(", ", omittedCounts)}; use -o json to list them")}");
         if (!hosts[true].Any()) return;
         printer.PrintTable(
             hosts[true],
@@ -224,18 +224,19 @@ internal static class RunShowCommand
 
     private static void PrintApproval(CliOutputPrinter printer, SessionView session, ApprovalView approval)
     {
-        var steps = ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);
+        var steps = session.IsNumbered() ? $" of step {ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers)}" : "";
+        var option = session.IsNumbered() ? $"--step {approval.StepNumbers[0]}" : $"--approval-id {approval.ApprovalId}";
         var votes = string.Join("; ", approval.Votes.Select(v => FormatVote(printer, approval.Quorum, v)));
         var isPending = ApprovalCommands.IsPending(approval.State);
         printer.PrintWrapped(
-            $"approval {approval.ApprovalId} of step {steps}: {(isPending ? "pending" : approval.State)}, "
+            $"approval {approval.ApprovalId}{steps}: {(isPending ? "pending" : approval.State)}, "
                 + $"requires {approval.Quorum}{(votes.Length > 0 ? "; " + votes : "")}"
         );
         if (approval.GrantProblem.Length > 0) printer.PrintWrapped(approval.GrantProblem, "  ");
         if (isPending) ApprovalRequestPrinter.PrintGrantRequest(printer, approval.GrantScope);
         if (isPending)
             printer.PrintLine(
-                $"  approve it with: {CliExecutable.Name} approve {session.SessionId} --step {approval.StepNumbers[0]}   (expires "
+                $"  approve it with: {CliExecutable.Name} approve {session.SessionId} {option}   (expires "
                     + $"{printer.FormatTime(approval.ExpiresAt)})"
             );
     }
@@ -255,7 +256,7 @@ internal static class RunShowCommand
             var text = tail.TrimEnd('\n').ExpandTabs();
             if (text.Length == 0) continue;
             printer.PrintLine(
-                $"--- step {step} {name}, last lines{(output.Truncated ? " (truncated at the size limit)" : "")}{headingSuffix}");
+                $"--- {step} {name}, last lines{(output.Truncated ? " (truncated at the size limit)" : "")}{headingSuffix}");
             foreach (var line in text.Split('\n').TakeLast(maxLines)) printer.PrintLine(line.TrimEnd('\r'));
         }
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 
@@ -11,8 +12,8 @@ internal static class RunTotalsPrinter
     {
         var id = session.SessionId;
         var summary = session.Summary;
-        var total = summary.StepCount - PreviewSteps.CountPreviews(summary);
-        var stepCounts = PreviewSteps.GetStepTotals(summary).Select(s => $"{s.Count} {StateNameFormatter.FormatStepState(s.State)}");
+        var total = summary.ReadOwnTotals().Sum(s => s.Count);
+        var stepCounts = summary.ReadOwnTotals().Select(s => $"{s.Count} {StateNameFormatter.FormatStepState(s.State)}");
         printer.PrintLine("");
         printer.PrintWrapped($"{total} steps: {string.Join(", ", stepCounts)}. To list them: {CliExecutable.Name} run steps {id}");
         if (summary.HostCounts.Total == 0) return;

@@ -1,7 +1,7 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -23,54 +23,49 @@ internal static class StepTablePrinter
     /// <summary>Prints a preview's steps. On a terminal, their commands matter more than their phases.</summary>
     internal static void PrintPlan(CliOutputPrinter printer, PreviewSheet plan)
     {
-        var steps = plan.Steps.Where(step => !IsRoutinePreview(step)).ToList();
+        var steps = plan.Steps.Where(HasOwnRow).ToList();
+        var isNumbered = steps.TrueForAll(step => step.Label.Length == 0);
         TableColumn<PreviewStep>[] columns =
         [
             new("STEP", step => step.StepNumber.ToText()),
             new("PHASE", step => step.Phase) { IsOptional = true },
-            new("NAME", step => step.Name) { IsFreeText = true },
+            new("NAME", step => isNumbered ? step.Name : step.Label) { IsFreeText = true },
             new("APPROVAL", PlanSummaryPrinter.FormatApproval),
             new("ROLLBACK", PlanSummaryPrinter.FormatRollback),
         ];
         var command = new TableColumn<PreviewStep>("COMMAND", step => FormatCommand(step.Command, step.Fields)) { IsFreeText = true };
-        Print(printer, steps.Count <= MaxStepsShown ? steps : [steps[0], steps[^1]], steps.Count, columns, command);
-        PrintNumberingNote(printer, plan.Steps.Count - steps.Count);
+        Print(printer, steps.Count <= MaxStepsShown ? steps : [steps[0], steps[^1]], steps.Count, isNumbered ? columns : columns[1..], command);
     }
 
     /// <summary>Prints a run's steps. On a terminal, their names matter more than their commands.</summary>
-    internal static void PrintRun(CliOutputPrinter printer, SessionView run, bool showsPreviews)
+    /// <param name="showsAll">Whether to list every generated step, and the numbers that <c>--step</c> accepts.</param>
+    internal static void PrintRun(CliOutputPrinter printer, SessionView run, bool showsAll)
     {
-        var isExcerpt = BriefResponseReader.IsExcerpt(run);
-        var previewCount = PreviewSteps.CountPreviews(run.Summary);
-        var foldsPreviews = !showsPreviews && (!isExcerpt || previewCount > 0);
-        var steps = run.Steps.Where(step => !foldsPreviews || !PreviewSteps.IsFolded(step.Name, step.State)).ToList();
+        var steps = run.Steps.Where(step => showsAll || HasOwnRow(step.IsGenerated(), step.State)).ToList();
         var shown = steps.Count <= MaxStepsShown ? steps : [.. steps.Where((step, index) => IsNotableStep(steps, step, index)).Take(MaxStepsShown)];
         TableColumn<StepView>[] columns =
         [
             new("STEP", step => step.StepNumber.ToText()),
             new("PHASE", step => step.Phase) { IsOptional = true },
-            new("NAME", step => step.Name) { IsFreeText = true },
+            new("NAME", step => step.Label.Length > 0 ? step.Label : step.Name) { IsFreeText = true },
             .. ResultColumns,
             new("BLAST RADIUS", step => step.BlastRadius) { IsOptional = true },
         ];
         var command = new TableColumn<StepView>("COMMAND", step => FormatCommand(step.Command, step.Fields)) { IsFreeText = true, IsOptional = true };
-        var foldedCount = isExcerpt && foldsPreviews ? previewCount - steps.Count(step => step.IsPreview) : run.Steps.Count - steps.Count;
-        Print(printer, shown, isExcerpt ? run.Summary.StepCount - foldedCount : steps.Count, columns, command);
-        PrintNumberingNote(printer, foldedCount);
+        long total = steps.Count;
+        if (BriefResponseReader.IsExcerpt(run))
+            total = run.Summary.ReadOwnTotals().Sum(part => part.Count) + steps.Count(step => step.IsGenerated());
+        Print(printer, shown, total, showsAll || run.IsNumbered() ? columns : columns[1..], command);
     }
 
     internal static string FormatDuration(long? milliseconds) => milliseconds is null ? "" : ElapsedTimeFormatter.FormatMilliseconds(milliseconds);
 
-    /// <summary>Returns whether the step is a preview that needs no decision, and therefore no row of its own.</summary>
-    internal static bool IsRoutinePreview(PreviewStep step) =>
-        PhraseFallback.IsPreviewStepName(step.Name) && step.Verdict != "deny" && step.Gate is not { Exists: true, Automatic: false };
+    /// <summary>A generated step is part of the step that it serves, unless it is denied or needs its own approval.</summary>
+    internal static bool HasOwnRow(PreviewStep step) =>
+        !step.IsGenerated() || step.Verdict == "deny" || step.Gate is { Exists: true, Automatic: false };
 
-    private static void PrintNumberingNote(CliOutputPrinter printer, long foldedCount)
-    {
-        if (foldedCount == 0) return;
-        var previews = foldedCount == 1 ? "1 preview, which is" : $"{foldedCount} previews, which are";
-        printer.PrintLine($"The numbering includes {previews} not listed.");
-    }
+    /// <summary>A generated step is part of the step that it serves, unless the run is waiting for it or it has failed.</summary>
+    internal static bool HasOwnRow(bool isGenerated, string state) => !isGenerated || state is "running" or "awaiting_approval" or "failed";
 
     private static void Print<T>(CliOutputPrinter printer, IReadOnlyList<T> shown, long total, TableColumn<T>[] columns, TableColumn<T> command)
     {

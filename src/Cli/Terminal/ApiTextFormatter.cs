@@ -69,4 +69,10 @@ internal static class ApiTextFormatter
         var line = string.Join("; ", text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
         return line.Length <= MaxSummaryLength ? line : line[..(MaxSummaryLength - 4)] + " ...";
     }
+
+    /// <summary>Returns the step's label or, if people know it by its number, that number.</summary>
+    internal static string ToMention(this StepView step) => step.Label.Length > 0 ? step.Label : $"step {step.StepNumber}";
+
+    /// <summary>Like <see cref="ToMention"/>, but a number is followed by the step's name.</summary>
+    internal static string ToHeading(this StepView step) => step.Label.Length > 0 ? step.Label : $"step {step.StepNumber}: {step.Name}";
 }

@@ -73,7 +73,7 @@ internal sealed class RunbookUpgradeChecker(
         [
             .. PlanComparer.CompareWithPreview(preview, compiled, isOnlyStricter: isUpgraded || planner.SkipsRequirements),
             .. (compiled.Plan?.Steps ?? [])
-                .Where(step => step.Omitted is null && !PhraseFallback.IsPreviewStepName(step.Name))
+                .Where(step => step.Omitted is null && !Sessions.StepLabeler.IsGenerated(step))
                 .SelectMany(step => playbooks.Check(step, stored)),
         ];
     }

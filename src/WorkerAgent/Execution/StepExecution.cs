@@ -160,6 +160,9 @@ internal sealed record StepExecutionResult
     /// <inheritdoc cref="HostProgress.HasOnlyPublicFiles"/>
     internal bool HasOnlyPublicFiles { get; init; }
 
+    /// <summary>For a rollback that repeated the failed check, whether that passed.</summary>
+    internal bool? HasCheckPassed { get; init; }
+
     /// <inheritdoc cref="HostProgress.HasOnlyFailedRead"/>
     internal bool HasOnlyFailedRead { get; init; }
 

@@ -51,7 +51,10 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
             await RepeatCheckAsync(invocation with { Step = onWorker, RecordStart = () => _recordStart.Value }, check, cancellationToken);
         }
 
-        return _checkResults.IsEmpty ? result : result with { Detail = DescribeCheck(!_checkResults.Contains(false)) };
+        if (_checkResults.IsEmpty)
+            return result;
+        var hasPassed = !_checkResults.Contains(false);
+        return result with { HasCheckPassed = hasPassed, Detail = DescribeCheck(hasPassed) };
     }
 
     private bool IsKnownToHost(PlannedStep other) => other.Rollback is null
@@ -114,6 +117,6 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
         await place.WriteOutputAsync($"\n{DescribeCheck(hasPassed)}\n");
     }
 
-    private string DescribeCheck(bool hasPassed) =>
-        $"the check in step {_scope.CheckStep} {(hasPassed ? "passes after the rollback" : PhraseFallback.CheckStillFails)}";
+    /// <summary>A server of an earlier release takes the outcome from these words.</summary>
+    private static string DescribeCheck(bool hasPassed) => $"the check {(hasPassed ? "passes after the rollback" : PhraseFallback.CheckStillFails)}";
 }

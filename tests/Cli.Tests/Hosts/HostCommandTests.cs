@@ -40,7 +40,7 @@ public sealed class HostCommandTests
     {
         var history = $$"""
             {"items":[{"session_id":7,"step_number":2,"step_name":"Edit","state":"succeeded"},
-                      {"session_id":{{run}},"step_number":1,"step_name":"What would change: Edit","state":"{{state}}"}]}
+                      {"session_id":{{run}},"step_number":1,"step_name":"What would change: Edit","is_generated":true,"state":"{{state}}"}]}
             """;
         await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/hosts/web-1", HostJson)
             .AddResponse("GET /api/v1/hosts/web-1/history?limit=20", history);

@@ -48,7 +48,7 @@ public sealed class LargeRunOutputTests
     }
 
     [Theory]
-    [InlineData("show", "1 of 9000 steps ... 1000 previews ... 9000 steps: 8999 succeeded ... 8 of 9")]
+    [InlineData("show", "1 of 9000 steps ... 9000 steps: 8999 succeeded ... 8 of 9")]
     [InlineData("watch", "8999 of 9000 steps succeeded")]
     public async Task LargeRun_WithPreviews_CountsThemAsPartOfTheirSteps(string command, string expected)
     {

@@ -44,7 +44,7 @@ public sealed class SubmittedRunOutputTests
             {"items":[{"session_id":7,"step_numbers":[2],"findings":{"steps":[{"step_number":1,"is_preview":true,"output":"+gzip on;\n"}]} }]}
             """;
         await using var api = (await StandInApi.StartAsync())
-            .AddResponse("POST /api/v1/commands", """{"session_id":7,"state":"queued","steps":[{"step_number":1,"is_preview":true}]}""")
+            .AddResponse("POST /api/v1/commands", """{"session_id":7,"state":"queued","steps":[{"step_number":1,"serves_step":2}]}""")
             .AddResponse("GET /api/v1/executions/7", """{"session_id":7,"state":"waiting_for_approval"}""")
             .AddResponse("GET /api/v1/approvals", page);
         using var cli = new CliTestHarness(api);

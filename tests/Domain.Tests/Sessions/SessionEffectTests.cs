@@ -54,7 +54,7 @@ public sealed class SessionEffectTests
     public void Preview_Finished_TellsApproversWhatTheWorkerReported(bool? isComplete, PreviewCoverage expected)
     {
         var scenario = new CompiledRun(["{cluster: eu, command: kubectl scale deploy/web --replicas=2, preview: auto, critical: true}"]).Scenario;
-        SessionViewBuilder.BuildStepView(scenario.Current, 2).Effect!.Preview.ShouldBe(PreviewCoverage.Pending);
+        SessionViewBuilder.BuildStepView(scenario.Current, 2, new(scenario.Current.Plan)).Effect!.Preview.ShouldBe(PreviewCoverage.Pending);
         var digest = new NamedValue(scenario.Current.Plan.Steps[0].Outputs[0].Name, new string('a', 64));
 
         scenario.ReportFrame(scenario.CreateStepStarted());

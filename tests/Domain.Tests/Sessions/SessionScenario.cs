@@ -47,6 +47,7 @@ internal sealed class SessionScenario
 
     public string? WorkerRelease { get; set; }
     public bool HasNinthFormat { get; set; } = true;
+    public bool HasEleventhFormat { get; set; }
 
     /// <summary>The result of the target lock request, or null if none was made.</summary>
     public TargetReply? Targets { get; set; }
@@ -76,6 +77,7 @@ internal sealed class SessionScenario
         WallClockTime = WallClockTime,
         CanReleaseTargetLocks = true,
         HasNinthFormat = HasNinthFormat,
+        HasEleventhFormat = HasEleventhFormat,
         Inventory = Inventory,
         ChangeLookup = ChangeLookup,
         Grants = Grants,

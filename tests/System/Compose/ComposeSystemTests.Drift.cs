@@ -33,7 +33,7 @@ public sealed partial class ComposeSystemTests
         await StartShopAsync(PrepareRelease("shop:9"));
         var start = await _site.RunAsync(ListStarts);
 
-        (await _site.ApproveAsync(await _site.SubmitAsync($"git checkout -q next\n{Down}\n{Up}"), "failed")).ShouldMention("step 3 ... shop:9");
+        (await _site.ApproveAsync(await _site.SubmitAsync($"git checkout -q next\n{Down}\n{Up}"), "failed")).ShouldMention("up -d ... shop:9");
 
         (await _site.RunAsync(ListStarts)).ShouldBe(start);
     }

@@ -276,7 +276,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
             _site.ReportsDigests ? (MissingImage, "failed", "shop:9 ... manifest unknown") : (MissingImage, Waiting, "runs as typed"),
             ($"{Up} cache", "failed", "no such service: cache"),
             ("sed -i 's/shop:1/shop:${LOGIN}/' compose.yaml\n" + Up, Waiting, "not known yet"),
-            ("sed -i 's/retries: 1/retries: \"${LOGIN}\"/' compose.yaml\n" + Up, "failed", "step 2 failed"),
+            ("sed -i 's/retries: 1/retries: \"${LOGIN}\"/' compose.yaml\n" + Up, "failed", "up -d ... failed"),
             ("docker compose -f build.yaml up -d", Waiting, "cannot be undone ... builds the image of job"),
             ("docker compose down -v", Waiting, "volume shop_data"),
             ("docker volume rm spare", Waiting, "volume  spare"),

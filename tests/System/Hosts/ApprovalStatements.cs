@@ -31,12 +31,21 @@ internal sealed partial class ApprovalStatements(JsonNode approval)
         .Single(sentence => !sentence.Groups["steps"].Success || sentence.Groups["steps"].Value.Split(" or ").Any(part => Names(part, call)))
         .Groups["action"].Value;
 
-    private static bool Names(string text, Call call)
+    private bool Names(string text, Call call)
     {
         var parts = text.Split(" on ");
+        if (parts.Length > 1 && !parts[1].Contains(call.Host, StringComparison.Ordinal))
+            return false;
+        if (parts[0].StartsWith("the ", StringComparison.Ordinal))
+            return parts[0].Contains(FormatPosition(call), StringComparison.Ordinal);
         var ranges = parts[0].Split(' ', 2)[1].Split(", ").Select(range => range.Split(" to ").Select(int.Parse).ToList());
-        return ranges.Any(range => range[0] <= call.Step && call.Step <= range[^1])
-            && (parts.Length == 1 || parts[1].Contains(call.Host, StringComparison.Ordinal));
+        return ranges.Any(range => range[0] <= call.Step && call.Step <= range[^1]);
+    }
+
+    private string FormatPosition(Call call)
+    {
+        var numbers = approval["steps"]!.AsArray().Select(step => (int)step!["step_number"]!).ToList();
+        return call.Step == numbers[^1] ? "last" : "first second third fourth fifth sixth".Split()[numbers.IndexOf(call.Step)];
     }
 
     private static string SelectCommand(JsonNode command, string host)

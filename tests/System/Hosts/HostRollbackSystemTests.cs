@@ -39,7 +39,7 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
         var session = await _site.ApproveAsync(run, "failed");
 
         (await _site.RunOnWebAsync(ListState)).ShouldBe(start);
-        session["detail"]!.ToString().ShouldMention("rolled back ... state restored ... step 5 passes");
+        session["detail"]!.ToString().ShouldMention("rolled back ... state restored ... the check passes");
         (await _site.RunCliAsync("run", "logs", $"{run}", "--step", "1")).ShouldContain("+events { worker_connections 2048; }");
         var changes = (await _site.Client.WaitForEndAsync(run)).Select(e => e["payload"]!["change"]).OfType<JsonNode>().ToList();
         changes.Select(change => change["path"]!.ToString()).ShouldBe(["/etc/nginx/nginx.conf", "/etc/nginx/nginx.conf"]);

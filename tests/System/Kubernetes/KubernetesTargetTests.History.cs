@@ -17,7 +17,7 @@ public sealed partial class KubernetesTargetTests
         history.ShouldMatch($@"CHANGE\n.* {undo} +completed .*\n.* {change} +completed ");
         (await fixture.RunSuccessfulCliAsync("kube", "show", "prod-eu")).ShouldNotMatch($" ({undo}|{change}) +completed ");
         (await fixture.RunSuccessfulCliAsync("run", "show", $"{undo}")).ReplaceLineEndings(" ")
-            .ShouldMention("cluster dev-eu ... approved by ... approver ... 1 preview ... approved changes of step 2 ... replicas: 7");
+            .ShouldMention("cluster dev-eu ... approved by ... approver ... approved changes ... replicas: 7");
         await AssertMcpHistoryAsync(change, undo, full: true);
         await AssertMcpHistoryAsync(change, undo, full: false);
     }

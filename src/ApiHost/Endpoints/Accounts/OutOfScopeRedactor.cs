@@ -85,6 +85,7 @@ internal static class OutOfScopeRedactor
         Environment = step.Environment,
         StepNumber = step.StepNumber,
         StepName = HiddenPlaceholder,
+        IsGenerated = step.IsGenerated,
         Attempt = step.Attempt,
         At = step.At,
         State = step.State,

@@ -44,6 +44,7 @@ internal sealed record PreviewSheet(
         SessionPlan plan, PlanReply reply, ActionBudgetCalculator budgets, string? breakGlassId, ImmutableArray<string> warnings)
     {
         var mergedSteps = RepeatedStepMerger.MergeRepeatedSteps(plan.Steps).ToList();
+        var labels = new StepLabeler(plan);
         var rollbackSteps = mergedSteps.Select(s => s.Step).Reverse().Where(s => s.Rollback is not null);
         return new(
             plan.RunbookId, plan.RunbookVersion, plan.RunbookDigest, plan.Title, plan.EnvironmentProfile, plan.Environment, plan.ValidationMode,
@@ -56,7 +57,7 @@ internal sealed record PreviewSheet(
             StepCount = plan.Steps.Length,
             RollbackPlan = [.. rollbackSteps.Select(s => new PlannedRollback(s.Number, s.GetDisplayRollback()!.Command))],
             Steps = [.. mergedSteps.Select(
-                s => new PreviewStep(s, PreviewGate.ForStep(s.Step, plan, reply), reply.Controls, budgets.GetBudgetUsage(s.Step)))],
+                s => new PreviewStep(s, labels, PreviewGate.ForStep(s.Step, plan, reply), reply.Controls, budgets.GetBudgetUsage(s.Step)))],
         };
     }
 }

@@ -15,11 +15,14 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 internal sealed record PreviewStep : ApprovalStep
 {
     [SetsRequiredMembers]
-    internal PreviewStep(RepeatedStepMerger.DisplayedStep shown, PreviewGate? gate, ImmutableArray<string> controls, PreviewBudget? budget)
+    internal PreviewStep(
+        RepeatedStepMerger.DisplayedStep shown, StepLabeler labels, PreviewGate? gate, ImmutableArray<string> controls, PreviewBudget? budget)
         : base(FromPlannedStep(shown.Step, shown.Fields, StepEffectAnalyzer.Describe(shown.Step, PreviewCoverage.Pending)))
     {
         var step = shown.Step;
         Phase = step.Phase;
+        Label = labels.FindLabel(step);
+        ServesStep = labels.FindServedStep(step);
         IsPreview = PhraseFallback.IsPreviewStepName(step.Name);
         Command = step.GetDisplayCommand();
         Verdict = step.Decision.Verdict;

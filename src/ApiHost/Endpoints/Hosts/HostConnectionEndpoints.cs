@@ -25,7 +25,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 internal sealed record HostResult(string Host, HostStep Step)
 {
     /// <summary>Whether the step only previewed a change.</summary>
-    public bool IsPreview => PhraseFallback.IsPreviewStepName(Step.StepName);
+    public bool IsPreview => Step.IsGenerated;
 }
 
 /// <summary>The endpoints that fetch a host's keys, test the connection to it, and report its latest result.</summary>

@@ -98,17 +98,17 @@ internal sealed class LiveTerminalWatchView : SessionWatchView
         table.AddColumn(new TableColumn("")).AddColumn(new TableColumn("")).AddColumn(new TableColumn("")).AddColumn(new TableColumn(""));
         List<WatchedStep> steps = [.. _run.Steps];
         var window = VisibleStepWindow.CreateAroundStep(steps, _currentStep, _console.Profile.Height);
-        var position = window.VisibleSteps.Count < steps.Count ? $", step {_currentStep} of {steps.Count}" : "";
+        var position = _run.IsNumbered && window.VisibleSteps.Count < steps.Count ? $", step {_currentStep} of {steps.Count}" : "";
         var title =
             $"run {_run.Id} {StateNameFormatter.FormatSessionState(_run.State)}{(_run.WorkerId.Length > 0 ? " on " + _run.WorkerId : "")}{position}";
         AddHiddenStepsRow(table, window.PrecedingSummary);
-        foreach (var step in window.VisibleSteps.Where(step => !PreviewSteps.IsFolded(step.Name, step.State)))
+        foreach (var step in window.VisibleSteps.Where(step => StepTablePrinter.HasOwnRow(step.IsGenerated, step.State)))
         {
             var (icon, style) = GetStateIcon(step.State);
             table.AddRow(
                 CreateCell(icon, style),
-                CreateCell(step.Number.ToString(CultureInfo.InvariantCulture), Style.Plain),
-                CreateCell(step.Name, Style.Plain),
+                CreateCell(_run.IsNumbered ? step.Number.ToString(CultureInfo.InvariantCulture) : "", Style.Plain),
+                CreateCell(step.Label.Length > 0 ? step.Label : step.Name, Style.Plain),
                 CreateCell(FormatOutcome(step), style));
         }
         AddHiddenStepsRow(table, window.FollowingSummary);

@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
-/// <summary>Shows a session as plain text: one line per significant event, and output lines prefixed with the step number.</summary>
+/// <summary>Shows a session as plain text: one line per significant event, and output lines prefixed with the step number if it has one.</summary>
 internal sealed class PlainTextWatchView(Action<string> printLine, Action<string> printStatus, WatchedSession run) : SessionWatchView
 {
     /// <summary>If a step has more hosts than this, successful hosts are not reported individually.</summary>
@@ -35,7 +35,8 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
         }
         if (envelope.Event == "execution.step.hosts" && step is { } hostStep) PrintHostResults(hostStep, envelope, payload);
         if (envelope.Event == "session.directive") _lastDirective = payload.Directive;
-        if (FormatEvent(envelope, payload) is { } description) printLine($"{FormatTimeOfDay(envelope)} {description}");
+        var description = IsRoutineForGeneratedStep(envelope) ? FormatFoldedEvent(envelope) : FormatEvent(envelope, payload);
+        if (description is not null) printLine($"{FormatTimeOfDay(envelope)} {description}");
     }
 
     internal override Task CloseAsync()
@@ -50,7 +51,8 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
     private void PrintOutputLine(int step, string stream, string text, string host)
     {
         var hostPrefix = host.Length == 0 ? "" : host.PadRight(run.GetOrAddStep(step).MaxHostNameLength) + " ";
-        printLine(string.Create(CultureInfo.InvariantCulture, $"{step,3}{(stream == "stdout" ? '|' : '!')} {hostPrefix}{text.ExpandTabs()}"));
+        var number = run.IsNumbered ? step.ToString(CultureInfo.InvariantCulture) : "";
+        printLine($"{number,3}{(stream == "stdout" ? '|' : '!')} {hostPrefix}{text.ExpandTabs()}");
     }
 
     /// <summary>
@@ -64,23 +66,37 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
         foreach (var host in payload.Hosts)
         {
             var succeeded = host.State == "succeeded";
-            if (host.State is not ("succeeded" or "failed") || (succeeded && step.HostCount > MaxHostsListed)) continue;
+            if (host.State is not ("succeeded" or "failed") || (succeeded && (step.IsGenerated || step.HostCount > MaxHostsListed))) continue;
             var prefix = payload.IsRollback ? "rollback " : "";
             var failureText = succeeded
                 ? ""
                 : $" ({host.Reason}){(host.Detail is { Length: > 0 } detail ? ": " + detail : "")}";
             var duration = ElapsedTimeFormatter.FormatMilliseconds(host.ExecutionMs);
-            printLine($"{FormatTimeOfDay(envelope)} step {stepNumber} on {host.Host}: {prefix}{host.State}{failureText}, {duration}");
+            printLine($"{FormatTimeOfDay(envelope)} {step.Mention} on {host.Host}: {prefix}{host.State}{failureText}, {duration}");
         }
     }
 
     private static string FormatTimeOfDay(SessionEvent envelope) =>
         envelope.Timestamp.ToLocalTimeText() is { Length: 19 } time ? time[11..] : "--:--:--";
 
+    private bool IsRoutineForGeneratedStep(SessionEvent envelope)
+    {
+        var isRoutine = envelope is { Event: "execution.step.started" or "execution.step.completed" or "execution.step.skipped" }
+            or { Event: "approval.resolved", Payload: { Automatic: true, StepNumbers.Count: <= 1 } };
+        return isRoutine && envelope.StepNumber is { } number && run.GetOrAddStep((int)number).ServesStep is not null;
+    }
+
+    /// <summary>A generated step reads like an inspection of the step that it serves.</summary>
+    private string? FormatFoldedEvent(SessionEvent envelope)
+    {
+        var served = run.GetOrAddStep((int)envelope.StepNumber!).ServesStep!.Value;
+        return envelope.Event == "execution.step.started" ? $"{run.GetOrAddStep((int)served).Heading}: inspecting" : null;
+    }
+
     private string? FormatEvent(SessionEvent envelope, SessionEventPayload payload)
     {
-        var number = envelope.StepNumber.ToText();
-        var name = envelope.StepNumber is { } n ? $"step {n} {run.GetOrAddStep((int)n).Name}" : "";
+        var step = envelope.StepNumber is { } number ? run.GetOrAddStep((int)number) : null;
+        var name = step?.Heading ?? "";
         var reason = payload.Reason is { Length: > 0 } text ? $" ({text})" : "";
         return envelope.Event switch
         {
@@ -94,18 +110,18 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "session.completed" => "completed",
             "session.failed" => $"failed{reason}",
             "session.cancelled" => $"cancelled{reason}{FormatActorSuffix(envelope)}{FormatDetailSuffix(payload)}",
-            "approval.requested" => FormatApprovalRequest(payload, number),
+            "approval.requested" => FormatApprovalRequest(payload, step),
             "approval.vote" => $"vote by {envelope.Meta.Actor}",
             "approval.resolved" when payload.Rules.FirstOrDefault(rule => rule.Id == Grants.Grant.RuleId) is { } rule => $"{name}: {rule.Reason}",
             "approval.resolved" =>
-                $"step {FormatStepNumbers(payload, number)} {(payload.Approved ? "approved" : "rejected")}{(payload.Automatic ? " by policy" : "")}",
-            "approval.expired" => $"approval of step {FormatStepNumbers(payload, number)} expired",
+                $"{FormatSteps(payload, step)} {(payload.Approved ? "approved" : "rejected")}{(payload.Automatic ? " by policy" : "")}",
+            "approval.expired" => $"approval of {FormatSteps(payload, step)} expired",
             "execution.step.filled" when FormatResolvedValues(payload) is { Length: > 0 } values => $"{name}: using {values}",
             "execution.step.skipped" => $"{name}: skipped, {payload.Detail}",
-            "execution.inspection.started" => $"{name}: inspecting its hosts",
+            "execution.inspection.started" => $"{name}: inspecting",
             "execution.step.started" => $"{name}: started",
-            "execution.step.file_changed" when !payload.IsRollback => $"step {number} changed {payload.Change.Path} on {payload.Host}",
-            "execution.step.kubernetes_request" => FormatKubernetesRequest(payload, number),
+            "execution.step.file_changed" when !payload.IsRollback => $"{step?.Mention} changed {payload.Change.Path} on {payload.Host}",
+            "execution.step.kubernetes_request" => FormatKubernetesRequest(payload, step),
             "execution.step.completed" => $"{name}: succeeded, {ElapsedTimeFormatter.FormatMilliseconds(payload.ExecutionMs)}",
             "execution.step.failed" when WasStoppedOnRequest(payload) =>
                 $"{name}: {(payload.Detail is { Length: > 0 } stopDetail ? stopDetail : "stopped")}",
@@ -124,12 +140,12 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
     }
 
     /// <summary>Describes a request that got a response. Returns null for the event that precedes the request.</summary>
-    private static string? FormatKubernetesRequest(SessionEventPayload payload, string stepNumber)
+    private static string? FormatKubernetesRequest(SessionEventPayload payload, WatchedStep? step)
     {
         if (payload.Request.StatusCode is not { } status) return null;
         string[] parts = [payload.Request.Resource, payload.Request.Name, payload.Request.Subresource];
         var place = payload.Request.Namespace is { Length: > 0 } name ? " in namespace " + name : "";
-        return $"step {stepNumber} sent {payload.Request.Verb} {string.Join('/', parts.Where(part => part.Length > 0))}{place}: "
+        return $"{step?.Mention} sent {payload.Request.Verb} {string.Join('/', parts.Where(part => part.Length > 0))}{place}: "
             + $"HTTP {status}, audit ID {payload.Request.AuditId}";
     }
 
@@ -172,15 +188,21 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             ? first
             : first[..Math.Min(first.Length, 60)] + " ...";
 
-    private string FormatApprovalRequest(SessionEventPayload payload, string number)
+    private string FormatApprovalRequest(SessionEventPayload payload, WatchedStep? step)
     {
-        var steps = FormatStepNumbers(payload, number);
+        long? first = payload.StepNumbers is [var number, ..] ? number : step?.Number;
+        var option = run is { IsNumbered: false, HasOneStep: true } ? "" : $" --step {first}";
+        var verb = !run.IsNumbered && payload.StepNumbers.Count > 1 ? "are" : "is";
         // Append the reasons as a shell comment, so that they are harmless when copied with the command.
         var comment = ApprovalReasonFormatter.FormatReasons(payload.Rules) is { Length: > 0 } reasons ? $"  # {reasons}" : "";
-        return $"step {steps} is waiting for approval ({payload.Quorum}): {CliExecutable.Name} approve {run.Id} --step "
-            + $"{steps.Split(',', ' ')[0]}{comment}";
+        return $"{FormatSteps(payload, step)} {verb} waiting for approval ({payload.Quorum}): {CliExecutable.Name} approve {run.Id}{option}{comment}";
     }
 
-    private static string FormatStepNumbers(SessionEventPayload payload, string number) =>
-        ApiTextFormatter.FormatStepRanges(payload.StepNumbers) is { Length: > 0 } steps ? steps : number;
+    private string FormatSteps(SessionEventPayload payload, WatchedStep? step) => payload.StepNumbers switch
+    {
+        [] => step?.Mention ?? "",
+        var numbers when run.IsNumbered => $"step {ApiTextFormatter.FormatStepRanges(numbers)}",
+        [var only] => $"“{run.GetOrAddStep((int)only).Mention}”",
+        var numbers => $"{numbers.Count} steps",
+    };
 }

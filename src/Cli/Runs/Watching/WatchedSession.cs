@@ -1,8 +1,8 @@
+using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
@@ -14,6 +14,16 @@ internal sealed class WatchedStep
     internal string Name { get; set; } = "";
 
     internal string Phase { get; set; } = "";
+
+    /// <summary>What people call the step. Empty if they know it by its number.</summary>
+    internal string Label { get; private set; } = "";
+
+    /// <summary>Whether Cavra added the step to preview or check a later one.</summary>
+    internal bool IsGenerated { get; private set; }
+
+    internal long? ServesStep { get; private set; }
+    internal string Mention => Label.Length > 0 ? Label : $"step {Number}";
+    internal string Heading => Label.Length > 0 ? Label : $"step {Number} {Name}";
 
     /// <summary>Whether this is a manual step, which a person performs and confirms.</summary>
     internal bool IsManual { get; private set; }
@@ -52,6 +62,9 @@ internal sealed class WatchedStep
     internal void LoadDefinition(StepView item)
     {
         Name = item.Name;
+        Label = item.Label;
+        IsGenerated = item.IsGenerated();
+        ServesStep = item.ServesStep;
         Phase = item.Phase;
         IsManual = item.Ask.Exists;
         HostCount = (int)item.HostCounts.Total;
@@ -89,7 +102,7 @@ internal sealed class WatchedSession
     private readonly long _lastPastEventId;
     private bool _awaitsManualRollback;
     private string? _resultHint;
-    private long _previewCount;
+    private long _ownCount;
 
     // The step counts of a large run's latest snapshot. Null once a later event has been applied.
     private IReadOnlyList<StepsInState>? _totals;
@@ -124,6 +137,8 @@ internal sealed class WatchedSession
 
     internal int StepCount => _steps.Count;
 
+    internal bool IsNumbered { get; private set; }
+    internal bool HasOneStep => _ownCount == 1;
     internal long CurrentStep { get; private set; } = 1;
 
     /// <summary>Whether the last snapshot omitted some steps or hosts.</summary>
@@ -160,8 +175,9 @@ internal sealed class WatchedSession
         CurrentStep = session.CurrentStep ?? 1;
         _awaitsManualRollback = session.Steps.Any(s => s.Rollback.State == "pending");
         IsExcerpt = BriefResponseReader.IsExcerpt(session);
-        _totals = IsExcerpt ? PreviewSteps.GetStepTotals(session.Summary) : null;
-        _previewCount = PreviewSteps.CountPreviews(session.Summary);
+        _totals = IsExcerpt ? session.Summary.ReadOwnTotals() : null;
+        _ownCount = _totals?.Sum(total => total.Count) ?? session.Steps.Count(step => !step.IsGenerated());
+        IsNumbered = session.IsNumbered();
         for (var number = 1; IsExcerpt && number <= session.Summary.StepCount; number++) GetOrAddStep(number);
         foreach (var item in session.Steps)
         {
@@ -208,24 +224,20 @@ internal sealed class WatchedSession
     internal void PrintSummary(Action<string> printLine)
     {
         if (Cause.Length > 0) printLine(Cause);
-        var total = IsExcerpt ? StepCount - _previewCount : CountedSteps.Count();
-        var succeededCount = CountSteps("succeeded");
         var skipped = CountSteps("skipped") is > 0 and var number ? $", {number} skipped" : "";
         var reason = Reason.Length > 0 ? $" ({Reason})" : "";
         var stoppedBySuffix = StoppedBy.Length > 0 && State is "paused" or "cancelled" ? " by " + StoppedBy : "";
-        printLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"run {Id} {StateNameFormatter.FormatSessionState(State)}{reason}{stoppedBySuffix}, {succeededCount} of {total} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}"
-        ));
+        var counts = HasOneStep && skipped.Length == 0 ? "" : $", {CountSteps("succeeded")} of {_ownCount} steps succeeded{skipped}";
+        var detail = Detail.Length > 0 ? ": " + Detail : "";
+        printLine($"run {Id} {StateNameFormatter.FormatSessionState(State)}{reason}{stoppedBySuffix}{counts}{detail}");
         foreach (var hint in NextActionHints.Prepend(_resultHint).Append(UndoHint).OfType<string>()) printLine(hint);
     }
 
     private long CountSteps(string state) =>
         _totals?.Where(total => total.State == state).Sum(total => total.Count) ?? CountedSteps.Count(s => s.State == state);
 
-    /// <summary>Excludes previews, unless the totals of a large run come from an older server that includes them.</summary>
-    private IEnumerable<WatchedStep> CountedSteps =>
-        _steps.Values.Where(step => (IsExcerpt && _previewCount == 0) || !PhraseFallback.IsPreviewStepName(step.Name));
+    /// <summary>Excludes generated steps, unless the totals of a large run come from an older server that includes them.</summary>
+    private IEnumerable<WatchedStep> CountedSteps => _steps.Values.Where(step => _ownCount == StepCount || !step.IsGenerated);
 
     /// <summary>The commands that the user can run to continue the paused session, from the last snapshot.</summary>
     internal IReadOnlyList<string> NextActionHints { get; private set; } = [];

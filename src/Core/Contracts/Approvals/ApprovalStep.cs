@@ -80,6 +80,15 @@ public record ApprovalStep
     /// <summary>Whether policy treats the step as destructive (additive). Default: false.</summary>
     [Id(560), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Destructive { get; init; }
 
+    /// <summary>What people call the step, without its number. Absent if they know it by its number (additive).</summary>
+    [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Label { get; init; }
+
+    /// <summary>For a preview or check that Cavra added, the number of the step that it serves (additive).</summary>
+    [Id(681), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? ServesStep { get; init; }
+
+    /// <summary>The number of the step that previews this one (additive).</summary>
+    [Id(682), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? PreviewedBy { get; init; }
+
     /// <summary>Creates the approver's view of a planned step.</summary>
     /// <param name="fields">The step's other runbook fields.</param>
     public static ApprovalStep FromPlannedStep(PlannedStep step, ImmutableArray<NamedValue> fields, StepEffect effect) => new()

@@ -45,6 +45,10 @@ public sealed record HostStep
     /// <summary>The step's name.</summary>
     public required string StepName { get; init; }
 
+    /// <summary>True if Cavra added the step to preview a later one (additive).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsGenerated { get; init; }
+
     /// <summary>The attempt number.</summary>
     public required int Attempt { get; init; }
 

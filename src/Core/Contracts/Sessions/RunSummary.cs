@@ -21,7 +21,7 @@ public sealed record RunSummary
     /// <summary>The first hosts that failed, are running or are pending, in that order.</summary>
     [Id(4)] public required ImmutableArray<RunHost> Hosts { get; init; }
 
-    /// <summary>The number of steps in each state, without the preview steps. Absent if the run has no previews (additive).</summary>
+    /// <summary>The number of steps in each state, without the previews and checks that Cavra added. Absent if it has none (additive).</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<StepsInState> WithoutPreviews { get; init; }
 }
 

@@ -195,7 +195,7 @@ public sealed record RunProgress(int Steps, int Done, ImmutableArray<StepsInStat
     /// </summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? BeganAt { get; init; }
 
-    /// <summary>The parts without the preview steps. Absent if the run has no previews (additive).</summary>
+    /// <summary>The parts without the previews and checks that Cavra added. Absent if the run has none (additive).</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<StepsInState> WithoutPreviews { get; init; }
 
     /// <summary>Returns the progress with a bounded number of parts. Failures and skipped steps in a rolling update can create thousands.</summary>
@@ -298,6 +298,12 @@ public sealed record StepView
 
     /// <summary>True if Cavra added the step to preview a later one (additive).</summary>
     [Id(142), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPreview { get; init; }
+
+    /// <summary>What people call the step, without its number. Absent if they know it by its number (additive).</summary>
+    [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Label { get; init; }
+
+    /// <summary>For a preview or check that Cavra added, the number of the step that it serves (additive).</summary>
+    [Id(681), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? ServesStep { get; init; }
 
     /// <summary>The <c>step_id</c> of the step that previews this one (additive).</summary>
     [Id(441), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? PreviewId { get; init; }

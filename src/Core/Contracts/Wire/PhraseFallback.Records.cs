@@ -9,6 +9,10 @@ public static partial class PhraseFallback
     /// <summary>The SQL form of <see cref="IsPreviewStepName"/>, for a row of <c>execution_steps</c>.</summary>
     public const string IsPreviewStepSql = $"name LIKE '{PlannedPreview.StepNamePrefix}%'";
 
+    /// <summary>The SQL form of <see cref="StepLabeler.IsGenerated"/>, for a row of <c>execution_steps</c>.</summary>
+    public const string IsGeneratedStepSql =
+        $"({IsPreviewStepSql} OR (step_number = 1 AND name = '{SqlCheckStepName}' AND strpos(command_payload::text, '\\check') > 0))";
+
     /// <summary>Returns whether an audited edit of a source changed at most its polling interval.</summary>
     public static bool IsHarmlessSourceChange(string auditDetail) => HarmlessSourceChangeRegex().IsMatch(auditDetail);
 

@@ -17,6 +17,7 @@ public static partial class PhraseFallback
     public const string OutputLimit = "output limit of ";
     public const string UndecidedCondition = "so the requirement applies";
     public const string RunbookReference = "runbook ";
+    public const string SqlCheckStepName = "Check syntax and privileges";
     public const string CheckStillFails = "still fails after the rollback";
 
     private const string ExitCode = "exit code ";
@@ -75,7 +76,8 @@ public static partial class PhraseFallback
     public static bool StartsWithMessage(string? detail, string message) =>
         detail == message || detail?.StartsWith(message + "; ", StringComparison.Ordinal) == true;
 
-    public static bool IsCheckStillFailing(string repeatedCheckResult) => Has(repeatedCheckResult, CheckStillFails);
+    /// <summary>Reads the result of a repeated check from the detail of a rollback by an earlier worker.</summary>
+    public static bool? InferCheckPassed(string? detail) => detail is null ? null : !Has(detail, CheckStillFails);
 
     /// <summary>Returns whether a preview leaves out some content. Approvals are bound to its text, so the wording is fixed.</summary>
     public static bool OmitsContent(string preview) =>

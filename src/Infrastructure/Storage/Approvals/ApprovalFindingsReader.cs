@@ -101,20 +101,33 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
         var result = items.ToBuilder();
         foreach (var (position, (itemIndex, item)) in shown.Index())
         {
-            var steps = item.State.IsOpen() ? findings[position].ToList() : ListReviewedPreviews(item, findings[position]);
-            if (steps.Count == 0) continue;
-            var extraPreview = steps.Count(f => f.IsPreview) > ApprovalFindings.MaxPreviews ? steps.FindLast(f => f.IsPreview) : null;
-            result[itemIndex] = item with { Findings = new([.. steps.Where(f => f != extraPreview)]) { HasMorePreviews = extraPreview is not null } };
+            if (SelectShown(item, new([.. findings[position].Select(finding => AddLabel(item, finding))])) is { Steps.IsEmpty: false } selected)
+                result[itemIndex] = item with { Findings = selected };
         }
 
         return result.MoveToImmutable();
     }
 
-    /// <summary>A retry repeats a preview, whose output is then no longer what the approvers saw.</summary>
-    private static List<StepFinding> ListReviewedPreviews(ApprovalItem item, IEnumerable<StepFinding> findings)
+    private static ApprovalFindings SelectShown(ApprovalItem item, ApprovalFindings found)
     {
-        var previews = findings.Where(finding => finding.IsPreview).ToList();
-        return previews.TrueForAll(preview => preview.EndedAt <= item.RequestedAt) ? previews : [];
+        var previews = found.Previews.ToList();
+        if (!item.State.IsOpen())
+        {
+            // A retry repeats a preview, whose output is then no longer what the approvers saw.
+            var isReviewed = previews.TrueForAll(preview => preview.EndedAt <= item.RequestedAt);
+            found = new(isReviewed ? found.Steps.RemoveRange(found.EarlierOutputs) : []);
+        }
+
+        return previews.Count > ApprovalFindings.MaxPreviews ? new(found.Steps.Remove(previews[0])) { HasMorePreviews = true } : found;
+    }
+
+    private static StepFinding AddLabel(ApprovalItem item, StepFinding finding)
+    {
+        if (item.Steps.All(step => step.Label is null)) return finding;
+        if (finding is { StepNumber: 1, Name: PhraseFallback.SqlCheckStepName, State: StepState.Succeeded })
+            return finding with { Label = finding.Name, ServesStep = item.StepNumbers[0] };
+        var served = item.Steps.FirstOrDefault(step => step.PreviewedBy == finding.StepNumber || step.StepNumber == finding.StepNumber);
+        return finding with { Label = served?.Label ?? StepLabeler.FormatName(finding.Name) };
     }
 
     private static bool HasPreview(ApprovalItem item) => item.Steps.Any(s => !s.Fields.IsDefault && s.Fields.Any(f => f.Name == "preview"));

@@ -45,7 +45,7 @@ internal sealed class InspectionFindingsReader(DatabaseExecutor database)
         {
             var (index, _, step) = steps[position];
             var findings = items[index].Findings ?? new([]);
-            var finding = report with { StepNumber = step.StepNumber, Name = PlannedPreview.StepNamePrefix + step.Name };
+            var finding = report with { StepNumber = step.StepNumber, Name = PlannedPreview.StepNamePrefix + step.Name, Label = step.Label };
             finding = finding with { HasMore = finding.HasMore || step.Inspection!.ListSteps().Length > MaxChunks };
             items = items.SetItem(index, items[index] with { Findings = findings with { Steps = [finding, .. findings.Steps] } });
         }

@@ -17,7 +17,7 @@ internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistory
 
     private const string Columns = $"""
         h.session_id, s.ticket_id, s.runbook_id, s.requested_by, s.environment, h.step_number, t.name, h.attempt, h.at, h.state, h.outcome, h.reason,
-        h.exit_code, h.execution_ms, h.detail, {RollbackFailed}, h.is_read IS TRUE
+        h.exit_code, h.execution_ms, h.detail, {RollbackFailed}, h.is_read IS TRUE, t.{PhraseFallback.IsPreviewStepSql}
         """;
 
     // A failed step takes precedence, because the rollbacks of the run's earlier steps are newer than the failure.
@@ -64,7 +64,7 @@ internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistory
         TenantId tenant, IReadOnlyList<string> hosts, CancellationToken cancellationToken) =>
         await database.QueryAsTenantAsync(
             tenant, DatabaseExecutor.CreateCommand(SelectLatestSql, tenant.Value, hosts.ToArray()),
-            DatabaseExecutor.CreateListReader(row => (row.GetString(17), ReadHostStep(row))), cancellationToken);
+            DatabaseExecutor.CreateListReader(row => (row.GetString(18), ReadHostStep(row))), cancellationToken);
 
     private static HostStep ReadHostStep(NpgsqlDataReader row) => new()
     {
@@ -85,5 +85,6 @@ internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistory
         Detail = row.GetStringOrNull(14),
         RollbackFailed = row.GetBoolean(15),
         IsRead = row.GetBoolean(16),
+        IsGenerated = row.GetBoolean(17),
     };
 }

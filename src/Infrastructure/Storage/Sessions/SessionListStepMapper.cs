@@ -42,11 +42,12 @@ internal static class SessionListStepMapper
     internal static ImmutableArray<StepView> BuildStepViews(SessionPlan plan, IEnumerable<StepRow> rows)
     {
         var byNumber = rows.ToDictionary(r => r.StepNumber);
+        var labels = new StepLabeler(plan);
         return [.. plan.Steps.Select(step =>
         {
             var row = byNumber.GetValueOrDefault(step.Number) ?? new() { StepNumber = step.Number, State = StepState.Pending };
             var resolvedStep = FillStepTemplate(plan, step, row);
-            return StepViewBuilder.BuildStepView(resolvedStep, row) with { Targets = GetDeclaredTargets(resolvedStep) };
+            return StepViewBuilder.BuildStepView(resolvedStep, row, labels) with { Targets = GetDeclaredTargets(resolvedStep) };
         })];
     }
 

@@ -15,8 +15,8 @@ internal static class SessionProgressReader
         SELECT p.session_id, p.states, last.step_number, last.name, last.reason, last.exit_code, p.began_at, p.without_previews
         FROM (
             SELECT session_id, array_agg(state ORDER BY step_number) AS states,
-                CASE WHEN bool_or({PhraseFallback.IsPreviewStepSql})
-                    THEN array_agg(state ORDER BY step_number) FILTER (WHERE NOT {PhraseFallback.IsPreviewStepSql}) END AS without_previews,
+                CASE WHEN bool_or({PhraseFallback.IsGeneratedStepSql})
+                    THEN array_agg(state ORDER BY step_number) FILTER (WHERE NOT {PhraseFallback.IsGeneratedStepSql}) END AS without_previews,
                 max(step_number) FILTER (WHERE state NOT IN ('pending', 'awaiting_approval', 'approved')) AS begun,
                 (array_agg(CASE WHEN attempt = 1 THEN started_at END ORDER BY step_number) FILTER (WHERE started_at IS NOT NULL))[1] AS began_at
             FROM execution_steps WHERE session_id = ANY ($1) AND tenant_id = $2 GROUP BY session_id

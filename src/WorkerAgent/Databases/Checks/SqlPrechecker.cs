@@ -18,14 +18,16 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
         var scope = CheckScope.Everything;
         try
         {
-            foreach (var step in context.Invocation.Step.LaterSteps.Where(step => !step.IsDryRun && step.Database?.Name == context.Database.Name))
+            var steps = context.Invocation.Step.LaterSteps.Where(step => !step.IsDryRun && step.Database?.Name == context.Database.Name).ToList();
+            foreach (var step in steps)
             {
+                var subject = steps.Count == 1 ? "the SQL" : $"“{step.Name}”";
                 var login = SqlExplainScript.SelectLogin(step.Command, step.Database!);
-                (var failure, scope) = await CheckCommandAsync(step.Command, login, scope, $"step {step.Number}", cancellationToken);
+                (var failure, scope) = await CheckCommandAsync(step.Command, login, scope, subject, cancellationToken);
                 var checkedCommands = _checkedStatements;
                 context.Results.FailedStatement = failure is null ? null : checkedCommands;
                 if (failure is null && step.Rollback is { Automatic: false } rollback)
-                    (failure, _) = await CheckCommandAsync(rollback.Command, login, scope, $"the rollback of step {step.Number}", cancellationToken);
+                    (failure, _) = await CheckCommandAsync(rollback.Command, login, scope, $"the rollback of {subject}", cancellationToken);
                 _checkedStatements = checkedCommands;
                 if (failure is not null)
                     return failure;

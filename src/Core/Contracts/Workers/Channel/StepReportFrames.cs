@@ -127,6 +127,10 @@ public sealed record StepResultFrame : SessionFrame
     [Id(141), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsPreviewComplete { get; init; }
 
+    /// <summary>For a rollback that repeated the failed check, whether that passed. Absent otherwise, and from earlier workers.</summary>
+    [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasCheckPassed { get; init; }
+
     /// <summary>The shell variables that the step changed and that later steps need. Secret values are encrypted.</summary>
     [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<ShellState> ShellChanges { get; init; }
 }

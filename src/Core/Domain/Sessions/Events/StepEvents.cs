@@ -353,4 +353,8 @@ internal sealed record RollbackCompleted : RunEnded
     /// <summary>Identifies the difference in the output, if an automatic rollback stopped at a change by somebody else.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ConflictId { get; init; }
+
+    /// <summary>Whether the failed check passed after the rollback. Absent if it was not repeated, and in events of earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasCheckPassed { get; init; }
 }

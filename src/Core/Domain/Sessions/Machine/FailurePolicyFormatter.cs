@@ -27,7 +27,7 @@ internal static class FailurePolicyFormatter
             .FirstOrDefault(step => IrreversibleChangeRules.WouldBeIrreversible(session, step))?.Number ?? int.MaxValue;
         var groups = steps.GroupBy(step => DescribeAction(session, step, reversible, barrier), StringComparer.Ordinal).ToList();
         var sentences = groups.ConvertAll(
-            group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(group, steps)} {group.Key}.");
+            group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(session.Plan, group, steps)} {group.Key}.");
         if (reversible <= last && steps.Exists(step => step.HostChange is { IsKeptAfterFailedRead: true }))
             sentences.Add("If only the final read fails, the changes stay.");
         if (reversible <= last)
@@ -77,20 +77,23 @@ internal static class FailurePolicyFormatter
         session.Plan.RunbookId == AdHocCommand.RunbookId && (step.OnFailure == OnFailure.Rollback || step.Number == session.Steps.Length);
 
     /// <summary>A repeated step has the number of its first copy. Its hosts are named if the other copies fail differently.</summary>
-    private static string FormatSteps(IEnumerable<PlannedStep> steps, List<PlannedStep> all)
+    private static string FormatSteps(SessionPlan plan, IEnumerable<PlannedStep> steps, List<PlannedStep> all)
     {
         var allCopies = all.ToLookup(step => step.Repeat?.First ?? step.Number);
         var byHosts = steps.GroupBy(step => step.Repeat?.First ?? step.Number)
             .GroupBy(FormatHosts, copies => allCopies[copies.Key].First().Number, StringComparer.Ordinal);
-        return string.Join(" or ", byHosts.Select(numbers => FormatNumbers([.. numbers]) + numbers.Key));
+        return string.Join(" or ", byHosts.Select(numbers => FormatNumbers(plan, [.. numbers]) + numbers.Key));
 
         string FormatHosts(IGrouping<int, PlannedStep> copies) => copies.Count() == allCopies[copies.Key].Count()
             ? ""
             : " on " + PauseMessages.FormatNameList([.. copies.SelectMany(step => step.Repeat!.Hosts)]);
     }
 
-    private static string FormatNumbers(List<int> numbers)
+    private static string FormatNumbers(SessionPlan plan, List<int> numbers)
     {
+        var labels = new StepLabeler(plan);
+        if (!labels.IsNumbered)
+            return labels.MentionByPosition(numbers);
         if (numbers.Count == 1)
             return $"step {numbers[0]}";
         var more = numbers.Count > MaxListedSteps ? " and others" : "";

@@ -11,7 +11,7 @@ internal static class HostOrderFormatter
     {
         var changes = approved.Where(step => step is { IsProvenReadOnly: false, IsDryRun: false }).Select(step => step.Number).ToHashSet();
         var blocks = SplitIntoBlocks(plan);
-        var sentences = blocks.Where(block => block.Count > 1 && HasApprovedChange(block)).Select(DescribeGroup).ToList();
+        var sentences = blocks.Where(block => block.Count > 1 && HasApprovedChange(block)).Select(block => DescribeGroup(plan, block)).ToList();
         var wide = blocks.SkipLast(1).Where(block => block is [var only] && HasApprovedChange(block) && HasSeveralHosts(only)).ToList();
         if (wide.Count > 0)
         {
@@ -43,9 +43,11 @@ internal static class HostOrderFormatter
 
     private static bool HasSeveralHosts(PlannedStep[] copies) => copies is [_, _, ..] or [{ Hosts: { IsDefault: false, Length: > 1 } }];
 
-    private static string DescribeGroup(List<PlannedStep[]> block)
+    private static string DescribeGroup(SessionPlan plan, List<PlannedStep[]> block)
     {
         var unit = block.Exists(RunsInBatches) ? "batch of hosts" : "host";
+        if (!new StepLabeler(plan).IsNumbered)
+            return $"Each {unit} finishes its {block.Count} steps before the next one starts.";
         var numbers = RangeListFormatter.FormatNumbers(block.Select(copies => copies[0].Number));
         return $"Each {unit} finishes steps {numbers} before the next one starts.";
     }

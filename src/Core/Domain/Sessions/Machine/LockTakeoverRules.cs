@@ -68,7 +68,7 @@ internal static class LockTakeoverRules
         int[] written = [.. RollbackStepSelector.SelectAllSteps(session).Where(n => !session.Plan.Steps[n - 1].Rollback!.Automatic).Order()];
         if (written.Length == 0)
             return warning;
-        return $"{warning} The written rollback of {StepNumberFormatter.FormatStepNumbers(written)} cannot detect such changes and may overwrite them.";
+        return $"{warning} The written rollback of {session.Labels.Mention(written)} cannot detect such changes and may overwrite them.";
     }
 
     public static Session ApplyRequested(Session session, SessionDirective e)

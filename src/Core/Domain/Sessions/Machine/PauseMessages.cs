@@ -20,7 +20,7 @@ internal static class PauseMessages
     {
         if (step.Hosts.IsDefaultOrEmpty)
         {
-            var message = progress.Outcome == StepOutcome.NotRun ? null : $"; step {step.Number} was interrupted and will run again";
+            var message = progress.Outcome == StepOutcome.NotRun ? null : $"; the step was interrupted and will run again";
             return progress.Outcome == StepOutcome.Unknown
                 ? message + ". Remote operations that it started may still be running, so check them first"
                 : message;
@@ -71,7 +71,7 @@ internal static class PauseMessages
     }
 
     private static string FormatStepLabel(Session session, Run execution) =>
-        $"step {execution.Key.Step} ({session.Plan.Steps[execution.Key.Step - 1].Name})";
+        session.Labels.MentionWithName(execution.Key.Step);
 
     private static List<string> GetUnstartedHosts(Session session, PlannedStep step) =>
         StepHostFold.GetUnstartedHosts(step, session.Steps[step.Number - 1].Hosts);

@@ -7,8 +7,6 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Tells an operator what stays at a <see cref="RollbackBarrier"/>, and what passing it would remove.</summary>
 internal static class RollbackBarrierFormatter
 {
-    private const int MaxNameLength = 80;
-
     public static string FormatPause(Session session, RollbackBarrier barrier) =>
         $"The rollback stopped, because {FormatSteps(session, barrier.Irreversible)} cannot be undone and may depend on earlier changes. "
         + $"Those stay in place. Rolling back further would {FormatLoss(session, barrier)}";
@@ -18,7 +16,7 @@ internal static class RollbackBarrierFormatter
         var irreversible = FormatSteps(session, barrier.Irreversible);
         if (barrier.IsReached)
             return $"although {irreversible} cannot be undone, {FormatLoss(session, barrier)}, then mark the run as failed";
-        return $"roll back {StepNumberFormatter.FormatStepNumbers(barrier.Allowed)}, then pause, because {irreversible} cannot be undone";
+        return $"roll back {session.Labels.Mention(barrier.Allowed)}, then pause, because {irreversible} cannot be undone";
     }
 
     private static string FormatLoss(Session session, RollbackBarrier barrier)
@@ -47,8 +45,5 @@ internal static class RollbackBarrierFormatter
         is HostOperationKind.Write or HostOperationKind.Edit or HostOperationKind.Copy or HostOperationKind.Install or HostOperationKind.Extract;
 
     private static string FormatSteps(Session session, ImmutableArray<int> numbers) =>
-        PauseMessages.FormatNameList([.. numbers.Select(number => $"step {number} ({Shorten(session.Plan.Steps[number - 1].Name)})")]);
-
-    private static string Shorten(string name) =>
-        name.Length <= MaxNameLength ? name : string.Concat(name.EnumerateRunes().Take(MaxNameLength - 4)) + " ...";
+        PauseMessages.FormatNameList([.. numbers.Select(session.Labels.MentionWithName)]);
 }

@@ -46,10 +46,12 @@ internal sealed class RunOutage
     public bool IsEndedBy(ImmutableArray<int> rollback) => RollbackBarrier.Find(_session, rollback) is null
         && _stopped.TrueForAll(entry => rollback.Contains(entry.Step.Number) && RollbackStepSelector.CanRollBack(_session, entry.Step.Number));
 
-    private static string Describe((string Service, string Host, PlannedStep Step) entry)
+    private string Describe((string Service, string Host, PlannedStep Step) entry)
     {
         var name = entry.Service.Split(" in ", 2) is [_, var directory] ? $"containers of the Compose project in {directory}" : entry.Service;
-        return FormattableString.Invariant($"{name} on {entry.Host} (stopped by step {entry.Step.Number})");
+        var labels = _session.Labels;
+        var step = labels.IsNumbered ? labels.Mention(entry.Step.Number) : labels.MentionByPosition([entry.Step.Number]);
+        return $"{name} on {entry.Host} (stopped by {step})";
     }
 
     private IEnumerable<PlannedStep> ListChanges() => _session.Plan.Steps.Where(

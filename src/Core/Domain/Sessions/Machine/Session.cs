@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
@@ -167,6 +168,9 @@ internal sealed record Session
 
     /// <summary>Whether the session is in a terminal state and can no longer change (invariant I4).</summary>
     public bool Ended => State is SessionState.Completed or SessionState.Failed or SessionState.Cancelled;
+
+    /// <summary>What people call the steps. Each use reads the whole plan, so keep it for a loop.</summary>
+    [JsonIgnore] public StepLabeler Labels => new(Plan);
 
     /// <summary>The open approval, if any. A session has at most one.</summary>
     public Approval? OpenApproval => Approvals is [.., var last] && last.State.IsOpen() ? last : null;

@@ -51,6 +51,8 @@ internal static partial class SessionFold
     private static ApprovalRequest BuildApprovalRequest(Session session, GateEvent e, int gate, ImmutableArray<int> attempts)
     {
         var steps = e.StepNumbers.Select(n => session.Plan.Steps[n - 1]).ToArray();
+        // Nobody reads an automatic approval, and a large run has one for each step.
+        var labels = e is ApprovalResolved { Automatic: true } ? null : session.Labels;
         return new()
         {
             ApprovalId = e.ApprovalId,
@@ -68,7 +70,7 @@ internal static partial class SessionFold
             StepNumbers = e.StepNumbers,
             Attempts = attempts,
             Commands = [.. steps.Select(s => s.GetDisplayCommand())],
-            Steps = [.. BuildApprovalSteps(session, steps)],
+            Steps = [.. BuildApprovalSteps(session, steps, labels)],
             FailureEffect = FailurePolicyFormatter.Format(session, steps),
             HostOrder = e is ApprovalResolved { Automatic: true } ? null : HostOrderFormatter.Format(session.Plan, steps),
             TimeLimit = e is ApprovalResolved { Automatic: true } ? null : TimeLimitFormatter.Format(steps),
@@ -80,7 +82,7 @@ internal static partial class SessionFold
         };
     }
 
-    private static IEnumerable<ApprovalStep> BuildApprovalSteps(Session session, PlannedStep[] steps)
+    private static IEnumerable<ApprovalStep> BuildApprovalSteps(Session session, PlannedStep[] steps, StepLabeler? labels)
     {
         var repetitions = steps.ToLookup(step => step.Repeat?.First ?? step.Number);
         foreach (var (step, fields) in RepeatedStepMerger.MergeRepeatedSteps(steps))
@@ -91,6 +93,9 @@ internal static partial class SessionFold
             var effect = RefusedUndoRules.Apply(StepEffectAnalyzer.Describe(step, worstPreview), session, worstUndo);
             yield return ApprovalStep.FromPlannedStep(step, RefusedUndoRules.Apply(fields, session, worstUndo), effect) with
             {
+                Label = labels?.FindLabel(step),
+                ServesStep = labels?.FindServedStep(step),
+                PreviewedBy = labels?.FindPreviewStep(step),
                 Rollback = copies[0].GetDisplayRollback(),
                 Inspection = MergeInspections(session, copies),
             };

@@ -179,6 +179,7 @@ internal static partial class SessionFold
     private static Session ApplyRollbackCompleted(Session session, RollbackCompleted e)
     {
         var succeeded = e.Outcome == StepOutcome.Succeeded;
+        var mayRepeatCheck = succeeded && HostChangeRules.IsRestoredOnHosts(session.Plan.Steps[e.Step!.Value - 1]);
         var isReversed = succeeded && !HealthRules.IsPartlyKept(session, e.Step!.Value);
         var rollback = session.Rollback!;
         return session.WithStep(e.Step!.Value, s => s with
@@ -190,7 +191,7 @@ internal static partial class SessionFold
             RollbackOutcome = e.Outcome,
             RollbackExitCode = e.ExitCode,
             RollbackConflictId = e.ConflictId,
-            RepeatedCheckResult = succeeded && HostChangeRules.IsRestoredOnHosts(session.Plan.Steps[s.Number - 1]) ? e.Detail : null,
+            HasCheckPassed = mayRepeatCheck ? e.HasCheckPassed ?? PhraseFallback.InferCheckPassed(e.Detail) : null,
             RollbackAttempt = e.Attempt,
             Unsettled = MayReceiveLateResult(e) ? session.Run?.Key : s.Unsettled,
             Settled = MayReceiveLateResult(e) || session.Run is null ? s.Settled : s.Settled.Add(session.Run.Key),

@@ -49,7 +49,7 @@ internal static partial class SessionMachine
     private static StepReadiness PrepareLine(SessionTurn turn, PlannedStep step)
     {
         var exit = PromptStateFold.FindExitBefore(turn.Session, step.Number);
-        var problem = exit is null ? PromptStateFold.FindDifference(turn.Session, step) : $"the shell exited in step {exit.Number}";
+        var problem = exit is null ? PromptStateFold.FindDifference(turn.Session, step) : $"the shell exited in {turn.Session.Labels.Mention(exit.Number)}";
         if (problem is null)
             return StepReadiness.Ready;
         // Hosts revert a unit of guarded changes that stays unfinished.

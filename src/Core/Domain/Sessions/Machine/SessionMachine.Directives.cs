@@ -18,7 +18,11 @@ internal static partial class SessionMachine
 
         var retry = retrySteps.IsEmpty ? null : new DirectiveView(DirectiveKind.Retry, prefix + DescribeRetry(session, retrySteps), retrySteps);
         if (retrySteps is [var only] && HealthRules.NeedsDecision(session, only))
-            retry = retry! with { Effect = $"check the health of step {only} again, and continue if it passes", IsHealthCheck = true };
+        {
+            var effect = $"check the health of {session.Labels.Mention(only)} again, and continue if it passes";
+            retry = retry! with { Effect = effect, IsHealthCheck = true };
+        }
+
         var resume = question is not null ? null : CreateResumeDirective(session, prefix, retrySteps);
         var rollback = rollbackSteps.IsEmpty ? null : CreateRollbackDirective(session, rollbackSteps, rollbackFailed ? "retry the rollback: " : "");
         DirectiveView?[] all = rollbackFailed
@@ -31,7 +35,7 @@ internal static partial class SessionMachine
     {
         var barrier = RollbackBarrier.Find(session, steps);
         var effect = barrier is null
-            ? $"roll back {StepNumberFormatter.FormatStepNumbers(steps)}, then mark the run as failed"
+            ? $"roll back {session.Labels.Mention(steps)}, then mark the run as failed"
             : RollbackBarrierFormatter.FormatDirective(session, barrier);
         if (barrier is { IsReached: false })
             steps = barrier.Allowed;
@@ -47,9 +51,9 @@ internal static partial class SessionMachine
     private static string DescribeRetry(Session session, ImmutableArray<int> retrySteps)
     {
         var step = session.Steps[retrySteps[0] - 1];
-        if (retrySteps.Length > 1) return $"run {StepNumberFormatter.FormatStepNumbers(retrySteps)} again";
-        if (step.Reason == StepReason.Rejected) return $"request approval for step {step.Number} again";
-        return $"run step {step.Number} again{FormatRemainingHosts(session, step.Number)}"
+        if (retrySteps.Length > 1) return $"run {session.Labels.Mention(retrySteps)} again";
+        if (step.Reason == StepReason.Rejected) return $"request approval for {session.Labels.Mention(step.Number)} again";
+        return $"run {session.Labels.Mention(step.Number)} again{FormatRemainingHosts(session, step.Number)}"
             + (step is { State: StepState.Failed, Outcome: StepOutcome.Unknown } ? "; it may have already run" : "");
     }
 
@@ -57,8 +61,10 @@ internal static partial class SessionMachine
     {
         var next = GetNextStepNumber(session with { Cursor = GetResumeCursor(session) });
         var skippedSteps = retrySteps.RemoveAll(number => number >= next || session.Steps[number - 1].State == StepState.Succeeded);
-        var action = next > session.Steps.Length ? "finish the run" : $"continue with step {next}{FormatRemainingHosts(session, next)}";
-        var skipping = skippedSteps.IsEmpty ? "" : $", skipping {StepNumberFormatter.FormatStepNumbers(skippedSteps)}";
+        var action = next > session.Steps.Length
+            ? "finish the run"
+            : $"continue with {session.Labels.Mention(next)}{FormatRemainingHosts(session, next)}";
+        var skipping = skippedSteps.IsEmpty ? "" : $", skipping {session.Labels.Mention(skippedSteps)}";
         return new(DirectiveKind.Resume, prefix + action + skipping + DescribeSkippedPreview(session, skippedSteps, next), skippedSteps);
     }
 
@@ -69,7 +75,7 @@ internal static partial class SessionMachine
             step is { Preview: { } preview, Template: { } template }
             && skippedIds.Contains(preview.PreviewStepId)
             && template.Needs.Contains(preview.Found));
-        return blocked is null ? "" : $"; step {blocked.Number} cannot run without its preview";
+        return blocked is null ? "" : $"; {session.Labels.Mention(blocked.Number)} cannot run without its preview";
     }
 
     private static bool WouldResumeSkipRejection(Session session) => session.Reason == SessionReason.Rejected

@@ -42,14 +42,14 @@ internal static partial class SessionMachine
             Attempt = recheck.WaitingAttempt,
             Outcome = StepOutcome.NotRun,
             Reason = objection.Reason!.Value,
-            Detail = $"held back, because step {later.Number} would not start on {objection.Host}: {objection.Detail}",
+            Detail = $"held back, because {turn.Session.Labels.Mention(later.Number)} would not start on {objection.Host}: {objection.Detail}",
         });
         if (TryHandleDriftInOutage(turn, stop, canAsk: false))
             return;
         if (session.Plan.RunbookId == AdHocCommand.RunbookId)
             ApplyFailurePolicy(turn, stop, SessionReason.StepFailed);
         else
-            PauseUnlessUnattended(turn, stop.Number, SessionReason.StepFailed, $"step {later.Number} did not match its approved preview");
+            PauseUnlessUnattended(turn, stop.Number, SessionReason.StepFailed, $"{turn.Session.Labels.Mention(later.Number)} did not match its approved preview");
     }
 
     /// <summary>Handles a step that was refused on a host while the run keeps a service down.</summary>
@@ -73,7 +73,7 @@ internal static partial class SessionMachine
         if (canAsk && isOutdated && asksForApproval && CanPreviewAgain(session, step))
             AskAgain(turn, ListOutdatedSteps(session, step));
         else
-            PauseUnlessUnattended(turn, step.Number, SessionReason.StepFailed, $"step {step.Number} ({step.Name}) failed. {outage.Description}");
+            PauseUnlessUnattended(turn, step.Number, SessionReason.StepFailed, $"{turn.Session.Labels.MentionWithName(step.Number)} failed. {outage.Description}");
         return true;
     }
 }

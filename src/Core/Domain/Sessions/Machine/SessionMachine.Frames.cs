@@ -195,7 +195,7 @@ internal static partial class SessionMachine
             {
                 To = SessionState.Paused,
                 Reason = SessionReason.StepFailed,
-                Detail = $"{pauseReason}; step {number} {frame.Detail}",
+                Detail = $"{pauseReason}; {turn.Session.Labels.Mention(number)} {frame.Detail}",
             });
         else if (!TryAskWithoutUndo(turn, number) && !TryRepeatPreview(turn, number) && !TryPauseAtPreviewMismatch(turn, number))
             HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);

@@ -8,7 +8,7 @@ internal static partial class SessionMachine
     /// <summary>Pauses or ends the run if its requester decides about a failed health check, or if no rollback could help.</summary>
     private static bool TryStopAtFailedCheck(SessionTurn turn, PlannedStep step, SessionReason reason)
     {
-        var detail = $"the health check of step {step.Number} failed";
+        var detail = $"the health check of {turn.Session.Labels.Mention(step.Number)} failed";
         if (HealthRules.NeedsDecision(turn.Session, step.Number))
         {
             turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = detail });

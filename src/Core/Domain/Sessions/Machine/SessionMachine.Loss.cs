@@ -182,7 +182,7 @@ internal static partial class SessionMachine
         var turn = new SessionTurn(session, context);
         HandleLostStepExecution(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
         return turn.Session.Rollback is { Remaining: { IsEmpty: false } steps }
-            ? $"{StepNumberFormatter.FormatStepNumbers(steps)} will be rolled back"
+            ? $"{session.Labels.Mention(steps)} will be rolled back"
             : "the run will pause";
     }
 

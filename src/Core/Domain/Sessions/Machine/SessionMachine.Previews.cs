@@ -77,7 +77,8 @@ internal static partial class SessionMachine
         if (turn.Session.Plan.Steps[number - 1].HostChange is { IsDiffOptional: true })
             return false;
         PauseUnlessUnattended(
-            turn, number, SessionReason.StepFailed, RunOutage.AddToDetail(turn.Session, $"step {number} did not match its approved preview"),
+            turn, number, SessionReason.StepFailed,
+            RunOutage.AddToDetail(turn.Session, $"{turn.Session.Labels.Mention(number)} did not match its approved preview"),
             ". Retry it to approve a new preview, or roll back the run");
         return true;
     }

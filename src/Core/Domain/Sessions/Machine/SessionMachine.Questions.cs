@@ -30,7 +30,7 @@ internal static partial class SessionMachine
         turn.EmitEvent(new SessionPaused
         {
             To = SessionState.Paused,
-            Detail = $"step {step.Number} ({step.Name}) needs an answer{FormatRespondent(step.Ask!)}"
+            Detail = $"{turn.Session.Labels.MentionWithName(step.Number)} needs an answer{FormatRespondent(step.Ask!)}"
         });
 
     private static string FormatRespondent(StepQuestion question) => question.By is { } role ? " from " + role : "";

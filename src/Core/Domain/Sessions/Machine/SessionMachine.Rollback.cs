@@ -82,7 +82,7 @@ internal static partial class SessionMachine
         To = SessionState.Paused,
         Reason = turn.Session.Rollback!.Cause ?? SessionReason.RolledBack,
         IsRollback = true,
-        Detail = $"the rollback of step {number} ({turn.Session.Plan.Steps[number - 1].Name}) needs an answer{FormatRespondent(question)}",
+        Detail = $"the rollback of {turn.Session.Labels.MentionWithName(number)} needs an answer{FormatRespondent(question)}",
     });
 
     /// <summary>Completes a manual rollback. A non-null <paramref name="reason"/> means that the step was not rolled back.</summary>
@@ -104,7 +104,7 @@ internal static partial class SessionMachine
             {
                 To = SessionState.Paused,
                 Reason = SessionReason.RollbackFailed,
-                Detail = $"step {number} was not rolled back: {detail}",
+                Detail = $"{turn.Session.Labels.Mention(number)} was not rolled back: {detail}",
             });
     }
 
@@ -171,7 +171,7 @@ internal static partial class SessionMachine
             {
                 To = SessionState.Paused,
                 Reason = SessionReason.RollbackFailed,
-                Detail = $"policy denied the rollback of step {number}. {((RollbackCompleted)turn.Events[^1]).Detail}",
+                Detail = $"policy denied the rollback of {turn.Session.Labels.Mention(number)}. {((RollbackCompleted)turn.Events[^1]).Detail}",
             }
         );
     }
@@ -194,6 +194,7 @@ internal static partial class SessionMachine
                 Redactions = frame.Redactions,
                 Detail = frame.Detail,
                 ConflictId = RollbackConflictRules.ReadId(turn.Session, frame),
+                HasCheckPassed = turn.DecisionContext.HasEleventhFormat ? frame.HasCheckPassed : null,
             }
         );
         if (verdict.Outcome == StepOutcome.Succeeded)
@@ -206,7 +207,7 @@ internal static partial class SessionMachine
                     Reason = SessionReason.RollbackFailed,
                     Detail = verdict.Outcome == StepOutcome.Unknown
                         ? WorkerLossMessages.FormatUnknownRollbackOutcome(number)
-                        : $"the rollback of step {number} failed{FormatAutomaticRollbackFailure(turn.Session, frame)}",
+                        : $"the rollback of {turn.Session.Labels.Mention(number)} failed{FormatAutomaticRollbackFailure(turn.Session, frame)}",
                 }
             );
     }

@@ -56,7 +56,7 @@ internal static partial class SessionMachine
         RecordDenial(turn, number, denied.Decision);
         var step = turn.Session.Plan.Steps[number - 1];
         // The step's own detail has its shell values hidden.
-        var detail = $"step {number} ({step.Name}) was not started. {turn.Session.Steps[number - 1].Detail}";
+        var detail = $"{turn.Session.Labels.MentionWithName(number)} was not started. {turn.Session.Steps[number - 1].Detail}";
         if (step.OnFailure == OnFailure.Fail && !StepChecker.HasChangedAnything(StepCheckRequestFactory.Create(turn.Session, turn.DecisionContext)!))
             turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = SessionReason.PolicyDenied, Detail = detail });
         else

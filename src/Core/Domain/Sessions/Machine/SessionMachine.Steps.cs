@@ -140,12 +140,12 @@ internal static partial class SessionMachine
     {
         var failed = session.Steps.Where(s => s.State == StepState.Failed).ToArray();
         var rolledBack = session.Steps.Where(s => s.State == StepState.RolledBack).Select(s => s.Number).ToArray();
-        var parts = failed.Select(s => $"step {s.Number} {(s.Reason == StepReason.Rejected ? "was rejected" : "failed")}"
+        var parts = failed.Select(s => $"{session.Labels.Mention(s.Number)} {(s.Reason == StepReason.Rejected ? "was rejected" : "failed")}"
             + (s.Dispatched && StepHostFold.DescribeUnstartedHosts(session.Plan.Steps[s.Number - 1], s.Hosts) is { } hosts
                 ? $" and was {hosts}"
                 : "")).ToList();
         if (rolledBack.Length > 0)
-            parts.Add($"{StepNumberFormatter.FormatStepNumbers(rolledBack)} {(rolledBack.Length == 1 ? "was" : "were")} rolled back and not rerun");
+            parts.Add($"{session.Labels.Mention(rolledBack)} {(rolledBack.Length == 1 ? "was" : "were")} rolled back and not rerun");
         if (parts.Count == 0) return null;
         return $"{string.Join(", ", parts)}; the run continued without {(failed.Length + rolledBack.Length == 1 ? "it" : "them")}";
     }
@@ -258,7 +258,7 @@ internal static partial class SessionMachine
         if (!hasLinesToDecide && HostChangeRules.HasOnlyFailedRead(step, session.Steps[number - 1]))
         {
             var ending = session.Steps[number - 1].ExitCode is { } code ? $"exited with code {code}" : "timed out";
-            var kept = $"only the read at the end of step {number} {ending}, so the changes stay";
+            var kept = $"only the read at the end of {turn.Session.Labels.Mention(number)} {ending}, so the changes stay";
             turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = kept });
             return;
         }
@@ -267,7 +267,7 @@ internal static partial class SessionMachine
         if (PromptStateFold.NeedsNewApproval(session, step) || LeavesNothingToDecide(session, step))
             step = step with { OnFailure = OnFailure.Fail };
         var rollbackSteps = step.OnFailure == OnFailure.Rollback ? RollbackStepSelector.SelectStepsAfterFailure(session, number) : [];
-        var detail = $"step {number} ({step.Name}) failed{RollbackSummaryFormatter.FormatSkippedRollbacks(session)}";
+        var detail = $"{session.Labels.MentionWithName(number)} failed{RollbackSummaryFormatter.FormatSkippedRollbacks(session)}";
         if (!rollbackSteps.IsEmpty) StartUnaskedRollback(turn, number, rollbackSteps, AfterRollback.Fail, reason);
         else if (step.OnFailure == OnFailure.Fail || (step.OnFailure == OnFailure.Rollback && EndsWithoutRollback(session, step)))
             turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
@@ -308,7 +308,7 @@ internal static partial class SessionMachine
         is { MaxRetries: > 0 } or { OnFailure: OnFailure.Rollback } or { OnFailure: not OnFailure.Fail, Rollback: not null };
 
     private static void PauseAtPartialChange(SessionTurn turn, int number) => PauseUnlessUnattended(
-        turn, number, SessionReason.StepFailed, $"step {number} failed and may be partly applied",
+        turn, number, SessionReason.StepFailed, $"{turn.Session.Labels.Mention(number)} failed and may be partly applied",
         ", so no rollback has started. Check its effects before you retry it or roll it back");
 
     private static bool IsRetryable(StepReason? reason) => reason is StepReason.ExitCode or StepReason.Timeout or StepReason.ExpectationFailed

@@ -160,7 +160,8 @@ internal static partial class SessionMachine
         var plan = create.Plan;
         if (plan.Steps.FirstOrDefault(s => s.Omitted is null && s.Decision.Verdict == Cavra.Actors.Policy.Verdict.Deny) is { } denied)
         {
-            var refusal = Refusal.Create(ApiError.PolicyDenied, $"step {denied.Number} ({denied.Name}): {denied.Decision.Reason}");
+            var step = new StepLabeler(plan).MentionWithName(denied.Number);
+            var refusal = Refusal.Create(ApiError.PolicyDenied, $"{step}: {denied.Decision.Reason}");
             return new SessionDecision.Refused(refusal with { Rules = denied.Decision.Rules });
         }
 

@@ -43,8 +43,8 @@ internal sealed record StepProgress
     /// <summary>The conflict at which the last automatic rollback stopped, or null.</summary>
     public string? RollbackConflictId { get; init; }
 
-    /// <summary>The result of the check that the last automatic rollback on hosts repeated, or null.</summary>
-    public string? RepeatedCheckResult { get; init; }
+    /// <summary>Whether the check that the last automatic rollback on hosts repeated has passed, or null.</summary>
+    public bool? HasCheckPassed { get; init; }
 
     /// <summary>The output size of the last execution, in bytes.</summary>
     public long OutputBytes { get; init; }

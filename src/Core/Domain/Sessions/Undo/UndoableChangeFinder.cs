@@ -89,7 +89,9 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
         if (undos.LastOrDefault(undo => effective.Contains(undo.Id)) is not { } last) return null;
         var remaining = ListChanges(run).Select(change => change.Step.Number).Order().ToArray();
         if (remaining.Length == 0) return new(RunOutcome.Undone, $"Run {last.Id} undid the changes.", last.Id, FindCompletingUndo(run));
-        var result = $"Run {last.Id} undid some changes. Those of {StepNumberFormatter.FormatStepNumbers(remaining)} remain.";
+        var labels = run.Labels;
+        var others = labels.IsNumbered ? $"Those of {labels.Mention(remaining)}" : "Others";
+        var result = $"Run {last.Id} undid some changes. {others} remain.";
         return new(RunOutcome.PartlyUndone, result, last.Id, FindCompletingUndo(run));
     }
 

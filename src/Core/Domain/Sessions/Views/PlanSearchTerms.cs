@@ -29,7 +29,7 @@ public static class PlanSearchTerms
     /// <param name="maskSecrets">Removes what a search must not confirm.</param>
     public static IEnumerable<string> ListTerms(SessionPlan plan, IEnumerable<PlannedStep> undone, Func<string, string> maskSecrets)
     {
-        var steps = plan.Steps.RemoveAll(step => step.Omitted is not null || PhraseFallback.IsPreviewStepName(step.Name));
+        var steps = plan.Steps.RemoveAll(step => step.Omitted is not null || StepLabeler.IsGenerated(step));
         var targets = AccessScope.ForPlan(plan).Targets;
         var texts = steps.Concat(undone).SelectMany(ListTexts).Prepend(plan.Title).Distinct(StringComparer.Ordinal);
         var names = targets.Select(key => AccessTarget.FromKey(key).Name);

@@ -10,8 +10,14 @@ namespace Cavra.Actors.Domain.Sessions.Views;
 /// <summary>Finds the steps whose command or diff may have lines of a private file. A file is public only if its host says so.</summary>
 internal static partial class PrivateEditFinder
 {
-    public static IEnumerable<int> ListSteps(Session session) =>
-        session.Plan.Steps.Where(step => MayShowContent(step) && !IsReportedPublic(session, step)).Select(step => step.Number);
+    /// <summary>Includes the previews of those steps, which a request for another step of their group shows too.</summary>
+    public static IEnumerable<int> ListSteps(Session session)
+    {
+        var edits = session.Plan.Steps.Where(step => MayShowContent(step) && !IsReportedPublic(session, step)).ToList();
+        var previewIds = edits.Select(step => step.Preview?.PreviewStepId).OfType<string>().ToHashSet(StringComparer.Ordinal);
+        var previews = session.Plan.Steps.Where(step => step.StepId is { } id && previewIds.Contains(id));
+        return previews.Concat(edits).Select(step => step.Number);
+    }
 
     private static bool IsReportedPublic(Session session, PlannedStep step) =>
         InspectionFold.FindProgress(session, step) is { } preview

@@ -13,11 +13,7 @@ public static class RunCauseBuilder
     {
         var cause = DescribeReason(view.State, view.Reason, view.Detail);
         if (view.Failure is { } failure)
-        {
-            var hasPreviews = view.Progress is { WithoutPreviews.IsDefault: false };
-            cause = DescribeStep(failure, hasPreviews, DescribeExit(failure));
-        }
-
+            cause = DescribeStep(failure, StepLabeler.MentionFailure(view.RunbookId, view.Progress, failure), DescribeExit(failure));
         if (cause is null) return view;
         return view with { Recap = (view.Recap ?? new()) with { Cause = cause } };
     }
@@ -31,8 +27,9 @@ public static class RunCauseBuilder
 
         var planned = session.Plan.Steps[step.Number - 1];
         var failure = new RunFailure(step.Number, planned.Name, step.Detail) { Reason = step.Reason, ExitCode = step.ExitCode };
-        var hasPreviews = session.Plan.Steps.Any(other => other.IsDryRun);
-        var cause = DescribeStep(failure, hasPreviews, CountFailedHosts(planned, step) ?? DescribeExit(failure));
+        var labels = session.Labels;
+        var place = labels.IsOnlyCommand(step.Number) ? null : labels.MentionWithName(step.Number);
+        var cause = DescribeStep(failure, place, CountFailedHosts(planned, step) ?? DescribeExit(failure));
         if (step.Outcome == StepOutcome.Unknown) return cause with { Heading = $"{cause.Heading}, outcome unknown" };
         if (step.Reason != StepReason.Rejected) return cause;
 
@@ -47,7 +44,7 @@ public static class RunCauseBuilder
         if (numbers.Length == 0 && session.State == SessionState.Rollback) return "Rolling back.";
         if (numbers.Length == 0) return ToSentence(RollbackSummaryFormatter.FormatSkippedRollbacks(session).TrimStart(';', ' '));
 
-        var steps = StepNumberFormatter.FormatStepNumbers(numbers);
+        var steps = session.Labels.Mention(numbers);
         if (session.State == SessionState.Rollback) return ToSentence($"rolled back {steps} so far");
         var hasSummary = session.State != SessionState.Cancelled && PhraseFallback.IsRollbackSummary(session.Detail ?? "");
         return ToSentence(hasSummary ? session.Detail! : $"rolled back {steps}");
@@ -59,16 +56,17 @@ public static class RunCauseBuilder
         return new(Capitalize(reason.Value.ToWireName().Replace('_', ' '))) { Detail = Shorten(detail) };
     }
 
-    private static RunCause DescribeStep(RunFailure failure, bool hasPreviews, string manner)
+    /// <param name="place">The step, or null if it is the run's only command.</param>
+    private static RunCause DescribeStep(RunFailure failure, string? place, string manner)
     {
-        // Previews have numbers too, so a step's number is not the one that its author expects.
-        var step = hasPreviews ? $"“{failure.Name}”" : $"step {failure.StepNumber} ({failure.Name})";
         return failure.Reason switch
         {
-            StepReason.Rejected => new($"Rejected at {step}"),
-            StepReason.Cancelled => new($"Stopped during {step}"),
-            _ => new($"Failed at {step}, {manner}") { Detail = Shorten(PhraseFallback.RemoveFailureCounts(failure.Detail ?? "")) },
+            StepReason.Rejected => new(Locate("Rejected", "at")),
+            StepReason.Cancelled => new(Locate("Stopped", "during")),
+            _ => new($"{Locate("Failed", "at")}, {manner}") { Detail = Shorten(PhraseFallback.RemoveFailureCounts(failure.Detail ?? "")) },
         };
+
+        string Locate(string verb, string preposition) => place is null ? verb : $"{verb} {preposition} {place}";
     }
 
     private static string DescribeExit(RunFailure failure)

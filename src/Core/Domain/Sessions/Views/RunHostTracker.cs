@@ -1,6 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
@@ -32,7 +31,7 @@ internal static class RunHostTracker
         foreach (var step in session.Steps)
         {
             if (session.Plan.Steps[step.Number - 1].Hosts is not { IsDefault: false } plannedHosts) continue;
-            var isPreview = PhraseFallback.IsPreviewStepName(session.Plan.Steps[step.Number - 1].Name);
+            var isPreview = StepLabeler.IsGenerated(session.Plan.Steps[step.Number - 1]);
             foreach (var planned in plannedHosts)
             {
                 if (!hosts.TryGetValue(planned.Name, out var tally)) hosts.Add(planned.Name, tally = new(step.Number));

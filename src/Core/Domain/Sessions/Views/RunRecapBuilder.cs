@@ -3,7 +3,6 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
@@ -35,9 +34,8 @@ internal static class RunRecapBuilder
     public static (RunOutcome Outcome, string Result)? FindOutcome(Session session)
     {
         if (!session.Ended && session.State != SessionState.Paused) return null;
-        var checks = session.Steps.Where(step => step is { State: StepState.RolledBack, RepeatedCheckResult: not null })
-            .Select(step => PhraseFallback.IsCheckStillFailing(step.RepeatedCheckResult!)).ToList();
-        if (checks.Contains(true)) return (RunOutcome.StillFailing, $"{NameCheck(session)} still fails after the rollback.");
+        var checks = session.Steps.Where(step => step.State == StepState.RolledBack).Select(step => step.HasCheckPassed).OfType<bool>().ToList();
+        if (checks.Contains(false)) return (RunOutcome.StillFailing, $"{NameCheck(session)} still fails after the rollback.");
 
         var remaining = session.Steps.Where(step => step.MayHaveActed && IsChange(session, step)).ToList();
         var hasRolledBack = session.Steps.Any(step => step.State == StepState.RolledBack);
@@ -70,8 +68,9 @@ internal static class RunRecapBuilder
         var isWhole = !session.Steps.Any(step => step.State is not (StepState.Succeeded or StepState.Skipped) && IsChange(session, step));
         if (session.State == SessionState.Completed && isWhole) return (RunOutcome.Applied, "All changes were made.");
         if (!remaining.Exists(HasSucceededAnywhere)) return null;
-        var steps = StepNumberFormatter.FormatStepNumbers([.. remaining.Select(step => step.Number)]);
-        return (RunOutcome.PartlyApplied, $"The changes of {steps} remain.");
+        var labels = session.Labels;
+        if (!labels.IsNumbered) return (RunOutcome.PartlyApplied, "Some changes remain.");
+        return (RunOutcome.PartlyApplied, $"The changes of {labels.Mention([.. remaining.Select(step => step.Number)])} remain.");
     }
 
     public static bool HasSucceededAnywhere(StepProgress step) =>
@@ -80,6 +79,9 @@ internal static class RunRecapBuilder
     private static bool IsChange(Session session, StepProgress step) =>
         session.Plan.Steps[step.Number - 1] is { IsProvenReadOnly: false, EnforceReadOnly: false } planned && UndoableChangeFinder.IsChange(planned);
 
-    private static string NameCheck(Session session) =>
-        session.Steps.LastOrDefault(step => step.State == StepState.Failed) is { } failed ? $"The check in step {failed.Number}" : "The check";
+    private static string NameCheck(Session session)
+    {
+        var failed = session.Steps.LastOrDefault(step => step.State == StepState.Failed);
+        return failed is not null && session.Labels.IsNumbered ? $"The check in step {failed.Number}" : "The check";
+    }
 }

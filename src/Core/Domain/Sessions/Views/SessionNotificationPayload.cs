@@ -39,6 +39,8 @@ internal static class SessionNotificationPayload
                 json.WriteString("worker_id", lost.WorkerId.Value);
             if ((open?.Step.Number ?? sessionEvent.Step) is { } step)
                 json.WriteNumber("step_number", step);
+            if (!session.Labels.IsNumbered)
+                json.WriteBoolean("hides_step_numbers", true);
             if (sessionEvent is PolicyDecided { WaitUntil: not null } waiting)
                 json.WriteString(QueuedRunExplainer.LockWaitField, waiting.Detail);
             if (open is not null) WriteQuestion(json, open, seq, sessionEvent.OccurredAt);
@@ -91,7 +93,7 @@ internal static class SessionNotificationPayload
         if (reason is not (null or SessionReason.StepFailed or SessionReason.Rejected or SessionReason.WorkerLost or SessionReason.TimedOut))
         {
             // A colon in the step's name does not start a quote.
-            var label = denial?.Step is { } number ? $"step {number} ({session.Plan.Steps[number - 1].Name})" : "";
+            var label = denial?.Step is { } number ? session.Labels.MentionWithName(number) : "";
             var start = detail.StartsWith(label, StringComparison.Ordinal) ? label.Length : 0;
             detail = detail[..start]
                 + DenialSummarizer.RemoveQuotes(detail[start..], start > 0 || denial is { IsRollback: true } ? denial!.Rules : []);

@@ -25,6 +25,8 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
 
     public Session Session => session;
 
+    private StepLabeler Labels => field ??= new(session.Plan);
+
     /// <summary>Returns whether the brief form omits some of the plan's steps or hosts.</summary>
     public static bool IsLargeRun(SessionPlan plan) =>
         plan.Steps.Length > MaxCompleteSteps || plan.Steps.Sum(s => s.Hosts.IsDefault ? 0 : s.Hosts.Length) > MaxCompleteHostResults;
@@ -113,13 +115,13 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
     private RunSummary BuildSummary(bool isComplete)
     {
         var hosts = RunHostTracker.ListHosts(session);
-        var withoutPreviews = session.Steps.RemoveAll(s => PhraseFallback.IsPreviewStepName(session.Plan.Steps[s.Number - 1].Name));
+        var ownSteps = session.Steps.RemoveAll(s => StepLabeler.IsGenerated(session.Plan.Steps[s.Number - 1]));
         return new()
         {
             Complete = isComplete,
             StepCount = session.Steps.Length,
             StepStates = CountStates(session.Steps),
-            WithoutPreviews = withoutPreviews.Length < session.Steps.Length ? CountStates(withoutPreviews) : default,
+            WithoutPreviews = ownSteps.Length < session.Steps.Length ? CountStates(ownSteps) : default,
             HostCounts = RunHostTracker.CountStates(hosts.Select(h => h.State)),
             Hosts =
             [
@@ -135,7 +137,7 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
     /// <summary>Builds a step's view. If the step has more than <paramref name="maxHosts"/> hosts, failed and running hosts take priority.</summary>
     private StepView BuildStepView(int number, int maxHosts)
     {
-        var view = SessionViewBuilder.BuildStepView(session, number);
+        var view = SessionViewBuilder.BuildStepView(session, number, Labels);
         if (view.Hosts.IsDefault || view.Hosts.Length <= maxHosts) return view;
         var hostLocks = view.Hosts.Select(h => TargetLockNames.ForHost(h.Host)).ToHashSet(StringComparer.Ordinal);
         return view with
@@ -171,12 +173,11 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
         return [.. found];
     }
 
-    private static DirectiveView ShortenDirective(DirectiveView directive) => directive.Steps.Length <= MaxDirectiveSteps
+    private DirectiveView ShortenDirective(DirectiveView directive) => directive.Steps.Length <= MaxDirectiveSteps
         ? directive
         : directive with
         {
-            Effect = directive.Effect.Replace(
-                StepNumberFormatter.FormatStepNumbers(directive.Steps), $"{directive.Steps.Length} steps", StringComparison.Ordinal),
+            Effect = directive.Effect.Replace(Labels.Mention(directive.Steps), $"{directive.Steps.Length} steps", StringComparison.Ordinal),
             Steps = directive.Steps[..MaxDirectiveSteps],
             StepCount = directive.Steps.Length,
         };

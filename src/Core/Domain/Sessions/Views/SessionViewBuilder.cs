@@ -115,16 +115,17 @@ internal static class SessionViewBuilder
     private static ImmutableArray<StepView> BuildStepViews(Session session)
     {
         var views = ImmutableArray.CreateBuilder<StepView>(session.Steps.Length);
-        for (var index = 0; index < session.Steps.Length; index++) views.Add(BuildStepView(session, index + 1));
+        var labels = session.Labels;
+        for (var index = 0; index < session.Steps.Length; index++) views.Add(BuildStepView(session, index + 1, labels));
         return views.MoveToImmutable();
     }
 
-    public static StepView BuildStepView(Session session, int number)
+    public static StepView BuildStepView(Session session, int number, StepLabeler labels)
     {
         var planned = session.Plan.Steps[number - 1];
         var step = session.Steps[number - 1];
         var preview = RunChangeAnalyzer.GetPreviewCoverage(session, planned);
-        var view = StepViewBuilder.BuildStepView(planned, SessionRowBuilder.BuildStepRow(step), preview);
+        var view = StepViewBuilder.BuildStepView(planned, SessionRowBuilder.BuildStepRow(step), labels, preview);
         return view with
         {
             Detail = step.Detail,

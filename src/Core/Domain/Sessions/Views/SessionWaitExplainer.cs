@@ -55,9 +55,9 @@ internal static class SessionWaitExplainer
         {
             SessionState.Completed or SessionState.Failed or SessionState.Cancelled => "nothing (the run has ended)",
             SessionState.WaitingForApproval when session.OpenApproval is { } open =>
-                $"approval {open.Id}: {open.Request.Quorum}, for step {string.Join(", ", open.Request.StepNumbers)}",
+                $"approval {open.Id}: {open.Request.Quorum}, for {session.Labels.Mention(open.Request.StepNumbers)}",
             SessionState.Paused when SessionMachine.FindOpenQuestion(session) is { Question: var question } open =>
-                $"an answer to {(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number} ({open.Step.Name})"
+                $"an answer to {(open.IsRollback ? "the rollback of " : "")}{session.Labels.MentionWithName(open.Step.Number)}"
                     + (question.By is { } role ? $" from {role}" : ""),
             SessionState.Paused =>
                 $"an operator action ({string.Join(", ", SessionMachine.GetAvailableDirectives(session).Select(d => d.Directive.ToWireName()))}); paused"
@@ -73,14 +73,14 @@ internal static class SessionWaitExplainer
                 : "a matching worker",
             _ when session.Placement.Kind == PlacementKind.Offered =>
                 $"worker {session.Placement.Worker} to acknowledge the run and pass its pre-flight checks",
-            _ when session.Run is { Stop: not null } execution => $"step {execution.Key.Step} to stop",
-            _ when session.Run is { IsInspection: true } execution => $"the inspection of the hosts of step {execution.Key.Step}",
+            _ when session.Run is { Stop: not null } execution => $"{session.Labels.Mention(execution.Key.Step)} to stop",
+            _ when session.Run is { IsInspection: true } execution => $"the inspection of {session.Labels.Mention(execution.Key.Step)}",
             _ when session.Run is { Key.IsRollback: true } execution =>
-                $"the rollback of step {execution.Key.Step} on worker {session.Placement.Worker}",
+                $"the rollback of {session.Labels.Mention(execution.Key.Step)} on worker {session.Placement.Worker}",
             _ when session.Run is { } execution && isQueuedOnWorker =>
-                $"a free slot for step {execution.Key.Step} on worker {session.Placement.Worker}",
-            _ when session.Run is { } execution => $"step {execution.Key.Step} on worker {session.Placement.Worker}",
-            _ => GetNextRetryTime(session) is null ? "nothing" : $"the next retry of step {session.Cursor}",
+                $"a free slot for {session.Labels.Mention(execution.Key.Step)} on worker {session.Placement.Worker}",
+            _ when session.Run is { } execution => $"{session.Labels.Mention(execution.Key.Step)} on worker {session.Placement.Worker}",
+            _ => GetNextRetryTime(session) is null ? "nothing" : $"the next retry of {session.Labels.Mention(session.Cursor)}",
         };
 
     /// <summary>Returns the time of the next scheduled assignment or step retry, or null if there is none.</summary>

@@ -14,12 +14,15 @@ public static class StepViewBuilder
     /// <summary>
     /// Builds a step view from the planned step and its row. Rows contain no hosts, outputs or failure details, so the view omits them.
     /// </summary>
-    public static StepView BuildStepView(PlannedStep planned, StepRow row, PreviewCoverage preview = PreviewCoverage.Unknown) => new()
+    public static StepView BuildStepView(
+        PlannedStep planned, StepRow row, StepLabeler labels, PreviewCoverage preview = PreviewCoverage.Unknown) => new()
     {
         StepNumber = planned.Number,
         StepId = planned.StepId,
         LineStep = planned.Repeat?.LineStep,
         Name = planned.Name,
+        Label = labels.FindLabel(planned),
+        ServesStep = labels.FindServedStep(planned),
         Phase = planned.Phase,
         State = row.State,
         Reason = row.Reason,

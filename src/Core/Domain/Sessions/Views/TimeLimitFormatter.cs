@@ -10,7 +10,7 @@ public static class TimeLimitFormatter
     public static string? Format(IEnumerable<PlannedStep> steps)
     {
         var commands = steps.Where(step => step is { Ask: null, Omitted: null }).ToList();
-        var changes = commands.FindAll(step => step is { IsProvenReadOnly: false, IsDryRun: false });
+        var changes = commands.FindAll(step => !step.IsProvenReadOnly && !StepLabeler.IsGenerated(step));
         var limits = (changes.Count > 0 ? changes : commands).ConvertAll(step => TimeSpan.FromSeconds(step.TimeoutSeconds));
         if (limits.Count == 0)
             return null;
