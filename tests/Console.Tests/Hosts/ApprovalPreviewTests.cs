@@ -89,7 +89,7 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
         await plannedChanges.GetByText("+welcome").First.WaitForAsync();
         foreach (var host in new[] { "+host-1", "+host-2", "+host-3" }) (await plannedChanges.GetByText(host).CountAsync()).ShouldBe(1, host);
         (await approvalPanel.GetByText("echo welcome >/tmp/greeting").CountAsync()).ShouldBe(1);
-        await approvalPanel.GetByText("Cannot be fully undone").WaitForAsync();
+        await approvalPanel.GetByText("Cannot be undone, can be").WaitForAsync();
 
         await approvalPanel.GetByText("Details", new() { Exact = true }).ClickAsync();
         (await approvalPanel.GetByText("3 hosts over SSH (no sandbox)").First.InnerTextAsync()).ShouldContain("host-1 (");
@@ -111,7 +111,7 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
         await using var auditor = await fixture.SignInAsync("auditor");
         await auditor.Page.GotoAsync("/audit?tab=report");
         var report = auditor.Page.GetByRole(AriaRole.Region, new() { Name = $"Run {run}", Exact = true });
-        await report.GetByText("Preview (step 1): Succeeded").ScrollIntoViewIfNeededAsync();
+        await report.GetByText("Preview: Succeeded").First.ScrollIntoViewIfNeededAsync();
         await PageQualityChecker.SaveScreenshotAsync(auditor.Page, "console-report-preview");
         await Assertions.Expect(report.Locator("tbody tr")).ToHaveCountAsync(9);
         await Assertions.Expect(report.Locator(".report-preview")).ToHaveCountAsync(4);

@@ -132,7 +132,7 @@ public sealed class InspectionClickCountTests(ConsoleFixture fixture)
         await log.GetByRole(AriaRole.Button, new() { Name = "Step 1", Expanded = false }).ClickAsync();
         await log.GetByText("always the same").WaitForAsync();
         await person.Page.GetByLabel("Output stream").SelectOptionAsync("lifecycle");
-        await log.GetByText("Step 2 started").WaitForAsync();
+        await log.GetByText("Failed: exit code").WaitForAsync();
     }
 
     private async Task<BrowserUser> SignInAfterFailedSessionAsync(string subject, string ticket, string volume)

@@ -5,16 +5,8 @@
 export const beyondExit = (detail: string | null | undefined): string | undefined =>
   detail?.replace(/^(?:([\w.-]+: )exit code \d+, expected 0: |exit code \d+, expected 0(?:: )?)/, '$1').trim() || undefined
 
-export const removePreviewPrefix = (name: string): string => name.replace(/^What would change: /, '')
-
+/** A row of a host's history has no label. */
 export const formatStepName = (name: string): string => name.replace(/^What would change: /, 'Preview: ')
-
-/** Whether a preview is named after a step, for responses without `preview_id`. In a rolling update, either name can end with its hosts. */
-export function isPreviewNameOf(previewName: string, stepName: string): boolean {
-  const name = removePreviewPrefix(previewName)
-  if (name === previewName) return false
-  return name === stepName || name === splitBatchName(stepName).baseName || splitBatchName(name).baseName === stepName
-}
 
 export const readNoRollbackReason = (description: string): string => /^Nothing undoes it: (.*)/s.exec(description)?.[1] ?? ''
 

@@ -68,6 +68,8 @@ export interface PreviewStep {
   rollback: { command: CommandText; conditions: string[]; automatic?: boolean } | null
   effect?: StepEffect | null
   is_preview?: boolean
+  label?: string | null
+  serves_step?: number | null
   irreversible: boolean
   digest: string
 }

@@ -6,9 +6,10 @@ import { Fields } from '../design/Fields'
 import { Mark } from '../design/Mark'
 import { count } from '../design/text'
 import { fileTexts, otherTargets } from '../design/Where'
+import { splitEdit } from '../diff/edits'
 import { UserText } from '../workspace/UserText'
 import { describePlace, findField } from './places'
-import { getReversibility, isRead, reversibilityLooks } from './reversibility'
+import { getReversibility, reversibilityLooks } from './reversibility'
 import { stepsOf } from './steps'
 
 /** Fields that describe how Cavra previews and restores a step. They are under Details. */
@@ -34,19 +35,11 @@ function listFields(step: ApprovalStep): NamedValue[] {
 const includesField = (fields: readonly NamedValue[], { name, value }: NamedValue) =>
   fields.some((field) => field.name === name && field.value === value)
 
-/** Previews leave gaps in the step numbers, so a request with previews shows them only if its summary or a warning refers to them. */
-function needsNumbers({ steps }: ApprovalItem): boolean {
-  const changes = steps.filter((step) => !isRead(step))
-  const hasWarning = changes.some((step) => step.effect?.preview !== 'complete' || getReversibility(step) === 'none')
-  return changes.length === 0 || hasWarning || new Set(steps.map((step) => String(step.hosts))).size > 1
-}
-
-/** Every command in full, with its rollback. Settings that all steps share are listed once. */
+/** Every command with its rollback. `ApprovalEffect` shows the patch of an edit. Settings that all steps share are listed once. */
 export function ApprovalCommands({ item, showsUndo = true }: { item: ApprovalItem; showsUndo?: boolean }): ReactNode {
   const steps = stepsOf(item)
   const fields = steps.map(({ about }) => (about ? listFields(about) : []))
   const shared = steps.length > 1 ? fields[0]!.filter((field) => fields.every((others) => includesField(others, field))) : []
-  const isNumbered = needsNumbers(item)
   const hasSeveralPlaces = new Set(item.steps.map(describePlace)).size > 1
   return (
     <div className="stack tight">
@@ -57,13 +50,13 @@ export function ApprovalCommands({ item, showsUndo = true }: { item: ApprovalIte
           <li key={number}>
             <div className="review-step small">
               <span className="grow">
-                {isNumbered && <span className="faint">Step {number} </span>}
-                {about && item.runbook_id !== 'command' && <UserText>{about.name}</UserText>}
+                {!about?.label && <span className="faint">Step {number} </span>}
+                {about && item.runbook_id !== 'command' && <UserText>{about.label ?? about.name}</UserText>}
                 {about && hasSeveralPlaces && <span className="faint"> on {describePlace(about)}</span>}
               </span>
               {about && showsUndo && item.runbook_id !== 'undo' && <Mark look={reversibilityLooks[getReversibility(about)]} />}
             </div>
-            <Command command={command} inline />
+            <Command command={splitEdit(command)?.header ?? command} inline />
             {about?.rollback && !about.rollback.automatic && (
               <div className="review-rollback small">
                 Rollback{about.rollback.become && ` as ${about.rollback.become}`}: <Command command={about.rollback.command} inline />

@@ -1,7 +1,7 @@
 import { useMemo, useState, type ReactNode } from 'react'
 import { countsRows } from '../api/phraseFallback'
 import type { ApprovalItem } from '../api/shapes'
-import type { StepFinding } from '../api/wire'
+import type { ApprovalStep, StepFinding } from '../api/wire'
 import { DeferredSqlResult } from '../databases/StepRows'
 import { Command } from '../design/Command'
 import { defer } from '../design/deferred'
@@ -9,9 +9,12 @@ import { Note } from '../design/Mark'
 import { Ago } from '../design/Time'
 import { countChanges, parsePreview, sortChanges } from '../diff/changes'
 import { Diff, DiffLines, DiffTotals } from '../diff/Diff'
+import { splitEdit } from '../diff/edits'
+import { UserText } from '../workspace/UserText'
 import { formatSteps } from './ApprovalSummary'
 import { findField } from './places'
 import { isRead } from './reversibility'
+import { stepsOf } from './steps'
 
 const DeferredMatches = defer(async () => (await import('./Matches')).Matches)
 
@@ -28,14 +31,15 @@ const hasRows = (item: ApprovalItem, preview: StepFinding) =>
 /** What the steps would change, according to their previews. */
 export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
   const previews = listPreviews(item)
-  const { changes, allHosts } = useMemo(() => readChanges(item), [item])
+  const { changes, allHosts, editSteps } = useMemo(() => readChanges(item), [item])
   // A retry replaces the lists, and a decided request then has no previews.
   const matchSteps = previews.length > 0 || item.state === 'pending' || item.state === 'notified' ? listMatchSteps(item) : []
-  if (previews.length + matchSteps.length === 0) return null
+  if (previews.length + matchSteps.length + editSteps.length === 0) return null
   const truncated = previews.filter((step) => step.has_more && !matchSteps.includes(step.step_number)).map((step) => step.step_number)
   const isPartial = truncated.length > 0 || item.findings?.has_more_previews
-  const unpreviewed = item.steps.filter((step) => !isRead(step) && step.effect?.preview === 'none')
+  const unpreviewed = item.steps.filter((step) => !isRead(step) && step.effect?.preview === 'none' && !editSteps.includes(step.step_number))
   const incomplete = item.steps.filter((step) => step.effect?.preview === 'incomplete')
+  const describe = (steps: ApprovalStep[]) => (item.steps.length === 1 ? 'The command' : <UserText>{formatSteps(steps)}</UserText>)
   const rowPreviews = previews.filter((step) => hasRows(item, step))
   // Reading rows is audited, so a list of past requests shows only their counts at first.
   const isDecided = item.state === 'approved' || item.state === 'rejected'
@@ -48,7 +52,7 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
       {isPartial && (
         <Note tone="wait" icon="waiting">
           {isDecided ? 'The request' : 'Your approval'} also covers changes that are not shown here. See the output of{' '}
-          {item.findings?.has_more_previews ? 'the earlier steps' : `step ${truncated.join(', ')}`} for the rest.
+          the run’s previews for the rest.
         </Note>
       )}
       {changes.map(({ action, name, hosts, lines }, index) => (
@@ -61,10 +65,10 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
       {!isDecided && rowPreviews.map(({ step_number: step, ended_at: endedAt, output }) => (
         <DeferredSqlResult key={step} run={item.session_id} step={step} version={endedAt} isProposed fallback={<Command command={output} />} />
       ))}
-      {incomplete.length > 0 && <p className="small tone-wait">{formatSteps(incomplete)} could not be previewed completely.</p>}
-      {unpreviewed.length > 0 && <p className="small tone-wait">{formatSteps(unpreviewed)} may make other changes, which were not previewed.</p>}
+      {incomplete.length > 0 && <p className="small tone-wait">{describe(incomplete)} could not be previewed completely.</p>}
+      {unpreviewed.length > 0 && <p className="small tone-wait">{describe(unpreviewed)} may make other changes, which were not previewed.</p>}
       <p className="small faint">
-        Previewed <Ago at={previews[0]?.ended_at ?? item.requested_at} />.
+        {previews.length + matchSteps.length > 0 && <>Previewed <Ago at={previews[0]?.ended_at ?? item.requested_at} />.</>}
         {!isDecided && matchSteps.length === 0 && ' A step stops if its changes no longer match.'}
       </p>
     </div>
@@ -86,8 +90,12 @@ function ReviewedRows({ run, preview }: { run: number; preview: StepFinding }) {
 function readChanges(item: ApprovalItem) {
   const hosts = new Set(item.steps.flatMap((step) => step.hosts ?? []))
   const hasUnlistedHosts = item.steps.some((step) => (step.host_count ?? 0) > (step.hosts?.length ?? 0))
+  const edits = stepsOf(item).flatMap(({ number, command, about }) => {
+    const change = splitEdit(command)?.change
+    return change ? [{ ...change, hosts: about?.hosts?.join(', ') ?? '', step: number }] : []
+  })
   const changes = listPreviews(item)
     .filter((step) => !hasRows(item, step) && !listMatchSteps(item).includes(step.step_number))
     .flatMap((step) => parsePreview(step.output, (name) => hasUnlistedHosts || hosts.has(name)))
-  return { changes: sortChanges(changes), allHosts: [...hosts].sort().join(', ') }
+  return { changes: sortChanges([...edits, ...changes]), editSteps: edits.map((edit) => edit.step), allHosts: [...hosts].sort().join(', ') }
 }

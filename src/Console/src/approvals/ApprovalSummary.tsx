@@ -31,8 +31,8 @@ export function ApprovalSummary({ item, isDestructive }: { item: ApprovalItem; i
       <Hosts item={item} />
       <p className="review-verdict">
         {undo && <Mark look={undo} />}
-        {undo && <span className="muted">{undo.detail}</span>}
-        {isDestructive && <Chip tone="bad">Destructive</Chip>}
+        {undo?.detail && <span className="muted">{undo.detail}</span>}
+        {isDestructive && !item.steps.some((step) => step.destructive) && <Chip tone="bad">Destructive</Chip>}
         {item.blast_radius === 'high' && <Chip tone="bad">High blast radius</Chip>}
         {item.time_limit && <span className="muted">Time limit: {item.time_limit}.</span>}
       </p>
@@ -70,7 +70,7 @@ function Hosts({ item }: { item: ApprovalItem }) {
       <div key={first.step_number} className="review-hosts">
         <Icon name="hosts" size={15} />
         <div>
-          {group.length < item.steps.length && <span className="muted">{formatSteps(group)}: </span>}
+          {group.length < item.steps.length && <span className="muted"><UserText>{formatSteps(group)}</UserText>: </span>}
           <HostNames hosts={first.hosts!} number={first.host_count ?? first.hosts!.length} all={() => <AllHosts item={item} steps={group} />} />
           { rollouts.size === 1 && <span className="muted"> · {[...rollouts][0]}</span>}
         </div>
@@ -79,8 +79,13 @@ function Hosts({ item }: { item: ApprovalItem }) {
   })
 }
 
-export const formatSteps = (steps: readonly ApprovalStep[]): string =>
-  `${steps.length > 1 ? 'Steps' : 'Step'} ${stepNumbers(steps.map((step) => step.step_number))}`
+const maxNamedSteps = 3
+
+export function formatSteps(steps: readonly ApprovalStep[]): string {
+  if (!steps[0]?.label) return `${steps.length > 1 ? 'Steps' : 'Step'} ${stepNumbers(steps.map((step) => step.step_number))}`
+  const names = steps.slice(0, maxNamedSteps).map((step) => `“${step.label}”`).join(', ')
+  return steps.length > maxNamedSteps ? `${names} and ${steps.length - maxNamedSteps} more` : names
+}
 
 /** Loads the full host lists, which can differ between steps whose first hosts are the same. */
 export function AllHosts({ item, steps }: { item: ApprovalItem; steps: readonly ApprovalStep[] }): ReactNode {

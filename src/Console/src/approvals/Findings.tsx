@@ -1,22 +1,34 @@
 import type { ApprovalItem } from '../api/shapes'
+import type { StepFinding } from '../api/wire'
 import { Visible } from '../design/Command'
 import { Ago } from '../design/Time'
 import { UserText } from '../workspace/UserText'
 
 /** What the last steps before this one printed, for approvers. It is always shown as text. */
 export function Findings({ item }: { item: ApprovalItem }) {
-  const steps = (item.findings?.steps ?? []).filter((s) => !s.is_preview)
-  if (steps.length === 0) return null
+  const findings = (item.findings?.steps ?? []).filter((s) => !s.is_preview)
+  const steps = findings.filter((s) => !s.serves_step)
+  return (
+    <>
+      {findings.filter((s) => s.serves_step).map((s) => (
+        <p key={s.step_number} className="small muted"><UserText>{`${s.label}: ${s.output.trim()}`}</UserText></p>
+      ))}
+      {steps.length > 0 && <EarlierOutputs steps={steps} />}
+    </>
+  )
+}
+
+function EarlierOutputs({ steps }: { steps: readonly StepFinding[] }) {
   return (
     <div className="findings" role="group" aria-label="Output of earlier steps">
       <p className="small muted">Output of earlier steps, for context. It is not part of this approval.</p>
       {steps.map((s) => (
         <div key={s.step_number} className="stack tight">
           <p className="small">
-            <span className="faint">Step {s.step_number}</span>{' '}
+            {!s.label && <span className="faint">Step {s.step_number} </span>}
             <strong>
               <bdi>
-                <UserText>{s.name}</UserText>
+                <UserText>{s.label ?? s.name}</UserText>
               </bdi>
             </strong>{' '}
             <span className={s.state === 'failed' ? 'tone-bad' : 'muted'}>
@@ -25,7 +37,7 @@ export function Findings({ item }: { item: ApprovalItem }) {
             </span>
           </p>
           {s.output && (
-            <pre className="found" dir="auto" tabIndex={0} aria-label={`${s.has_more ? 'End of the output' : 'Output'} of step ${s.step_number}`}>
+            <pre className="found" dir="auto" tabIndex={0} aria-label={`${s.has_more ? 'End of the output' : 'Output'} of ${s.label ?? `step ${s.step_number}`}`}>
               <Visible>{s.output}</Visible>
             </pre>
           )}

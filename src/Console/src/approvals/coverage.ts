@@ -8,7 +8,7 @@ const needsApproval = (step: Step) => step.approval_policy !== 'none' && step.ap
 /** Says that a request is not the run's last one, and names the first later step that cannot be undone. */
 export function describeCoverage(run: Pick<Session, 'steps' | 'summary'>, requested: readonly number[]): { text: string; tone: Tone } | undefined {
   const covered = new Set(requested)
-  const steps = run.steps.filter((step) => covered.has(step.step_number) || !step.is_preview)
+  const steps = run.steps.filter((step) => covered.has(step.step_number) || !step.serves_step)
   const later = steps.filter((step) => step.state === 'pending' && needsApproval(step) && !covered.has(step.step_number))
   if (later.length === 0) return undefined
   const share = isExcerpt(run) ? 'only part of the run' : `${covered.size} of ${steps.length} steps`

@@ -1,22 +1,23 @@
 import { expect, it } from 'vitest'
-import type { StepEffect } from '../api/wire'
-import { summarizeReversibility } from './reversibility'
+import type { ApprovalItem } from '../api/shapes'
+import { listReversibilities, summarizeRequest } from './reversibility'
 
 const change = (reversal: string) => ({ action: 'change', reversal })
 const read = { action: 'read', reversal: 'not_needed' }
+const toSteps = (effects: readonly unknown[]) => effects.map((effect) => ({ effect })) as ApprovalItem['steps']
 
 it.each([
-  [[read], 'Read-only'],
-  [[change('none')], 'Cannot be undone'],
-  [[read, change('exact')], 'Can be undone'],
-  [[change('exact'), change('state')], 'State can be restored'],
-  [[change('partial')], 'Can be partly undone'],
-  [[change('exact'), change('command')], 'Can be rolled back'],
-  [[change('exact'), change('none')], 'Cannot be fully undone'],
-  [[change('exact'), undefined], 'Effect unknown'],
-  [[change('from_a_later_release')], 'Effect unknown'],
-  [[{ action: 'unknown', reversal: 'none' }], 'Effect unknown'],
-])('summarizes %j as %s', (effects, word) => {
-  const steps = effects.map((effect, index) => ({ step_number: index + 1, effect: effect as StepEffect | undefined }))
-  expect(summarizeReversibility(steps).word).toBe(word)
+  [[read], []],
+  [[read, change('exact')], ['exact']],
+  [[change('exact'), change('none'), change('state')], ['none', 'state', 'exact']],
+  [[change('exact'), undefined], ['unknown', 'exact']],
+  [[change('from_a_later_release')], ['unknown']],
+  [[{ action: 'unknown', reversal: 'none' }], ['unknown']],
+])('lists %j as %j', (effects, kinds) => {
+  expect(listReversibilities(toSteps(effects))).toEqual(kinds)
+})
+
+it('words a mixed request as the server does', () => {
+  const request = { runbook_id: 'command', steps: toSteps([change('exact'), change('none')]), recap: { effect: 'cannot be undone, can be undone' } }
+  expect(summarizeRequest(request)).toMatchObject({ word: 'Cannot be undone, can be undone', tone: 'bad' })
 })

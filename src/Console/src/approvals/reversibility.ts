@@ -1,14 +1,11 @@
+import type { ApprovalItem } from '../api/shapes'
 import type { StepEffect } from '../api/wire'
-import { stepLooks, type StateLook } from '../design/states'
-import { stepNumbers } from './steps'
+import { sentence, stepLooks, type StateLook } from '../design/states'
 
 /** The fields that approvals and plans share. */
-export interface ReversibleStep {
-  step_number: number
+interface StepWithEffect {
   effect?: StepEffect | null | undefined
 }
-
-type StepWithEffect = Pick<ReversibleStep, 'effect'>
 
 export type Reversibility = StepEffect['reversal']
 
@@ -34,28 +31,29 @@ export const reversibilityLooks: Record<Reversibility, StateLook> = {
   unknown: { word: 'Effect unknown', icon: 'unknown', tone: 'wait' },
 }
 
-/** Says whether the steps can be undone together. The weakest step decides. */
-export function summarizeReversibility(steps: readonly ReversibleStep[]): StateLook & { detail: string } {
-  const changes = steps.filter((step) => !isRead(step))
-  const permanent = changes.filter((step) => getReversibility(step) === 'none').map((step) => step.step_number)
-  if (changes.length === 0) return { ...reversibilityLooks.not_needed, detail: 'Nothing changes, so there is nothing to undo.' }
-  if (permanent.length === changes.length) return { ...reversibilityLooks.none, detail: 'There is no rollback.' }
-  if (permanent.length > 0) {
-    const subject = permanent.length === 1 ? `Step ${permanent[0]} has` : `Steps ${stepNumbers(permanent)} have`
-    return { ...reversibilityLooks.none, word: 'Cannot be fully undone', detail: `${subject} no rollback.` }
-  }
-  const kinds = new Set(changes.map(getReversibility))
-  if (kinds.has('unknown')) return { ...reversibilityLooks.unknown, detail: 'Cavra cannot rule out a change that stays in place.' }
-  if (kinds.has('partial')) return { ...reversibilityLooks.partial, detail: 'Cavra restores only what is listed. Other effects remain.' }
-  if (kinds.has('command')) return { ...reversibilityLooks.command, detail: 'Every change has a rollback, which can run until the run ends.' }
-  if (kinds.has('state')) return { ...reversibilityLooks.state, detail: 'Cavra saves the previous state, but cannot take back an interruption.' }
-  return { ...reversibilityLooks.exact, detail: 'Cavra saves the previous state and can restore it.' }
+/** What each kind of change means, least reversible first. */
+const explanations: Record<Reversibility, string> = {
+  none: 'There is no rollback.',
+  unknown: 'Cavra cannot rule out a change that stays in place.',
+  partial: 'Cavra restores only what is listed. Other effects remain.',
+  command: 'Every change has a rollback, which can run until the run ends.',
+  state: 'Cavra saves the previous state, but cannot take back an interruption.',
+  exact: 'Cavra saves the previous state and can restore it.',
+  not_needed: 'Nothing changes, so there is nothing to undo.',
 }
 
-/** The label of a request. For an undo, "Cannot be undone" would read as a refusal. */
-export function summarizeRequest(request: { runbook_id: string; steps: readonly ReversibleStep[] }): (StateLook & { detail: string }) | undefined {
-  if (request.steps.length === 0) return undefined
-  const isFinalUndo = request.runbook_id === 'undo' && request.steps.some((step) => getReversibility(step) === 'none')
-  if (isFinalUndo) return { word: 'Undoes a change', icon: 'rollback', tone: 'wait', detail: 'The undo itself has no automatic rollback.' }
-  return summarizeReversibility(request.steps)
+/** Lists the kinds of change among the steps, least reversible first. */
+export function listReversibilities(steps: readonly StepWithEffect[]): Reversibility[] {
+  const kinds = new Set(steps.filter((step) => !isRead(step)).map(getReversibility))
+  return (Object.keys(explanations) as Reversibility[]).filter((kind) => kinds.has(kind))
+}
+
+/** The effect of a request in the server's words, which Slack and the CLI show too. The least reversible step chooses the look. */
+export function summarizeRequest({ runbook_id, steps, recap }: Pick<ApprovalItem, 'runbook_id' | 'steps' | 'recap'>): (StateLook & { detail?: string }) | undefined {
+  if (!recap?.effect) return undefined
+  const [weakest = 'not_needed', ...others] = listReversibilities(steps)
+  // For an undo, "Cannot be undone" would read as a refusal.
+  if (runbook_id === 'undo' && weakest === 'none') return { word: 'Undoes a change', icon: 'rollback', tone: 'wait', detail: 'The undo itself has no automatic rollback.' }
+  const look = { ...reversibilityLooks[weakest], word: sentence(recap.effect), ...(steps.some((step) => step.destructive) && { tone: 'bad' as const }) }
+  return others.length === 0 ? { ...look, detail: explanations[weakest] } : look
 }

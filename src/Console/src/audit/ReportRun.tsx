@@ -11,7 +11,7 @@ import { duration, short } from '../design/text'
 import { formatProfile } from '../executions/profiles'
 import { PersonName, useNames } from '../people/names'
 import { RunTargets } from '../targets/RunTargets'
-import { findOwnPreviews, withoutPreviews } from '../workspace/previews'
+import { findOwnPreviews, formatHeading, withoutPreviews } from '../workspace/previews'
 import { Purpose } from '../workspace/Purpose'
 import { UserText } from '../workspace/UserText'
 import { stamp } from './entries'
@@ -106,7 +106,7 @@ function Steps({ steps, outputs }: Pick<Session, 'steps' | 'outputs'>) {
         {withoutPreviews(steps).map((s) => (
           <tr key={s.step_number}>
             <td dir="auto">
-              {s.step_number}. <UserText>{s.name}</UserText>
+              <UserText>{formatHeading(s)}</UserText>
             </td>
             <td>
               <Execution step={s} />
@@ -117,7 +117,7 @@ function Steps({ steps, outputs }: Pick<Session, 'steps' | 'outputs'>) {
               )}
               {findOwnPreviews(steps, [s]).map((preview) => (
                 <div key={preview.step_number} className="report-preview small">
-                  <div>Preview (step {preview.step_number}): <Result step={preview} /></div>
+                  <div>{preview.is_preview ? 'Preview' : 'Check'}: <Result step={preview} /></div>
                   {preview.started_at && <Execution step={preview} />}
                 </div>
               ))}

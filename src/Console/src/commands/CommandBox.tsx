@@ -1,5 +1,5 @@
 import { useState, type KeyboardEvent, type ReactNode } from 'react'
-import { summarizeReversibility } from '../approvals/reversibility'
+import { getReversibility, reversibilityLooks } from '../approvals/reversibility'
 import { Command } from '../design/Command'
 import { defer } from '../design/deferred'
 import { Field } from '../design/Form'
@@ -107,7 +107,7 @@ function Verdict({ state: { plan, isCurrent, problem }, hasTarget }: { state: Co
     <>
       <Environment name={plan.environment} />
       <span className={`tone-${outlook.tone}`}>{outlook.words}</span>
-      {step && outlook.startable && !outlook.looks && <Mark look={summarizeReversibility([step])} />}
+      {step && outlook.startable && !outlook.looks && <Mark look={reversibilityLooks[getReversibility(step)]} />}
       {hosts.length > 1 && <span className="muted">Runs on {hosts.length} hosts.</span>}
       {!hasTarget && !step?.fields?.some((field) => field.name === 'cluster') && <span className="muted">Runs in a worker’s sandbox.</span>}
       {plan.warnings?.map((warning) => <span key={warning} className="tone-wait">{warning}</span>)}

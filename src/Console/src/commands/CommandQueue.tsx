@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react'
-import { isRead, summarizeReversibility } from '../approvals/reversibility'
+import { listReversibilities, reversibilityLooks } from '../approvals/reversibility'
 import { Command } from '../design/Command'
 import { Environment, Mark } from '../design/Mark'
 import { count } from '../design/text'
@@ -16,8 +16,7 @@ export function CommandQueue({ prompt, investigation }: { prompt: Prompt; invest
   const outlook = plan && isCurrent ? outlookOf(plan) : undefined
   const verdict = outlook?.lacksRollback ? 'A change has no rollback. Edit it to add one.' : outlook?.words
   const canSubmit = outlook?.startable && !isSending && !prompt.isEditing
-  // A database's preview has an unknown effect, but is always rolled back.
-  const changes = plan?.steps.filter((step) => !isRead(step) && !(step.connector === 'database' && step.effect?.action === 'unknown')) ?? []
+  const ownSteps = plan?.steps.filter((step) => !step.serves_step) ?? []
   return (
     <div className="command-queue stack tight" role="group" aria-label="Queue">
       <strong role="status">{count(queue.length, 'command')} queued, not run yet</strong>
@@ -40,7 +39,7 @@ export function CommandQueue({ prompt, investigation }: { prompt: Prompt; invest
           </li>
         ))}
       </ol>
-      {shareHosts(queue) && changes.some((step) => (step.hosts?.length ?? 0) > 1) && (
+      {shareHosts(queue) && ownSteps.some((step) => (step.hosts?.length ?? 0) > 1) && (
         <label className="row small">
           <input
             type="checkbox"
@@ -55,7 +54,7 @@ export function CommandQueue({ prompt, investigation }: { prompt: Prompt; invest
         {!isCurrent && <span className="muted">Checking…</span>}
         {isCurrent && problem && <span className="tone-bad">{problem.words}</span>}
         {plan && outlook && <><Environment name={plan.environment} /><span className={`tone-${outlook.tone}`}>{verdict}</span></>}
-        {outlook?.startable && changes.length > 0 && <Mark look={summarizeReversibility(changes)} />}
+        {outlook?.startable && listReversibilities(ownSteps).map((kind) => <Mark key={kind} look={reversibilityLooks[kind]} />)}
       </div>
     </div>
   )

@@ -48,7 +48,7 @@ export function parsePreview(output: string, isHost: (name: string) => boolean):
   return changes
 }
 
-function classifyLine(text: string): LineKind {
+export function classifyLine(text: string): LineKind {
   if (text.startsWith('@@')) return 'meta'
   if (text.startsWith('+')) return 'added'
   return text.startsWith('-') ? 'removed' : 'context'

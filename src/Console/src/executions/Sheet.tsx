@@ -1,5 +1,4 @@
 import { useState } from 'react'
-import { formatStepName } from '../api/phraseFallback'
 import type { Preview, PreviewStep } from '../api/shapes'
 import { ConfidenceHint } from '../approvals/ConfidenceHint'
 import { quorumText } from '../approvals/quorum'
@@ -37,14 +36,12 @@ export function Sheet({ preview, at, onGo, summarized }: Props) {
   const [showsAll, setShowsAll] = useState(false)
   const rows = listPlanRows(preview.steps)
   // The editor knows only the steps that were written.
-  const previews = preview.steps.filter((step) => step.is_preview)
+  const previews = preview.steps.filter((step) => step.serves_step)
   const toPosition = (number: number) => number - previews.filter((step) => step.step_number < number).length
   const goToStep = onGo && ((number: number) => onGo(toPosition(number)))
   const canCollapse = !!summarized && rows.length > maxExpandedSteps
   const isCollapsed = (row: PlanRow) => canCollapse && !showsAll && !needsAttention(row.step) && row.previews.length === 0
   const human = rows.filter((row) => [row.step, ...row.previews].some(needsApproval)).length
-  // Previews leave gaps in the step numbers, so such a plan leads with the names. In the editor, the numbers are links.
-  const isNumbered = previews.length === 0 || !!onGo
   const warnings = [...(preview.awaits_worker ? [AWAITS_WORKER] : []), ...(preview.warnings ?? [])]
   return (
     <div className="panel" data-startable={preview.startable}>
@@ -88,7 +85,7 @@ export function Sheet({ preview, at, onGo, summarized }: Props) {
               <Icon name="noReturn" size={13} /> Point of no return
             </div>
           )}
-          <SheetStep {...row} isNumbered={isNumbered} isAt={toPosition(row.step.step_number) === at} onGo={goToStep} collapsed={isCollapsed(row)} />
+          <SheetStep {...row} isAt={toPosition(row.step.step_number) === at} onGo={goToStep} collapsed={isCollapsed(row)} />
         </div>
       ))}
       <ConfidenceHint rules={preview.steps.flatMap((s) => s.gate?.rules ?? [])} className="inside" />
@@ -100,12 +97,11 @@ export function Sheet({ preview, at, onGo, summarized }: Props) {
 export const askedBy = (step: PreviewStep): string | undefined => step.fields?.find((f) => f.name === 'ask')?.value
 
 interface StepProps extends PlanRow, Pick<Props, 'onGo'> {
-  isNumbered?: boolean
   isAt?: boolean
   collapsed: boolean
 }
 
-function SheetStep({ step, previews, isNumbered, isAt, onGo, collapsed }: StepProps) {
+function SheetStep({ step, previews, isAt, onGo, collapsed }: StepProps) {
   const ask = askedBy(step)
   const fields = step.fields?.filter((f) => f.name !== 'ask')
   const isApprovedWithOthers = step.gate && !step.gate.automatic && step.verdict === 'allow'
@@ -121,18 +117,17 @@ function SheetStep({ step, previews, isNumbered, isAt, onGo, collapsed }: StepPr
     <div className="sheet-step" data-step={step.step_number} aria-current={isAt || undefined}>
       {onGo ? (
         <button type="button" className="number link" aria-label={`Go to step ${step.step_number}`} onClick={() => onGo(step.step_number)}>
-          {step.step_number}
+          {step.label ? '↗' : step.step_number}
         </button>
       ) : (
-        isNumbered && <span className="number">{step.step_number}</span>
+        !step.label && <span className="number">{step.step_number}</span>
       )}
       <details className="sheet-details" open={!collapsed}>
         <summary className="row wrap">
           <Icon name="right" size={13} />
           <strong className="grow">
-            <UserText>{formatStepName(step.name)}</UserText>
+            <UserText>{step.label ?? step.name}</UserText>
           </strong>
-          {!isNumbered && <span className="small faint">step {step.step_number}</span>}
           {step.blast_radius !== 'low' && <Chip tone={step.blast_radius === 'high' ? 'bad' : 'wait'}>{step.blast_radius} blast radius</Chip>}
           {ask ? (
             <Chip tone="hold">Manual</Chip>

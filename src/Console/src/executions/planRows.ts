@@ -1,4 +1,3 @@
-import { isPreviewNameOf } from '../api/phraseFallback'
 import type { PreviewStep } from '../api/shapes'
 import { needsApproval } from './PlanSummary'
 
@@ -10,12 +9,12 @@ export interface PlanRow {
 
 export const needsAttention = (step: PreviewStep): boolean => step.verdict === 'deny' || needsApproval(step)
 
-/** Puts each preview that needs attention into the row of its step, or into its own row if that step is uncertain. */
+/** Puts each preview that needs attention into the row of its step, or into its own row if that step is a later batch, which has none. */
 export function listPlanRows(steps: readonly PreviewStep[]): PlanRow[] {
-  const rows = steps.filter((step) => !step.is_preview).map((step): PlanRow => ({ step, previews: [] }))
-  for (const preview of steps.filter((step) => step.is_preview && needsAttention(step))) {
-    const owners = rows.filter(({ step }) => step.step_number > preview.step_number && isPreviewNameOf(preview.name, step.name))
-    if (owners.length === 1) owners[0]!.previews.push(preview)
+  const rows = steps.filter((step) => !step.serves_step).map((step): PlanRow => ({ step, previews: [] }))
+  for (const preview of steps.filter((step) => step.serves_step && needsAttention(step))) {
+    const owner = rows.find(({ step }) => step.step_number === preview.serves_step)
+    if (owner) owner.previews.push(preview)
     else rows.push({ step: preview, previews: [] })
   }
   return rows.sort((a, b) => a.step.step_number - b.step.step_number)

@@ -15,15 +15,15 @@ const tailBytes = 8192
 
 /** The end of each command's output, under the name of the host that printed it. */
 export function RunOutput({ run }: { run: Session }): ReactNode {
-  const isBatch = run.steps.filter((step) => !step.is_preview).length > 1
+  const isBatch = run.steps.filter((step) => !step.serves_step).length > 1
   const started = run.steps.filter((step) => step.started_at)
-  const showsPreviews = started.at(-1)?.is_preview
-  return started.filter((step) => showsPreviews || !step.is_preview).map((step) => (
+  const showsPreviews = started.at(-1)?.serves_step
+  return started.filter((step) => showsPreviews || !step.serves_step).map((step) => (
     <div key={step.step_number} className="stack tight">
       {isBatch && (
         <div className="row wrap small">
           <Mark look={lookOf(stepLooks, step.state)} />
-          <Command command={step.name} inline />
+          <Command command={step.label ?? step.name} inline />
         </div>
       )}
       <StepOutput run={run} step={step} />

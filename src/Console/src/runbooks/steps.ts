@@ -50,7 +50,7 @@ export function phasesOf(runbook: RunbookParts): { title: string; steps: Numbere
 
 /** Finds the plan of the step at a position in the runbook, from 1. The plan also numbers previews. */
 export const findPlannedStep = (plan: Preview | undefined, position: number): PreviewStep | undefined =>
-  plan?.steps.filter((step) => !step.is_preview)[position - 1]
+  plan?.steps.filter((step) => !step.serves_step)[position - 1]
 
 /** What undoes a step, as plans show it: of what a person does, the question. */
 export const undoOf = (rollback: NonNullable<RunbookStep['rollback']>): CommandText =>

@@ -80,5 +80,6 @@ export function Cause({ session, stream, past, wait, onError }: Props) {
 
 const done = (session: Session): string => {
   const [ran, skipped] = [countOwnSteps(session, 'succeeded'), countOwnSteps(session, 'skipped')]
+  if (ran === 1 && countOwnSteps(session) === 1) return 'Succeeded'
   return `${count(ran, 'step')} succeeded${skipped > 0 ? `, ${skipped} skipped` : ''}`
 }

@@ -67,7 +67,7 @@ export function HostGrid({ session, selectedHost, selectedStep, onSelect }: Host
 function buildGrid(session: Session) {
   const hosts = hostsOfRun(session)
   if (hosts.length > maxVisibleHosts) hosts.sort((a, b) => Number(b.group === 'failed') - Number(a.group === 'failed'))
-  const steps = session.steps.filter((step) => !step.is_preview || hasFailed(step))
+  const steps = session.steps.filter((step) => !step.serves_step || hasFailed(step))
   const columns = groupBatches(steps).map((step) => ({ name: step.name, cells: listCells(step) })).filter(({ cells }) => cells.size > 0)
   const counts = countHosts([])
   // A host has succeeded only when no step is left for it.

@@ -10,7 +10,7 @@ import { FilteredLog, search, type Filter } from './filter'
 import { LogView, type LogHandle } from './LogView'
 import type { SessionStream } from './stream'
 import { UserText } from './UserText'
-import { formatPosition } from './previews'
+import { formatPosition, mentionStep } from './previews'
 import { SectionHeading } from './SectionHeading'
 import { useFolding } from './useFolding'
 
@@ -98,7 +98,7 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
       {running && (
         <p className="output-now small">
           <span className="clip">
-            {formatPosition(session, running)}: <UserText>{running.name}</UserText>
+            <UserText>{formatPosition(session, running)}</UserText>
           </span>
           {running.started_at && <Elapsed from={running.started_at} />}
         </p>
@@ -124,7 +124,7 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
         marked={target}
         found={found.text}
         current={found.rows[found.at]}
-        empty={`No ${filter.stream === 'all' ? 'output' : `${only} output`}${step === undefined ? '' : ` from step ${step}${host ? ` on ${host}` : ''}`}${live(session) ? ' yet' : ''}.`}
+        empty={`No ${filter.stream === 'all' ? 'output' : `${only} output`}${step === undefined ? '' : ` from ${mentionStep(session, step)}${host ? ` on ${host}` : ''}`}${live(session) ? ' yet' : ''}.`}
         onLine={(number, of) => {
           setFollow(false)
           void navigate({ search: (s) => ({ ...s, step: of, host: s.step === of ? s.host : undefined, line: number, tab: undefined }), replace: true })
@@ -134,7 +134,7 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
         <span>{count(rows.length, 'line')}</span>
         {step !== undefined && (
           <span>
-            from step {step}
+            from <UserText>{mentionStep(session, step)}</UserText>
             {host && ` on ${host}`}{' '}
             <button type="button" className="link" onClick={() => void navigate({ search: (s) => ({ ...s, step: undefined, host: undefined, line: undefined }), replace: true })}>
               show all steps

@@ -30,7 +30,7 @@ export function Pace({ session }: { session: Session }) {
       <span className="row wrap">
         {step && (
           <span>
-            {formatPosition(session, step)}: <UserText>{step.name}</UserText>
+            <UserText>{formatPosition(session, step)}</UserText>
           </span>
         )}
         {isKnown && (

@@ -1,5 +1,4 @@
 import { useQuery } from '@tanstack/react-query'
-import { formatStepName } from '../api/phraseFallback'
 import { get } from '../api/request'
 import type { Approval, Session, SessionEvent, Step } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
@@ -12,7 +11,7 @@ import { approvalLooks, lookOf, plain, sentence } from '../design/states'
 import { short } from '../design/text'
 import { Where } from '../design/Where'
 import { decisionOf, passedOver } from './decision'
-import { findOwnPreviews, hasPreviews, withoutPreviews } from './previews'
+import { findOwnPreviews, formatHeading, nameStep, withoutPreviews } from './previews'
 import { Rules } from './Rules'
 import { Sandbox } from './Sandbox'
 import { StepPages } from './StepPages'
@@ -20,7 +19,6 @@ import { UserText } from './UserText'
 
 /** What policy said of each step, and who agreed to it: the sheet that was shown before the start, with what became of it. */
 export function Plan({ session, at, events }: { session: Session; at: number | undefined; events: readonly SessionEvent[] }) {
-  const isNumbered = !hasPreviews(session)
   return (
     <div className="plan">
       <p className="muted small">Approval mode: {plain(session.effective_approval_mode ?? session.validation_mode)}</p>
@@ -30,17 +28,15 @@ export function Plan({ session, at, events }: { session: Session; at: number | u
           <article key={step.step_number}>
             <PlanStep session={session} step={step} approvals={approvals} events={events}>
               <h2>
-                {isNumbered && `${step.step_number}. `}
-                <UserText>{formatStepName(step.name)}</UserText>
+                <UserText>{formatHeading(step)}</UserText>
               </h2>
-              {!isNumbered && <span className="small faint">step {step.step_number}</span>}
             </PlanStep>
             {findOwnPreviews(steps, [step]).map((preview) => (
               <details key={preview.step_number} open={preview.state === 'awaiting_approval' || preview.state === 'failed'}>
                 <summary className="small muted">Preview details</summary>
                 <div className="plan-preview stack">
                   <PlanStep session={session} step={preview} approvals={approvals} events={events}>
-                    <span className="small faint">step {preview.step_number}</span>
+                    <span className="small faint"><UserText>{nameStep(preview)}</UserText></span>
                   </PlanStep>
                 </div>
               </details>

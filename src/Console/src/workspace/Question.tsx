@@ -10,6 +10,12 @@ import { Markdown } from '../design/Markdown'
 import { toast } from '../shell/toasts'
 import { UserText } from './UserText'
 
+/** The step's name follows. */
+function formatSubject(step: Step): string {
+  if (step.label) return isUndone(step) ? 'A rollback' : 'A step'
+  return `${isUndone(step) ? 'The rollback of step' : 'Step'} ${step.step_number}`
+}
+
 /**
  * The open question. If it is not the one that the person came for, or it replaced the one on screen, they have to open it first, so that a click
  * meant for one question never answers another.
@@ -23,7 +29,7 @@ export function Question({ session, step, linked }: { session: Session; step: St
   return (
     <section className="question" aria-label="Question">
       <p role="status">
-        The previous question is closed. {isUndone(step) ? 'The rollback of step' : 'Step'} {step.step_number} has a new question:{' '}
+        The previous question is closed. {formatSubject(step)} has a new question:{' '}
         <UserText>{step.name}</UserText>
       </p>
       <div className="row">
@@ -65,7 +71,7 @@ function AnswerForm({ session, step, onAnswered }: { session: Session; step: Ste
       <div className="row wrap">
         <Icon name="waiting" size={18} />
         <h2>
-          {isUndone(step) ? 'The rollback of step' : 'Step'} {step.step_number} is waiting for an answer{ask.by && <> from {ask.by}</>}:{' '}
+          {formatSubject(step)} is waiting for an answer{ask.by && <> from {ask.by}</>}:{' '}
           <UserText>{step.name}</UserText>
         </h2>
       </div>

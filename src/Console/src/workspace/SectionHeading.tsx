@@ -1,5 +1,4 @@
 import type { ReactNode } from 'react'
-import { removePreviewPrefix } from '../api/phraseFallback'
 import type { Step } from '../api/shapes'
 import { Icon } from '../design/Icon'
 import { hasFailed } from '../design/states'
@@ -11,19 +10,17 @@ import { UserText } from './UserText'
 export function SectionHeading({ row, steps, onToggle }: { row: FoldedRow; steps: readonly Step[]; onToggle: () => void }): ReactNode {
   const { section, isOpen } = row
   const step = steps.find(({ step_number: number }) => number === section.step)
-  // Previews leave gaps in the step numbers, so such a run leads with the names.
-  const isNumbered = !step || section.isRollback || !steps.some((other) => other.is_preview)
+  const numbered = `${section.isRollback ? 'Rollback of step' : 'Step'} ${section.step}${step ? `: ${step.name}` : ''}`
+  const labelled = step?.label && `${section.isRollback ? 'Rollback: ' : ''}${step.label}`
   const isFailed = step && (section.isRollback ? step.rollback?.state === 'failed' : hasFailed(step))
   return (
     <button type="button" className="log-heading" aria-expanded={isOpen} onClick={onToggle}>
       <Icon name={isOpen ? 'down' : 'right'} size={14} />
       <strong className={isFailed ? 'tone-bad' : undefined}>
-        {isNumbered && `${section.isRollback ? 'Rollback of step' : 'Step'} ${section.step}${step ? ': ' : ''}`}
-        {step?.is_preview && 'Preview: '}
-        {step && <UserText>{removePreviewPrefix(step.name)}</UserText>}
+        <UserText>{labelled ?? numbered}</UserText>
       </strong>
       {isFailed && <span className="tone-bad">failed</span>}
-      <span className="faint">{!isNumbered && `step ${section.step}, `}{count(section.length, 'line')}</span>
+      <span className="faint">{count(section.length, 'line')}</span>
     </button>
   )
 }

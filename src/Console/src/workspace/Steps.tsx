@@ -1,6 +1,5 @@
 import { Fragment, useEffect, useRef } from 'react'
 import { isExcerpt } from '../api/brief'
-import { formatStepName } from '../api/phraseFallback'
 import { live, openQuestion } from '../api/queries'
 import type { Approval, Session, SessionEvent, Step } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
@@ -20,7 +19,7 @@ import { countAttempts } from './attempts'
 import { decisionOf, passedOver } from './decision'
 import { countStepHosts, totalOf } from './hosts'
 import { KeptFiles } from './KeptFiles'
-import { findOwnPreviews, findPreviews, hasPreviews, withoutPreviews } from './previews'
+import { findOwnPreviews, findPreviews, nameStep, withoutPreviews } from './previews'
 import { Rules } from './Rules'
 import { StepHosts } from './StepHosts'
 import { StepPages } from './StepPages'
@@ -60,7 +59,7 @@ function StepList({ session, steps, approvals, ...rest }: { session: Session; st
   const batched = isExcerpt(session) ? ownSteps.map((step) => ({ name: step.name, batches: [step] })) : groupBatches(ownSteps)
   const rows = batched.map((group) => ({ step: mergeBatches(group), batches: group.batches }))
   const groups = Object.entries(phases).map(([phase, title]) => ({ phase, title, steps: rows.filter(({ step }) => step.phase === phase) }))
-  const isNumbered = rows.length === steps.length && !hasPreviews(session)
+  const isNumbered = rows.length === steps.length && !steps[0]?.label
   const noReturn = pointOfNoReturn(session.steps)
   // Looked for among all events only where it can be.
   const isAlone = nobodyAsked(session) !== undefined
@@ -125,7 +124,7 @@ interface RowProps extends Choice {
   /** The repetitions of the step in a rolling update, or only the step. */
   batches: readonly Step[]
   previews: readonly Step[]
-  /** False if previews or batches share rows, which would leave gaps in the numbers. */
+  /** False if the steps have labels, or if batches share rows, which would leave gaps in the numbers. */
   isNumbered: boolean
   approvals: readonly Approval[]
   approval: Approval | undefined
@@ -152,12 +151,12 @@ function StepRow({ session, step, batches, previews, isNumbered, approvals, appr
         {isNumbered && <span className="step-number">{step.step_number}</span>}
         <span className="grow">
           <span className="step-name">
-            <UserText>{formatStepName(step.name)}</UserText>
+            <UserText>{batches.length > 1 ? step.name : nameStep(step)}</UserText>
           </span>
           <span className="row wrap small">
             {openPreview && <span className="faint">Preview:</span>}
             <Mark look={openPreview ? hostResultLook(openPreview) : relabelRollback(look, step)} />
-            {!isNumbered && (chosen || active.reason) && <span className="faint">step {(chosen ?? active).step_number}</span>}
+            {!isNumbered && !step.label && (chosen || active.reason) && <span className="faint">step {(chosen ?? active).step_number}</span>}
             <HostsDone step={active} />
             {step.attempt > 1 && !isPartlyDone && <span className="faint">attempt {countAttempts(step, events)}</span>}
             {step.started_at && step.state === 'running' && <Elapsed from={step.started_at} to={then} />}
@@ -176,11 +175,11 @@ function StepRow({ session, step, batches, previews, isNumbered, approvals, appr
 }
 
 function PreviewSwitch({ chosen, batches, previews, onChoose }: Pick<RowProps, 'batches' | 'previews' | 'onChoose'> & { chosen: Step }) {
-  const other = chosen.is_preview ? batches.find((batch) => batch.preview_id === chosen.step_id) : findPreviews(previews, [chosen])[0]
+  const other = chosen.serves_step ? batches.find((batch) => batch.step_number === chosen.serves_step) : findPreviews(previews, [chosen])[0]
   if (!other) return null
   return (
     <div className="step-detail small">
-      <button type="button" className="link" onClick={() => onChoose(other.step_number)}>{chosen.is_preview ? 'Back to the step' : 'Show its preview'}</button>
+      <button type="button" className="link" onClick={() => onChoose(other.step_number)}>{chosen.serves_step ? 'Back to the step' : 'Show its preview'}</button>
     </div>
   )
 }

@@ -5,7 +5,7 @@ import { duration } from '../design/text'
 import { timeOfDay, useNow } from '../design/Time'
 import type { Comment } from './useComments'
 import { timeSpans, type TimeSpan, type Track } from './spans'
-import { findPreviews, withoutPreviews } from './previews'
+import { findPreviews, formatHeading, withoutPreviews } from './previews'
 import { StepPages } from './StepPages'
 import { UserText } from './UserText'
 
@@ -41,7 +41,7 @@ function Chart({ session, steps, events, version, then, comments }: Props & { st
     { name: 'Run', spans: spans.filter((s) => s.step === null) },
     ...withoutPreviews(steps).map((step) => {
       const parts = [...findPreviews(steps, [step]), step]
-      return { name: `${step.step_number}. ${step.name}`, spans: spans.filter((span) => parts.some((part) => part.step_number === span.step)) }
+      return { name: formatHeading(step), spans: spans.filter((span) => parts.some((part) => part.step_number === span.step)) }
     }),
   ]
   const used = [...new Set(spans.map((s) => s.track))]

@@ -43,7 +43,7 @@ function mergeHosts(steps: Step[]): Step[] {
 /** Returns the contents of the command box that repeat a rejected command or queue. */
 export function findEditableRequest(run: Session): EditableRequest | undefined {
   if (run.runbook_id !== 'command' || run.recap?.outcome !== 'rejected' || isExcerpt(run)) return undefined
-  const steps = mergeHosts(run.steps.filter((step) => !step.is_preview))
+  const steps = mergeHosts(run.steps.filter((step) => !step.serves_step))
   const [first] = steps
   if (!first || !steps.every(fitsForm)) return undefined
   const form = {

@@ -113,8 +113,8 @@ export function hostsOfRun(session: Pick<Session, 'steps'>): RunHost[] {
       const known = found.get(one.host) ?? { host: one.host, group: 'succeeded', done: 0, steps: 0, at: step.step_number }
       const group = groupOf(one)
       found.set(one.host, known)
-      if (!step.is_preview) known.steps++
-      if (!step.is_preview && group === 'succeeded') known.done++
+      if (!step.serves_step) known.steps++
+      if (!step.serves_step && group === 'succeeded') known.done++
       if (group === 'succeeded') withSuccess.add(one.host)
       if (group === 'succeeded' || (group === 'open' && (step.step_number > last || known.group !== 'succeeded'))) continue
       if (group === 'rolled_back' && known.group === 'failed') continue

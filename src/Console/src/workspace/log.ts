@@ -1,4 +1,5 @@
 import type { SessionEvent } from '../api/shapes'
+import { sentence } from '../design/states'
 import { duration } from '../design/text'
 import { isStopped } from './failure'
 
@@ -198,34 +199,35 @@ function describeKubernetesRequest(event: SessionEvent): string | null {
   if (request.status_code === undefined) return null
   const target = [request.resource, request.name, request.subresource].filter(Boolean).join('/')
   const place = request.namespace ? ` in namespace ${request.namespace}` : ''
-  return `Step ${event.step_number} sent ${request.verb} ${target}${place}: HTTP ${request.status_code}, audit ID ${request.audit_id}`
+  return `Sent ${request.verb} ${target}${place}: HTTP ${request.status_code}, audit ID ${request.audit_id}`
 }
 
+/** The section's heading names the step. */
 function markOf(event: SessionEvent, attempt: number): string | null {
   const payload = event.payload
   const again = attempt > 1 ? ' again' : ''
   switch (event.event) {
     case 'execution.step.started':
-      return `Step ${event.step_number} started${again}`
+      return `Started${again}`
     case 'execution.step.file_changed':
-      return payload['is_rollback'] ? null : `Step ${event.step_number} changed ${(payload['change'] as { path: string }).path} on ${String(payload['host'])}`
+      return payload['is_rollback'] ? null : `Changed ${(payload['change'] as { path: string }).path} on ${String(payload['host'])}`
     case 'execution.step.rows_changed':
-      return `Step ${event.step_number} changed rows in the database`
+      return 'Changed rows in the database'
     case 'execution.step.kubernetes_request':
       return describeKubernetesRequest(event)
     case 'execution.step.completed':
-      return `Step ${event.step_number} succeeded in ${duration(Number(payload['execution_ms'] ?? 0))}`
+      return `Succeeded in ${duration(Number(payload['execution_ms'] ?? 0))}`
     case 'execution.step.failed':
-      if (isStopped(event)) return `Step ${event.step_number} ${String(payload['detail'] ?? 'stopped')}`
-      return `Step ${event.step_number} ${payload['outcome'] === 'unknown' ? 'has an unknown outcome' : 'failed'}: ${failure(payload)}`
+      if (isStopped(event)) return sentence(String(payload['detail'] ?? 'stopped'))
+      return `${payload['outcome'] === 'unknown' ? 'Outcome unknown' : 'Failed'}: ${failure(payload)}`
     case 'execution.step.skipped':
-      return `Step ${event.step_number} skipped: ${String(payload['detail'] ?? 'its condition is false')}`
+      return `Skipped: ${String(payload['detail'] ?? 'its condition is false')}`
     case 'execution.step.filled':
-      return `Step ${event.step_number} received values from earlier steps`
+      return 'Received values from earlier steps'
     case 'execution.rollback.started':
-      return event.step_number ? `Rollback of step ${event.step_number} started` : 'Rollback started'
+      return 'Rollback started'
     case 'execution.rollback.completed':
-      return `Rollback of step ${event.step_number} ${payload['outcome'] === 'succeeded' ? 'succeeded' : 'failed'}`
+      return `Rollback ${payload['outcome'] === 'succeeded' ? 'succeeded' : 'failed'}`
     default:
       return null
   }

@@ -1,20 +1,32 @@
 import { countSteps } from '../api/brief'
 import type { Session, Step } from '../api/shapes'
 
-/** Removes each preview whose step is also in the list. */
-export function withoutPreviews(steps: readonly Step[]): Step[] {
-  const previewIds = new Set(steps.map((step) => step.preview_id))
-  return steps.filter((step) => !step.is_preview || !previewIds.has(step.step_id))
+type LabelledStep = Pick<Step, 'step_number' | 'name' | 'label'>
+
+export const nameStep = (step: LabelledStep): string => step.label ?? step.name
+
+/** The server labels the steps that people do not know by their numbers. */
+export const formatHeading = (step: LabelledStep): string => step.label ?? `${step.step_number}. ${step.name}`
+
+/** Words a step for a sentence. A large run may not list the step, but any of its steps tells whether it has numbers. */
+export function mentionStep({ steps }: Pick<Session, 'steps'>, number: number): string {
+  if (!steps[0]?.label) return `step ${number}`
+  const label = steps.find((step) => step.step_number === number)?.label
+  return label ? `“${label}”` : 'this step'
 }
 
-/** Finds the previews of the batches. A preview that several steps share belongs to the first of them. */
-export function findOwnPreviews(steps: readonly Step[], batches: readonly Step[]): Step[] {
-  if (!batches.some((batch) => batch.preview_id)) return []
-  return findPreviews(steps, batches).filter((preview) => batches.includes(steps.find((step) => step.preview_id === preview.step_id)!))
+/** Removes each preview or check whose step is also in the list. */
+export function withoutPreviews(steps: readonly Step[]): Step[] {
+  const numbers = new Set(steps.map((step) => step.step_number))
+  return steps.filter((step) => !step.serves_step || !numbers.has(step.serves_step))
 }
+
+/** Finds the previews and checks of the batches. One that several steps share belongs to the first of them. */
+export const findOwnPreviews = (steps: readonly Step[], batches: readonly Step[]): Step[] =>
+  steps.filter((step) => step.serves_step && batches.some((batch) => batch.step_number === step.serves_step))
 
 export const findPreviews = (steps: readonly Step[], batches: readonly Step[]): Step[] =>
-  steps.filter((step) => step.is_preview && batches.some((batch) => batch.preview_id === step.step_id))
+  steps.filter((step) => step.serves_step && batches.some((batch) => batch.step_number === step.serves_step || batch.preview_id === step.step_id))
 
 /** Counts the run's steps, or those in one state, without their previews. */
 export function countOwnSteps(run: Session, state?: string): number {
@@ -28,14 +40,10 @@ export const hasPreviews = (run: Session): boolean => countOwnSteps(run) < count
 
 const hasAllSteps = (run: Session) => run.steps.length === countSteps(run)
 
-/** Says how far the run is. Only the number that messages and the CLI use is ever called "Step". */
+/** Says how far the run is, and at which step. Only the number that `--step` accepts is ever called "Step". */
 export function formatPosition(run: Session, step: Step): string {
-  if (!hasPreviews(run)) return `Step ${step.step_number} of ${countSteps(run)}`
-  if (!hasAllSteps(run)) {
-    const done = countOwnSteps(run, 'succeeded') + countOwnSteps(run, 'skipped')
-    return `Step ${step.step_number} (${done} of ${countOwnSteps(run)} done)`
-  }
-  const steps = withoutPreviews(run.steps)
-  const index = steps.findIndex((other) => (step.is_preview ? other.preview_id === step.step_id : other.step_number === step.step_number))
-  return `${index + 1} of ${steps.length}`
+  if (!step.label) return `Step ${step.step_number} of ${countSteps(run)}: ${step.name}`
+  const total = countOwnSteps(run)
+  const done = countOwnSteps(run, 'succeeded') + countOwnSteps(run, 'skipped')
+  return total === 1 ? step.label : `${step.label} (${done} of ${total} done)`
 }

@@ -5,6 +5,7 @@ import type { Confirmation } from '../design/Dialog'
 import { sentence } from '../design/states'
 import { mayUndo } from './failure'
 import { groupNames, hostOverviewOf, totalOf, type HostOverview } from './hosts'
+import { mentionStep } from './previews'
 
 type Commands = ReturnType<typeof useCommands>
 
@@ -49,7 +50,7 @@ export function actionsOf(session: Session, run: Commands): RunActions {
     },
   }
   if (isPaused) {
-    const all = accepted.flatMap((d) => [directed(session, run, d, hosts), ...restoreAnywayActions(id, run, d)])
+    const all = accepted.flatMap((d) => [directed(session, run, d, hosts), ...restoreAnywayActions(session, run, d)])
       .map((action) => addTakeoverWarning(action, session))
     // The answer to a question stands below, and comes first.
     return openQuestion(session) ? { next: undefined, rest: [...all, cancel] } : { next: all[0], rest: [...all.slice(1), cancel] }
@@ -70,9 +71,10 @@ function addTakeoverWarning(action: RunAction, { takeover_warning: warning }: Se
 }
 
 function directed(session: Session, run: Commands, told: Directive, hosts: HostOverview): RunAction {
-  if (told.directive === 'rollback') return rollBack(session.session_id, run, session.reason === 'rollback_failed' ? told.steps[0] : undefined, false)
+  const stuck = session.reason === 'rollback_failed' ? told.steps[0] : undefined
+  if (told.directive === 'rollback') return rollBack(session.session_id, run, stuck ? mentionStep(session, stuck) : undefined, false)
   if (told.directive === 'retry') return retry(session, run, told)
-  return told.steps.length > 0 && session.reason ? skip(session.session_id, run, told) : resume(session.session_id, run, told, hosts)
+  return told.steps.length > 0 && session.reason ? skip(session, run, told) : resume(session.session_id, run, told, hosts)
 }
 
 const pause = ({ session_id: id, state }: Session, run: Commands): RunAction => ({
@@ -119,11 +121,11 @@ function resume(id: number, run: Commands, told: Directive, hosts: HostOverview)
     : { word: 'Resume', ask: { title: 'Resume the run?', effect: `${sentence(told.effect)}. Later steps may still require approval.`, verb: 'Resume', run: go } }
 }
 
-const rollBack = (id: number, run: Commands, stuck: number | undefined, isRollout: boolean): RunAction => ({
+const rollBack = (id: number, run: Commands, stuck: string | undefined, isRollout: boolean): RunAction => ({
   word: stuck ? 'Retry rollback' : isRollout ? 'Stop and roll back' : 'Roll back',
   ask: {
     ...(stuck
-      ? { title: `Retry the rollback of step ${stuck}?`, effect: 'After this rollback, the earlier steps are rolled back. The run is then marked as failed.' }
+      ? { title: `Retry the rollback of ${stuck}?`, effect: 'After this rollback, the earlier steps are rolled back. The run is then marked as failed.' }
       : {
           title: 'Roll back the run?',
           effect: 'Any running step is stopped, and all steps that ran are rolled back in reverse order. The run is then marked as failed.',
@@ -135,16 +137,26 @@ const rollBack = (id: number, run: Commands, stuck: number | undefined, isRollou
 })
 
 /** Offered only while an automatic rollback is paused at a change by somebody else. */
-function restoreAnywayActions(id: number, run: Commands, { conflict_id: conflict, conflict_step: step }: Directive): RunAction[] {
+function restoreAnywayActions(session: Session, run: Commands, { conflict_id: conflict, conflict_step: step }: Directive): RunAction[] {
   if (!conflict) return []
-  const effect = `The output of step ${step} shows the changes by others that will be overwritten, as conflict ${conflict}. If the difference has changed, the run pauses again. Otherwise, the rollback continues and the run is marked as failed.`
-  const ask = { title: `Restore what step ${step} changed anyway?`, effect, verb: 'Restore anyway', danger: true, run: (reason: string) => run.restoreAnyway(id, reason, conflict) }
+  const subject = mentionStep(session, step ?? 0)
+  const effect = `The output of ${subject} shows the changes by others that will be overwritten, as conflict ${conflict}. If the difference has changed, the run pauses again. Otherwise, the rollback continues and the run is marked as failed.`
+  const ask = { title: `Restore what ${subject} changed anyway?`, effect, verb: 'Restore anyway', danger: true, run: (reason: string) => run.restoreAnyway(session.session_id, reason, conflict) }
   return [{ word: 'Restore anyway', ask }]
 }
 
 const mostNamed = 3
-const stepsWord = (told: Directive): string => (told.steps.length > mostNamed ? `${told.step_count ?? told.steps.length} steps` : stepsText(told))
-const stepsText = ({ steps, step_count: total }: Directive): string => (total ? `${total} steps` : `${steps.length > 1 ? 'steps' : 'step'} ${steps.join(', ')}`)
+
+/** A label is too long for a button. */
+function stepsWord(session: Session, told: Directive): string {
+  if (told.steps.length > mostNamed) return `${told.step_count ?? told.steps.length} steps`
+  return session.steps[0]?.label && told.steps.length === 1 ? 'step' : stepsText(session, told)
+}
+
+function stepsText(session: Session, { steps, step_count: total }: Directive): string {
+  if (steps.length === 1) return mentionStep(session, steps[0]!)
+  return total || session.steps[0]?.label ? `${total ?? steps.length} steps` : `steps ${steps.join(', ')}`
+}
 
 function retry(session: Session, run: Commands, told: Directive): RunAction {
   const { effect, steps } = told
@@ -153,18 +165,18 @@ function retry(session: Session, run: Commands, told: Directive): RunAction {
   if (step?.reason === 'rejected')
     return {
       word: 'Request approval again',
-      ask: { title: `Request approval for step ${step.step_number} again?`, effect: 'A new approval request will be sent for this step. In your reason, explain what has changed.', verb: 'Request approval', run: go },
+      ask: { title: `Request approval for ${mentionStep(session, step.step_number)} again?`, effect: 'A new approval request will be sent for this step. In your reason, explain what has changed.', verb: 'Request approval', run: go },
     }
   const caution = step?.state === 'failed' && step.outcome === 'unknown' ? 'The previous attempt may still be running. Make sure the step is safe to run twice.' : 'Steps that require approval must be approved again.'
-  return { word: `Retry ${stepsWord(told)}`, ask: { title: `Retry ${stepsText(told)}?`, effect: `${sentence(effect)}. ${caution}`, verb: steps.length > 1 ? 'Retry steps' : 'Retry step', run: go } }
+  return { word: `Retry ${stepsWord(session, told)}`, ask: { title: `Retry ${stepsText(session, told)}?`, effect: `${sentence(effect)}. ${caution}`, verb: steps.length > 1 ? 'Retry steps' : 'Retry step', run: go } }
 }
 
-const skip = (id: number, run: Commands, told: Directive): RunAction => ({
-  word: `Skip ${stepsWord(told)}`,
+const skip = (session: Session, run: Commands, told: Directive): RunAction => ({
+  word: `Skip ${stepsWord(session, told)}`,
   ask: {
-    title: `Skip ${stepsText(told)} and resume?`,
+    title: `Skip ${stepsText(session, told)} and resume?`,
     effect: `${sentence(told.effect)}. Later steps may still require approval.`,
     verb: told.steps.length > 1 ? 'Skip steps' : 'Skip step',
-    run: (reason) => run.direct(id, 'resume', reason),
+    run: (reason) => run.direct(session.session_id, 'resume', reason),
   },
 })

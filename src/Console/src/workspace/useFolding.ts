@@ -19,7 +19,7 @@ export function useFolding(run: Session, lines: FilteredLog, isSearching: boolea
   const isOpenByDefault = (section: Section) => {
     if (lines.filter.step !== undefined) return true
     if (failedRollback || hasError(failed)) return section.step === (section.isRollback ? failedRollback : failed)?.step_number
-    if (run.approvals.length > 0 && run.steps.some((step) => step.is_preview && step.step_number === section.step)) return false
+    if (run.approvals.length > 0 && run.steps.some((step) => step.serves_step && step.step_number === section.step)) return false
     return lines.length <= maxUnfoldedLines || section === sections.at(-1)
   }
   const isOpen = (section: Section) => isSearching || (toggled[getKey(section)] ?? isOpenByDefault(section))
