@@ -42,8 +42,6 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
     internal async Task AddAsync(ApiCommandContext call, QueuedChange change)
     {
         ThrowIfFull();
-        // The server infers a rollback only in prod, but :undo should work everywhere.
-        change.Request.InferRollback = change.Request is { Hosts: not null, Rollback: null } ? true : null;
         await PlanAsync(call, [.. _items, change]);
         var follow = _items.FindIndex(item => item.Shell is not null && FollowDetector.IsFollow(item.Label));
         if (follow >= 0 && change.Plan.Effect.Action != "read")
@@ -145,10 +143,13 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
             return "needs :rollback COMMAND or :no-rollback REASON";
         if (change.Request.NoRollback is { } reason)
             return $"cannot be undone: {reason}";
-        var isUnchecked = change is { Request.InferRollback: true, Edit: null } && step.Effect.Reversal is "partial" or "exact";
+        var isUnchecked = change is { Shell: not null, Request.Rollback: null, Edit: null } && step.Effect.Reversal is "partial" or "exact";
         var guard = step.Fields.Any(field => field.Name == "guard") ? ", guarded against a lockout" : "";
         return (isUnchecked ? "can be undone, if the host can save it" : step.ReadEffect().ToLabel()) + guard;
     }
+
+    private static bool CanAskForDefault(QueuedChange line) =>
+        line is { Shell: not null, Request: { Rollback: null, NoRollback: null, InferRollback: null } };
 
     /// <summary>A line's plan depends on the lines before it. That of SQL does so only on a shared connection.</summary>
     private async Task PlanAsync(ApiCommandContext call, List<QueuedChange> entries)
@@ -158,6 +159,14 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         var request = QueuedChange.Combine(entries);
         request.Diff = null;
         var preview = await submitter.PreviewAsync(call, request);
+        // Release 1.1.0, which labels no step, applies the default rollback of a prompt's lines only if it is asked to.
+        if (preview.Steps is [{ Label: "" }, ..] && entries.FindAll(CanAskForDefault) is [_, ..] lines)
+        {
+            lines.ForEach(line => line.Request.InferRollback = true);
+            await PlanAsync(call, entries);
+            return;
+        }
+
         if (preview.Problems.FirstOrDefault(problem => problem.Code != ApiError.RollbackRequired) is { } refusal)
         {
             var advice = string.Concat(refusal.Rules.Select(rule => ApiErrorTranslator.FormatAdvice(rule.Id)));

@@ -3,7 +3,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Shell;
 
-/// <summary>Adapts a typed line to a run without a terminal. Policy and approvers see the result.</summary>
+/// <summary>Adapts a prompt's line to a run without a terminal. Policy and approvers see the result.</summary>
 internal static class LineRewriter
 {
     /// <summary>Writes out <c>~</c>, because Cavra can preview and restore only paths that it knows.</summary>
@@ -35,7 +35,7 @@ internal static class LineRewriter
                 line = line.Insert(word.End, " " + option);
         }
 
-        return InteractiveProgramFinder.ConfirmPackageChanges(line, "apt", "apt-get", "dnf", "yum");
+        return InteractiveProgramFinder.ConfirmPackageChanges(line, "apt", "apt-get");
     }
 
     /// <summary>Replaces a final pager with the read whose output it would show. Returns null if there is none.</summary>

@@ -108,6 +108,7 @@ internal sealed partial class AdHocCommandEndpoints(
         var command = ReadCommand(body) with { Then = followUps };
         var shouldShowDiff = body.Flag("diff", "True gives the diff a step of its own, before the command. False omits it. By default, only changes on hosts get one, without a step");
         var isReadOnly = body.Flag("read_only", "Refuse with not_read_only unless every command is proven to only read") == true;
+        if (isReadOnly) command = command with { IsRollbackDefault = false };
         command = command with { ShouldShowDiff = shouldShowDiff == true && !isReadOnly, RequiresProvenRead = isReadOnly };
         var pauses = body.Flag("pause_on_failure", "Pause at a failed command instead of ending the run, unless a guard or a failed test rolls it back");
         var isHostByHost = body.Flag("host_by_host", "If all commands have the same hosts, finish them on one host before starting on the next");
@@ -159,12 +160,13 @@ internal sealed partial class AdHocCommandEndpoints(
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
             Timeout = body.ReadName("timeout", "The command timeout (default: 5m, or 30s for SQL; 1h for a change with the header 'Prefer: attended')", MaxNameLength),
             Rollback = body.ReadString("rollback", "The shell command that rolls back the change, or 'auto' to restore the changed files, services, Kubernetes objects or rows", AdHocCommand.MaxTextLength),
-            IsRollbackDefault = body.Flag("infer_rollback", "Without 'rollback', save what the command changes on hosts in every environment, and not only in prod") == true,
             IsGuarded = body.Flag("guard", "Have each host run the rollback by itself, unless a new login confirms the change within a minute") == true,
             NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
             Shell = ShellLineReader.Read(body),
         };
-        command = command with { IsRollbackDefault = command is { IsRollbackDefault: true, Rollback: null } };
+        var infersRollback = body.Flag("infer_rollback", "Without 'rollback', save what the command changes on hosts in every environment, and not only in prod. Default: true with 'shell'")
+            ?? command is { Shell: not null, NoRollback: null };
+        command = command with { IsRollbackDefault = infersRollback && command.Rollback is null };
         command = FileEditReader.ReadInto(InteractiveCommandRules.AddConfirmations(command), body);
         if (command is { Cwd: not null, Hosts.IsEmpty: true }) body.Fail("cwd", "requires 'hosts'");
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
