@@ -22,13 +22,14 @@ internal static class ApprovalDetailsLoader
         if (await approvals.LoadApprovalAsync(new ApprovalId(approvalId)) is not { } task || !task.State.IsOpen())
             return null;
         var request = task.Request;
+        var isNumbered = request.Steps.All(step => step.Label is null);
         var steps = request.StepNumbers.Select((number, index) =>
         {
             var step = request.Steps.FirstOrDefault(s => s.StepNumber == number);
             var hosts = step is null || step.Hosts.IsDefault ? [] : step.Hosts;
             var command = index < request.Commands.Length ? request.Commands[index].ToString() : "";
             var effect = step is null ? null : PhraseFallback.GetEffect(step);
-            return new NotificationStep(number, step?.Name ?? "", command, hosts) { Effect = effect };
+            return new NotificationStep(number, step?.Label ?? step?.Name ?? "", command, hosts) { Effect = effect, IsNumbered = isNumbered };
         });
         return new ApprovalNotificationDetails(FormatRequester(request), request.Origin?.Reason ?? "", request.ExpiresAt, [.. steps])
         {
@@ -58,17 +59,17 @@ internal static class ApprovalDetailsLoader
         if (findings is null) return [];
         return [.. findings.Steps.Select(ToOutput)];
 
-        NotificationStepOutput ToOutput(StepFinding step) =>
-            new(FormatFindingSummary(step, now), PrivateDiffFilter.FilterPreview(step.Output)) { IsPreview = step.IsPreview };
+        NotificationStepOutput ToOutput(StepFinding step) => new(FormatFindingSummary(step, now), step.Output) { IsPreview = step.IsPreview };
     }
 
     private static string FormatFindingSummary(StepFinding step, DateTimeOffset now)
     {
         var exitCodeText = step.ExitCode is { } exitCode ? $", exit code {exitCode}" : "";
+        var subject = step.Label ?? $"Step {step.StepNumber}: {step.Name}";
         var minutes = Math.Max(0, (long)(now - step.EndedAt).TotalMinutes);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"Step {step.StepNumber}: {step.Name}, {step.State.ToWireName()}{exitCodeText}, {(minutes == 0 ? "just now" : $"{minutes} min ago")}"
+            $"{subject}, {step.State.ToWireName()}{exitCodeText}, {(minutes == 0 ? "just now" : $"{minutes} min ago")}"
         );
     }
 

@@ -105,11 +105,12 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
         }
 
         var item = request.Item;
-        foreach (var preview in request.Previews) layout.AddCode(PrivateDiffFilter.FilterPreview(preview.Output));
+        foreach (var preview in request.Previews) layout.AddCode(preview.Output);
         foreach (var step in item.Steps)
         {
             var hosts = step.Hosts.IsDefaultOrEmpty ? "" : $" on {string.Join(", ", step.Hosts)}";
-            layout.AddText($"Step {step.StepNumber}{hosts} ({PhraseFallback.GetEffect(step).ToSummary()}):");
+            var subject = step.Label is null ? $"Step {step.StepNumber}" : "Command";
+            layout.AddText($"{subject}{hosts} ({PhraseFallback.GetEffect(step).ToSummary()}):");
             layout.AddCode(FormatCommand(item.Commands[item.StepNumbers.IndexOf(step.StepNumber)]));
             if (item.State.IsOpen()) layout.AddText(string.Join('\n', ListTerms(step)));
         }

@@ -19,9 +19,9 @@ internal sealed record SlackRequest(ApprovalItem Item, SessionView Run)
     /// <summary>The run's steps that may write to private files.</summary>
     public required ImmutableHashSet<int> PrivateSteps { get; init; }
 
-    public bool HasPrivateStep => PrivateSteps.Overlaps(Item.StepNumbers);
+    public bool HasPrivateStep => PrivateSteps.Overlaps(Item.StepNumbers.Concat(Previews.Select(preview => preview.StepNumber)));
 
-    public IEnumerable<StepFinding> Previews => (Item.Findings?.Steps ?? []).Where(step => step.IsPreview).Reverse();
+    public IEnumerable<StepFinding> Previews => Item.Findings?.Previews ?? [];
 
     /// <summary>Returns why the request must be decided in the console, or null.</summary>
     /// <param name="isMessageWhole">Whether the message has all of the text that was added to it.</param>
@@ -45,6 +45,5 @@ internal sealed record SlackRequest(ApprovalItem Item, SessionView Run)
     private bool HasPrivateDiff() =>
         HasPrivateStep
         || Item.Steps.Any(step => step.Inspection is { HasPrivateDiff: true })
-        || Item.Commands.Any(command => PrivateDiffFilter.IsPrivateEdit(command.ToString()))
-        || Previews.Any(preview => PrivateDiffFilter.IsPrivatePreview(preview.Output));
+        || Item.Commands.Any(command => PrivateDiffFilter.IsPrivateEdit(command.ToString()));
 }

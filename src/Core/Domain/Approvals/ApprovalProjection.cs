@@ -92,6 +92,7 @@ internal static class ApprovalProjection
             var isRead = (request.GrantScope ?? request.GrantExtension)?.Kind == GrantKind.Reads;
             if (!isRead && !request.Rules.IsDefault && request.Rules.FirstOrDefault(ExplainsLostGrant) is { } notCovered)
                 json.WriteString("grant_problem", notCovered.Reason);
+            if (!request.Steps.IsDefault && request.Steps.Any(step => step.Label is not null)) json.WriteBoolean("hides_step_numbers", true);
             json.WriteStartArray("step_numbers");
             foreach (var step in request.StepNumbers) json.WriteNumberValue(step);
             json.WriteEndArray();

@@ -33,15 +33,19 @@ public sealed record NotificationStep(int Number, string Name, string Command, I
 
     public StepEffect? Effect { get; init; }
 
+    /// <summary>Whether people know the step by its number.</summary>
+    public bool IsNumbered { get; init; } = true;
+
     /// <summary>A one-line summary with the step's number, name, hosts and effect.</summary>
     public string Summary
     {
         get
         {
             var effect = Effect is null ? "" : $" ({Effect.ToSummary()})";
-            if (Hosts.IsDefaultOrEmpty) return $"Step {Number}: {Name}{effect}";
+            var heading = IsNumbered ? $"Step {Number}: {Name}" : Name;
+            if (Hosts.IsDefaultOrEmpty) return $"{heading}{effect}";
             var more = Hosts.Length > MaxListedHosts ? $" and {Hosts.Length - MaxListedHosts} more" : "";
-            return $"Step {Number}: {Name}, on {string.Join(", ", Hosts.Take(MaxListedHosts))}{more}{effect}";
+            return $"{heading}, on {string.Join(", ", Hosts.Take(MaxListedHosts))}{more}{effect}";
         }
     }
 }

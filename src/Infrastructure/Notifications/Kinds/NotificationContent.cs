@@ -63,9 +63,9 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
                 "approval.requested" => $"Approval requested: {Sentence ?? sessionLabel}",
                 "approval.reminder" => $"Approval due soon: {Sentence ?? sessionLabel}",
                 "approval.expired" => $"Approval overdue: {Sentence ?? sessionLabel}",
-                "question.asked" => $"Question{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
+                "question.asked" => $"Question{RespondentSuffix}: {sessionLabel}, {AskingStep}",
                 "question.reminder" =>
-                    $"Still waiting for an answer{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
+                    $"Still waiting for an answer{RespondentSuffix}: {sessionLabel}, {AskingStep}",
                 "session.paused" when IsRejection && GetFieldText("outcome") == "rejected" => $"Rejected: {sessionLabel}",
                 "session.paused" when FormatPerson("paused_by") is { Length: > 0 } person => $"Paused by {person}: {sessionLabel}",
                 "session.paused" => $"Paused ({GetFieldText("reason")}): {sessionLabel}",
@@ -108,6 +108,10 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
 
     /// <summary>Who wants to do what, where and why. Null if an earlier release queued the notification.</summary>
     private string? Sentence => Payload.TryGetProperty("sentence", out var text) ? SanitizeText(text.ToString(), MaxSentenceLength) : null;
+
+    private bool HidesStepNumbers => Payload.TryGetProperty("hides_step_numbers", out _);
+
+    private string AskingStep => HidesStepNumbers ? GetFieldText("step") : $"step {GetFieldText("step_number")} ({GetFieldText("step")})";
 
     private string TicketSuffix =>
         GetFieldText("ticket_id") is var ticket && ticket.StartsWith(GeneratedTicket.Prefix, StringComparison.Ordinal) ? "" : $" for {ticket}";
@@ -249,7 +253,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         }
 
         if (GetFieldText("effect") is { Length: > 0 } effect) yield return $"Effect: {effect}.";
-        yield return $"Run {GetFieldText("session_id")}{TicketSuffix}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}.";
+        var steps = HidesStepNumbers ? "" : $", step {GetFieldText("step_numbers")},";
+        yield return $"Run {GetFieldText("session_id")}{TicketSuffix}{steps} needs {GetFieldText("quorum")}.";
         if (EventType == "approval.expired") yield return "You can still approve or reject it.";
         if (GetFieldText("host_order") is { Length: > 0 } order) yield return order;
         if (GetFieldText("failure_effect") is { Length: > 0 } failure) yield return failure;
@@ -272,13 +277,14 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
 
     private static bool IsRejectedStep(JsonElement step) => step.TryGetProperty("reason", out var reason) && reason.ValueEquals("rejected");
 
-    private static string FormatStep(JsonElement step)
+    private string FormatStep(JsonElement step)
     {
         string GetStepField(string name) => step.TryGetProperty(name, out var value) ? value.ToString() : "";
         var detail = GetStepField("exit_code") is { Length: > 0 } code
             ? $" (exit code {code})"
             : GetStepField("reason") is { Length: > 0 } reason ? $" ({reason})" : "";
-        return SanitizeText($"step {GetStepField("step_number")}, {GetStepField("name")}{detail}", MaxTextLength);
+        var number = HidesStepNumbers ? "" : $"step {GetStepField("step_number")}, ";
+        return SanitizeText($"{number}{StepLabeler.FormatName(GetStepField("name"))}{detail}", MaxTextLength);
     }
 
     /// <summary>Truncates text to a maximum length and replaces control characters with spaces.</summary>
