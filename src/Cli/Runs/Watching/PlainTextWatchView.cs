@@ -120,7 +120,7 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "execution.step.skipped" => $"{name}: skipped, {payload.Detail}",
             "execution.inspection.started" => $"{name}: inspecting",
             "execution.step.started" => $"{name}: started",
-            "execution.step.file_changed" when !payload.IsRollback => $"{step?.Mention} changed {payload.Change.Path} on {payload.Host}",
+            "execution.step.file_changed" when !payload.IsRollback => $"{FormatSubject(step)} changed {payload.Change.Path} on {payload.Host}",
             "execution.step.kubernetes_request" => FormatKubernetesRequest(payload, step),
             "execution.step.completed" => $"{name}: succeeded, {ElapsedTimeFormatter.FormatMilliseconds(payload.ExecutionMs)}",
             "execution.step.failed" when WasStoppedOnRequest(payload) =>
@@ -139,13 +139,15 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
         };
     }
 
+    private static string FormatSubject(WatchedStep? step) => step is { Label.Length: > 0 } ? step.Label + ":" : $"step {step?.Number}";
+
     /// <summary>Describes a request that got a response. Returns null for the event that precedes the request.</summary>
     private static string? FormatKubernetesRequest(SessionEventPayload payload, WatchedStep? step)
     {
         if (payload.Request.StatusCode is not { } status) return null;
         string[] parts = [payload.Request.Resource, payload.Request.Name, payload.Request.Subresource];
         var place = payload.Request.Namespace is { Length: > 0 } name ? " in namespace " + name : "";
-        return $"{step?.Mention} sent {payload.Request.Verb} {string.Join('/', parts.Where(part => part.Length > 0))}{place}: "
+        return $"{FormatSubject(step)} sent {payload.Request.Verb} {string.Join('/', parts.Where(part => part.Length > 0))}{place}: "
             + $"HTTP {status}, audit ID {payload.Request.AuditId}";
     }
 
