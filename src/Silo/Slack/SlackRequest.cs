@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Notifications;
@@ -18,9 +19,9 @@ internal sealed record SlackRequest(ApprovalItem Item, SessionView Run)
     /// <summary>The run's steps that may write to private files.</summary>
     public required ImmutableHashSet<int> PrivateSteps { get; init; }
 
-    public bool HasPrivateStep => PrivateSteps.Overlaps(Item.StepNumbers);
+    public bool HasPrivateStep => PrivateSteps.Overlaps(Item.StepNumbers.Concat(Previews.Select(preview => preview.StepNumber)));
 
-    public IEnumerable<StepFinding> Previews => (Item.Findings?.Steps ?? []).Where(step => step.IsPreview).Reverse();
+    public IEnumerable<StepFinding> Previews => Item.Findings?.Previews ?? [];
 
     /// <summary>Returns why the request must be decided in the console, or null.</summary>
     /// <param name="isMessageWhole">Whether the message has all of the text that was added to it.</param>
@@ -39,11 +40,10 @@ internal sealed record SlackRequest(ApprovalItem Item, SessionView Run)
 
     private static bool HasMoreToShow(ApprovalStep step) =>
         step is { Effect.Preview: PreviewCoverage.Incomplete } or { Files.IsDefaultOrEmpty: false }
-        || (!step.Fields.IsDefault && step.Fields.Any(field => field.Name == PlannedProbe.Field));
+        || (!step.Fields.IsDefault && step.Fields.Any(field => field.Name is PlannedProbe.Field or RepeatedStepMerger.OmittedVariantsField));
 
     private bool HasPrivateDiff() =>
         HasPrivateStep
         || Item.Steps.Any(step => step.Inspection is { HasPrivateDiff: true })
-        || Item.Commands.Any(command => PrivateDiffFilter.IsPrivateEdit(command.ToString()))
-        || Previews.Any(preview => PrivateDiffFilter.IsPrivatePreview(preview.Output));
+        || Item.Commands.Any(command => PrivateDiffFilter.IsPrivateEdit(command.ToString()));
 }

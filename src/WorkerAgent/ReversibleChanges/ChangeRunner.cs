@@ -37,6 +37,8 @@ internal sealed class ChangeRunner(
     private async Task<StepExecutionResult> RunAsync(PlannedHost? host, Func<Task> recordStart, CancellationToken cancellationToken)
     {
         var invocation = CreateInvocation(recordStart) with { Host = host };
+        if (step.ChangeScope is { UncheckedHosts: { IsDefault: false } down } && down.FirstOrDefault(each => each.Name == host!.Name) is { } skipped)
+            return StepExecutionResult.CreateNotRun(StepReason.Unreachable, skipped.Value);
         if (step.ChangeScope?.Recheck is { } recheck)
             return await RecheckAsync(invocation, recheck, cancellationToken);
         if (step.ChangeScope is { RecheckedHosts.IsDefault: false } scope && scope.RecheckedHosts.Contains(host!.Name))
@@ -52,7 +54,7 @@ internal sealed class ChangeRunner(
         }
 
         // On shared storage, another of the step's hosts can make the same change first, even between the preview and the start.
-        var shared = step.Planned!.Hosts is { IsDefault: false, Length: > 1 } ? approved : null;
+        var shared = InspectedPreviewCache.MayShareStorage(step.Planned!) ? approved : null;
         for (var canRepeat = shared is not null; ; canRepeat = false)
         {
             var current = await RepeatPreviewAsync(invocation with { Step = previewStep }, cancellationToken);

@@ -6,8 +6,8 @@ using Cavra.Actors.WorkerAgent.Execution.Commands;
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 /// <summary>
-/// Inspects, previews, applies and restores one kind of reversible change (ADR 37). <see cref="ChangeRunner"/> decides which of them to call. A method
-/// throws <see cref="StepStartException"/> if it cannot begin.
+/// Inspects, previews, applies and restores one kind of reversible change (ADR 37). <see cref="ChangeRunner"/> decides which of them to call.
+/// A method throws <see cref="StepStartException"/> if it cannot begin.
 /// </summary>
 internal interface IChangeHandler
 {

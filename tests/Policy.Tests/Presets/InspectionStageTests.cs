@@ -98,7 +98,8 @@ public sealed class InspectionStageTests
         var request = CreateRequest(Edit) with { Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)!, InfersRollbacks = true };
         var engine = new EngineStandIn(deniedProgram);
 
-        var decisions = await ExternalPolicyDecisions.QueryEngineAsync(engine, Compile(request), request.Policy, TestContext.Current.CancellationToken);
+        var decisions = await ExternalPolicyDecisions.QueryEngineAsync(
+            engine, Compile(request), request.Policy, TestContext.Current.CancellationToken);
 
         Compile(request with { ExternalDecisions = decisions }).Plan!.Steps.ShouldHaveSingleItem().Inspection!.ShowsDiff.ShouldBe(showsDiff);
     }

@@ -61,7 +61,8 @@ internal sealed class CallerTable(RunningInstallation installation, RetryingSess
         ? ["sql", target, command, "--ticket", ticket, .. options]
         : ["do", "--ticket", ticket, $"--{targetField}", target, .. options, command];
 
-    private JsonObject ToCommand(string command) => new() { ["command"] = command, [targetField] = targetField == "hosts" ? new JsonArray(target) : target };
+    private JsonObject ToCommand(string command) =>
+        new() { ["command"] = command, [targetField] = targetField == "hosts" ? new JsonArray(target) : target };
 
     private async Task<JsonNode> WaitForRequestAsync(string ticket, Task call)
     {
@@ -120,7 +121,9 @@ internal sealed class CallerTable(RunningInstallation installation, RetryingSess
     private async Task SubmitAsAgentAsync(string command, string ticket)
     {
         var isSql = targetField == "database";
-        JsonObject arguments = isSql ? new() { ["database"] = target, ["sql"] = command } : new() { ["commands"] = new JsonArray(ToCommand(command)) };
+        JsonObject arguments = isSql
+            ? new() { ["database"] = target, ["sql"] = command }
+            : new() { ["commands"] = new JsonArray(ToCommand(command)) };
         arguments["reason"] = "repair";
         arguments["ticket_id"] = ticket;
         using var http = installation.CreateClient();

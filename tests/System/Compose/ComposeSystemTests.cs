@@ -97,6 +97,10 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     [InlineData("sed -i s/TAG=1/TAG=2/ .env\nsudo docker compose up -d", "1 2")]
     [InlineData($"TAG=2 {Up}", "1 2")]
     [InlineData("docker stop shop-db-1", "1 -")]
+    [InlineData($"docker compose down\n{Upgrade}\nsudo {Up}", "2 1")]
+    [NightlyData($"docker compose down\nsudo {Up}", "1 1")]
+    [NightlyData($"docker compose stop\nsudo {Up}", "1 1")]
+    [NightlyData($"sudo docker compose down\n{Up}", "1 1")]
     [NightlyData("docker compose down", "- -")]
     [NightlyData($"{Upgrade} && {Up}", "2 1")]
     [NightlyData($"docker compose down\n{Upgrade}\n{Up}", "2 1")]
@@ -272,7 +276,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
             _site.ReportsDigests ? (MissingImage, "failed", "shop:9 ... manifest unknown") : (MissingImage, Waiting, "runs as typed"),
             ($"{Up} cache", "failed", "no such service: cache"),
             ("sed -i 's/shop:1/shop:${LOGIN}/' compose.yaml\n" + Up, Waiting, "not known yet"),
-            ("sed -i 's/retries: 1/retries: \"${LOGIN}\"/' compose.yaml\n" + Up, "failed", "step 2 failed"),
+            ("sed -i 's/retries: 1/retries: \"${LOGIN}\"/' compose.yaml\n" + Up, "failed", "up -d ... failed"),
             ("docker compose -f build.yaml up -d", Waiting, "cannot be undone ... builds the image of job"),
             ("docker compose down -v", Waiting, "volume shop_data"),
             ("docker volume rm spare", Waiting, "volume  spare"),

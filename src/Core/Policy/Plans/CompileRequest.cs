@@ -157,7 +157,8 @@ public sealed record CompileRequest
 
     /// <summary>Returns whether the credential has a value in the run's environment, as far as that is known here.</summary>
     internal bool HasCredential(string id) =>
-        Credentials is null || Credentials.GetValueOrDefault(id)?.Environments.ContainsKey(EnvironmentProfileCatalog.GetRules(Profile).Environment) == true;
+        Credentials is null
+        || Credentials.GetValueOrDefault(id)?.Environments.ContainsKey(EnvironmentProfileCatalog.GetRules(Profile).Environment) == true;
 
     /// <summary>Replaces the steps of an ad hoc request, whose digest covers those that Cavra adds.</summary>
     internal CompileRequest WithAdHocSteps(ImmutableArray<RunbookStep> steps)

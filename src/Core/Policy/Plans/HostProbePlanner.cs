@@ -22,7 +22,7 @@ internal static class HostProbePlanner
     {
         if (!request.CanProbeHosts || !PrefersList(effects, request.Runbook) || !HostPreviewRules.CanProbe(step))
             return null;
-        var command = ProbeAnalyzer.Analyze(step.Command, readsDocker: request.HasTenthFormat);
+        var command = HostCommandAnalyzer.ReadMatches(step.Command, readsDocker: request.HasTenthFormat);
         if (!command.NeedsList && request.IsAdHoc)
             return null;
         // This preview only tells approvers that there is none, which takes no privileges.

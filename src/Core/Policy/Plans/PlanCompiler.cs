@@ -109,7 +109,8 @@ public sealed class PlanCompiler
         _steps = [.. RepeatedStepMerger.MarkRepeatedSteps(_steps.Select(entry => (Decide(entry.Planned, entry.Step), entry.Step)))];
         return decider;
 
-        PlannedStep Decide(PlannedStep planned, RunbookStep step) => _interner.InternStep(decider.Decide(planner.Binder.AddSavedNames(planned), step));
+        PlannedStep Decide(PlannedStep planned, RunbookStep step) =>
+            _interner.InternStep(decider.Decide(planner.Binder.AddSavedNames(planned), step));
     }
 
     private void Validate(StepBinder binder, WavePlanner waves, StepDecider decider)

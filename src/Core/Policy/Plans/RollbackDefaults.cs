@@ -34,7 +34,11 @@ internal sealed class RollbackDefaults(CompileRequest request, HostChangePlanner
         // Saving files needs a shell and free space, which could stop a step that has always run. Only steps that need a rollback get one.
         var wantsRollback = request is { InfersRollbacks: true, IsReadOnly: false } && (step.InfersRollback || lacksRollback);
         if (wantsRollback && HostChangePlanner.CanInferRollback(bound, request))
-            return step with { Rollback = AutomaticRollback.Command with { IsOptional = request.IsAdHoc, IsDefault = true }, RequiresRollback = true };
+        {
+            var rollback = AutomaticRollback.Command with { IsOptional = request.IsAdHoc, IsDefault = true };
+            return step with { Rollback = rollback, RequiresRollback = true };
+        }
+
         if (request.IsAdHoc && ReloadsRestoredFiles(bound))
             return step with { Rollback = new(step.Command, step.Timeout, ["failure"]) { Become = step.Become, IsDefault = true } };
         if (lacksRollback && IrreversibleCommandRule.Applies(bound, request))

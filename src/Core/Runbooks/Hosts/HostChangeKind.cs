@@ -112,7 +112,8 @@ internal sealed class HostChangeKind : ChangeKind
         HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations.Where(WritesContent).Select(operation => operation.Target);
 
     public override IEnumerable<string?> ListLogins(PlannedStep step) =>
-        step.AllHosts.SelectMany(host => host.ConnectionChain).SelectMany(host => new[] { host.KeyCredential, host.BecomeCredential, host.SudoCredential });
+        step.AllHosts.SelectMany(host => host.ConnectionChain)
+            .SelectMany(host => new[] { host.KeyCredential, host.BecomeCredential, host.SudoCredential });
 
     public override RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part) => undo with
     {

@@ -67,7 +67,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
 
     private PlannedStep AddInspection(PlannedStep step, PlannedProbe? probe, bool showsDiff, bool canBind)
     {
-        var listsProject = probe is not null && ProbeAnalyzer.Analyze(probe).Calls.Any(call => call.Compose is not null);
+        var listsProject = probe is not null && HostCommandAnalyzer.ReadMatches(probe).Calls.Any(call => call.Compose is not null);
         var items = showsDiff || listsProject ? ListItems(step) : [];
         if (listsProject && !items.Any(item => item.IsChangedPath))
             items = [];

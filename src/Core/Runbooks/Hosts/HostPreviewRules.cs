@@ -10,7 +10,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>Decides what a diff or a list of matches can show of a command on hosts. Inspections and <c>preview: auto</c> share these rules.</summary>
+/// <summary>Decides what a diff or a list of matches can show of a command on hosts. Inspections and previews share these rules.</summary>
 internal static class HostPreviewRules
 {
     /// <summary>What policy and approvers see as the command of a list, or of an inspection that reads no files.</summary>
@@ -32,7 +32,7 @@ internal static class HostPreviewRules
         step is { HasOutsideState: false, Copy: null } && StepConnectorRegistry.GetForStep(step).SupportsScripts;
 
     public static bool CanList(PlannedStep step, bool readsDocker = true) =>
-        CanProbe(step) && ProbeAnalyzer.Analyze(step.Command, readsDocker).NeedsList;
+        CanProbe(step) && HostCommandAnalyzer.ReadMatches(step.Command, readsDocker).NeedsList;
 
     /// <summary>Returns what the command's own text says about its files, services and user.</summary>
     public static PlannedHostChange CreateChange(PlannedStep step, HostCommandEffects effects, TimeSpan lifetime)
@@ -56,7 +56,7 @@ internal static class HostPreviewRules
 
     public static PlannedProbe CreateProbe(PlannedStep step, bool readsDocker, bool protectsRootLogins)
     {
-        var command = ProbeAnalyzer.Analyze(step.Command, readsDocker);
+        var command = HostCommandAnalyzer.ReadMatches(step.Command, readsDocker);
         return new()
         {
             Command = step.Command,
@@ -69,8 +69,8 @@ internal static class HostPreviewRules
     /// <summary>Marks the calls whose lists the earlier changes can affect.</summary>
     public static PlannedProbe AddEstimates(PlannedProbe probe, PlannedStep owner, IEnumerable<PlannedStep> earlier)
     {
-        var impacts = earlier.DistinctBy(step => step.Command).SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts).ToList();
-        var estimated = ProbeAnalyzer.Analyze(probe).Calls.Index().Where(call => IsEstimate(call.Item, owner, impacts));
+        var impacts = earlier.DistinctBy(step => step.Command).SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts).ToList();
+        var estimated = HostCommandAnalyzer.ReadMatches(probe).Calls.Index().Where(call => IsEstimate(call.Item, owner, impacts));
         return probe with { EstimatedCalls = [.. estimated.Select(call => call.Index)] };
     }
 
@@ -81,7 +81,7 @@ internal static class HostPreviewRules
     /// <summary>Returns whether an earlier step may change the same files in a way that cannot be calculated.</summary>
     public static bool IsDisturbed(ImmutableArray<HostChangeItem> items, IEnumerable<PlannedStep> earlier) => earlier
         .Where(step => !IsCalculable(step))
-        .SelectMany(step => ProbeAnalyzer.Analyze(step.Command).Impacts)
+        .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts)
         .Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal))
         .Any(impact => items.Any(item => impact.Overlaps(item.Target)));
 
@@ -95,7 +95,7 @@ internal static class HostPreviewRules
         effects.Operations.Where(operation => operation.Kind != HostOperationKind.EnterDirectory).Select(operation => operation.Account).Distinct();
 
     public static IEnumerable<string> ListAccounts(PlannedProbe probe) =>
-        ProbeAnalyzer.Analyze(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
+        HostCommandAnalyzer.ReadMatches(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
 
     private static IEnumerable<string> ListReadPaths(HostChangeItem item) =>
         item.Name.Length == 0 ? [item.Target] : [item.Target, $"{item.Target}/{item.Name}"];

@@ -46,7 +46,7 @@ internal sealed class InspectionFindingsReader(DatabaseExecutor database)
         {
             var (index, _, step) = steps[position];
             var findings = items[index].Findings ?? new([]);
-            var finding = report with { StepNumber = step.StepNumber, Name = PlannedPreview.StepNamePrefix + step.Name };
+            var finding = report with { StepNumber = step.StepNumber, Name = PlannedPreview.StepNamePrefix + step.Name, Label = step.Label };
             finding = finding with { HasMore = finding.HasMore || step.Inspection!.ListSteps().Length > MaxChunks };
             if (step.Inspection!.IsEstimate)
                 finding = finding with { Output = $"{StepEstimate.Label}\n{finding.Output}" };

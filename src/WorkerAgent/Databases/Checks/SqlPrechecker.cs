@@ -17,8 +17,12 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
     internal async Task<StepExecutionResult> CheckAsync(CancellationToken cancellationToken)
     {
         var steps = context.Invocation.Step.LaterSteps.Where(step => !step.IsDryRun && step.Database?.Name == context.Database.Name);
-        if (await FindProblemAsync(steps, CheckScope.Everything, step => $"step {step.Number}", cancellationToken) is { } problem)
-            return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1, Detail = $"nobody was asked, because {problem}" };
+        if (await FindProblemAsync([.. steps], CheckScope.Everything, cancellationToken) is { } problem)
+        {
+            var detail = $"nobody was asked, because {problem}";
+            return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1, Detail = detail };
+        }
+
         return await context.CompleteAsync(_isPartial ? "no problems found, but some SQL could not be fully checked\n" : "no problems found\n");
     }
 
@@ -28,7 +32,7 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
         var change = context.Invocation.Step.PreviewedStep!;
         var scope = change.Inspection!.IsBinding ? CheckScope.Everything : CheckScope.Syntax;
         string text;
-        if (await FindProblemAsync([change], scope, _ => "the SQL", cancellationToken) is { } problem)
+        if (await FindProblemAsync([change], scope, cancellationToken) is { } problem)
             text = $"Warning: {problem}";
         else if (scope == CheckScope.Syntax)
             text = "The syntax is valid. Whether the SQL can run is not known yet, because an earlier step may change the database.";
@@ -39,19 +43,19 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
         return await context.CompleteAsync(text + "\n") with { HasPreviewGap = true };
     }
 
-    private async Task<string?> FindProblemAsync(
-        IEnumerable<PlannedStep> steps, CheckScope scope, Func<PlannedStep, string> describe, CancellationToken cancellationToken)
+    private async Task<string?> FindProblemAsync(List<PlannedStep> steps, CheckScope scope, CancellationToken cancellationToken)
     {
         try
         {
             foreach (var step in steps)
             {
+                var subject = steps.Count == 1 ? "the SQL" : $"“{step.Name}”";
                 var login = SqlExplainScript.SelectLogin(step.Command, step.Database!);
-                (var failure, scope) = await CheckCommandAsync(step.Command, login, scope, describe(step), cancellationToken);
+                (var failure, scope) = await CheckCommandAsync(step.Command, login, scope, subject, cancellationToken);
                 var checkedCommands = _checkedStatements;
                 context.Results.FailedStatement = failure is null ? null : checkedCommands;
                 if (failure is null && step.Rollback is { Automatic: false } rollback)
-                    (failure, _) = await CheckCommandAsync(rollback.Command, login, scope, $"the rollback of {describe(step)}", cancellationToken);
+                    (failure, _) = await CheckCommandAsync(rollback.Command, login, scope, $"the rollback of {subject}", cancellationToken);
                 _checkedStatements = checkedCommands;
                 if (failure is not null)
                     return failure;

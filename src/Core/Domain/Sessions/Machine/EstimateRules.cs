@@ -25,7 +25,9 @@ internal static class EstimateRules
     {
         if (session.Placement is not { Ready: true, CanEstimate: true } || HasPolicyChanged(session, context))
             return null;
-        var steps = gate.StepNumbers.Select(number => session.Steps[number - 1]).Where(step => step is { Estimate: not null, IsAhead: true }).ToList();
+        var steps = gate.StepNumbers.Select(number => session.Steps[number - 1])
+            .Where(step => step is { Estimate: not null, IsAhead: true })
+            .ToList();
         var firstStart = steps.Where(step => step.InspectedAttempt == step.Attempt).Min(step => step.Inspection?.StartedAt);
         if (context.Now - firstStart >= StepEstimate.Timeout)
             return null;
