@@ -32,7 +32,7 @@ internal sealed class DatabaseTools(InProcessApiClient api, McpSessionWaiter wai
         [Description("Commit nothing if more rows change.")] long? max_rows = null,
         [Description("An idempotency key that you choose.")] string? request_id = null,
         [Description("How many seconds to wait.")] long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress,
-        [Description("Set this for every change. A first step then checks the statement before anyone is asked.")] bool diff = false)
+        [Description("Set this for every change. A statement that would fail is then refused before anyone is asked.")] bool diff = false)
     {
         var body = new CommandToRun { Command = sql, Rollback = rollback, NoRollback = no_rollback }.ToJson();
         body["database"] = database;

@@ -13,7 +13,8 @@ internal static class ApprovalFindingsPrinter
         var (previews, others) = approval.Findings.Split();
         foreach (var preview in previews.Where(s => !listSteps.Contains(s.StepNumber)))
         {
-            printer.PrintLine($"  {FormatHeading(approval, preview)}{(preview.HasMore ? " (truncated)" : "")}, covered by the approval:");
+            var coverage = approval.IsEstimate(preview) ? "" : ", covered by the approval";
+            printer.PrintLine($"  {FormatHeading(approval, preview)}{(preview.HasMore ? " (truncated)" : "")}{coverage}:");
             PrintOutput(printer, preview);
         }
 

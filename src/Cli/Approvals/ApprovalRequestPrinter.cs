@@ -112,10 +112,16 @@ internal static class ApprovalRequestPrinter
         if (approval.ReadOnlySuggestion is { Length: > 0 } suggestion) printer.PrintLine($"  if this only reads, an admin can run: {suggestion}");
         var listSteps = MatchListPrinter.FindListSteps(approval.Steps.SelectMany(step => step.Fields));
         ApprovalFindingsPrinter.PrintFindings(printer, approval, call.Context.Time.GetUtcNow(), listSteps);
-        if (approval.Findings.Steps.Count == 0 || !sheets.Values.Any(sheet => sheet.Connector == "database"))
+        if (sheets.Values.Any(sheet => sheet.Connector == "database"))
+            await PrintRowsAsync(call, approval);
+    }
+
+    private static async Task PrintRowsAsync(ApiCommandContext call, ApprovalItem approval)
+    {
+        if (approval.Findings.Steps.All(approval.IsEstimate))
             return;
-        foreach (var preview in approval.Findings.Split().Previews)
+        foreach (var preview in approval.Findings.Split().Previews.Where(preview => !approval.IsEstimate(preview)))
             await new SqlResultPrinter(call).PrintExcerptAsync(approval.SessionId, preview.StepNumber);
-        printer.PrintLine($"  to see all rows: {CliExecutable.Name} run result {approval.SessionId}");
+        call.Printer.PrintLine($"  to see all rows: {CliExecutable.Name} run result {approval.SessionId}");
     }
 }

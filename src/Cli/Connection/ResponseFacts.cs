@@ -67,6 +67,10 @@ internal static class ResponseFacts
         return ([.. groups[true].Reverse()], [.. groups[false]]);
     }
 
+    /// <summary>An estimate has no rows, and the approval does not hold the step to it.</summary>
+    internal static bool IsEstimate(this Models.ApprovalItem request, Models.StepFinding preview) =>
+        request.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Inspection.IsEstimate);
+
     internal static bool IsWaitingForLock(this Models.SessionView run) => run.WaitsForLock || PhraseFallback.IsLockWait(run.Detail);
 
     private static bool IsGenerated(long? servedStep, string name, string command) =>

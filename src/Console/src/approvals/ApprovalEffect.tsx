@@ -41,6 +41,8 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
   const incomplete = item.steps.filter((step) => step.effect?.preview === 'incomplete')
   const describe = (steps: ApprovalStep[]) => (item.steps.length === 1 ? 'The command' : <UserText>{formatSteps(steps)}</UserText>)
   const rowPreviews = previews.filter((step) => hasRows(item, step))
+  const estimated = item.steps.filter((step) => step.inspection?.is_estimate)
+  const hasBindingPreview = editSteps.length > 0 || previews.some((preview) => !estimated.some((step) => step.step_number === preview.step_number))
   // Reading rows is audited, so a list of past requests shows only their counts at first.
   const isDecided = item.state === 'approved' || item.state === 'rejected'
   return (
@@ -69,7 +71,8 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
       {unpreviewed.length > 0 && <p className="small tone-wait">{describe(unpreviewed)} may make other changes, which were not previewed.</p>}
       <p className="small faint">
         {previews.length + matchSteps.length > 0 && <>Previewed <Ago at={previews[0]?.ended_at ?? item.requested_at} />.</>}
-        {!isDecided && matchSteps.length === 0 && ' A step stops if its changes no longer match.'}
+        {!isDecided && matchSteps.length === 0 && hasBindingPreview
+          && ` A step ${estimated.length > 0 ? 'with a preview ' : ''}stops if its changes no longer match.`}
       </p>
     </div>
   )
