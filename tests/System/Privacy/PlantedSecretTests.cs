@@ -52,6 +52,20 @@ public sealed class PlantedSecretTests : IClassFixture<PlantedSecretFixture>
     }
 
     [Fact]
+    public async Task Queue_PrivateReadsBehindAChange_HaveTheirOutputWithheld()
+    {
+        await _site.Hosts.RunCommandAsync("web-1", "echo narwhal-log | sudo tee /var/log/shop; echo narwhal-note >/srv/shop/note");
+        string[] reads = ["sudo cat licence", "grep RELAY .env | cut -d= -f2", Query, "sudo tail /var/log/shop", "cat note"];
+
+        var screen = await TypeAsync($"cd /srv/shop\ntouch a\n{string.Join('\n', reads)}\n:submit\n", "shell", "web-1");
+
+        var seen = await AssertUnseenAsync();
+        seen.ShouldContain("narwhal-log");
+        seen.ShouldContain("narwhal-note");
+        screen.Split('\n').Count(line => line.Contains("withheld", StringComparison.Ordinal)).ShouldBe(3);
+    }
+
+    [Fact]
     public async Task Read_OfAPrivateValue_NeedsNoVote_AndOnlyItsOwnerSeesIt()
     {
         var screen = await TypeAsync("cd /srv/shop\nL=$(sudo cat licence)\necho $L | tr c k\n./migrate $L\n:submit\n", "shell", "web-1");
@@ -141,6 +155,7 @@ public sealed class PlantedSecretTests : IClassFixture<PlantedSecretFixture>
         var request = new { command = $"sudo grep {Word}-ann /srv/shop/log", hosts = new JsonArray("stage"), ticket_id = _ticket };
         var run = $"{(await _site.SendAsync("operator", "POST commands", request))["session_id"]}";
 
+        await Poller.UntilAsync(() => ListWebhookEvents(run).Contains("approval.expired"));
         await _site.Slack.WaitForCallAsync(SlackSetup.Channel, "chat.postMessage", "overdue");
         await _site.RunCliAsync("reject", run, "--comment", "not-today");
         await _site.Slack.WaitForCallAsync(SlackSetup.Channel, "chat.postMessage", "not-today");
@@ -149,11 +164,34 @@ public sealed class PlantedSecretTests : IClassFixture<PlantedSecretFixture>
         await AssertUnseenAsync();
     }
 
+    [Fact]
+    public async Task PrivateEdit_IsOverdueAndRejected_NoMessageQuotesIt()
+    {
+        // Viewers see a change as it was typed, so this one must not have the word that other tests look for.
+        var request = new { command = "sudo sed -i s/beluga/new/ /srv/shop/licence", hosts = new JsonArray("stage"), ticket_id = _ticket };
+        var run = $"{(await _site.SendAsync("operator", "POST commands", request))["session_id"]}";
+
+        await Poller.UntilAsync(() => ListWebhookEvents(run).Contains("approval.expired"));
+        await _site.RunCliAsync("reject", run, "--comment", "not-now");
+        await _site.Slack.WaitForCallAsync(SlackSetup.Channel, "chat.postMessage", "not-now");
+        await _site.RunCliAsync("run", "cancel", run, "--reason", "rejected");
+
+        (await ReadChannelsAsync()).ShouldNotContain("beluga");
+        ListWebhookEvents(run).ShouldContain("approval.reminder");
+    }
+
     private static void AssertHasNoWord(string place, string text)
     {
         var index = text.IndexOf(Word, StringComparison.OrdinalIgnoreCase);
         index.ShouldBe(-1, $"{place}: {text[Math.Max(0, index - 300)..(index + 1)]}");
     }
+
+    /// <summary>Lists only the events that have a title, which receivers can rely on.</summary>
+    private List<string> ListWebhookEvents(string run) =>
+    [
+        .. _site.Receiver.Requests.Where(request => request.Path == "/any/webhook").Select(request => JsonNode.Parse(request.Body)!)
+            .Where(body => $"{body["session_id"]}" == run && body["title"] is not null).Select(body => $"{body["event"]}"),
+    ];
 
     private JsonObject CreateRequest(string lines, long? after)
     {

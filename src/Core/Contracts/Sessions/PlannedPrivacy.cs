@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Cavra.Actors.Sessions;
 
 /// <summary>How a step keeps the values of private reads and sourced files out of its output and of later commands.</summary>
@@ -14,4 +16,7 @@ public sealed record PlannedPrivacy
 
     /// <summary>Whether the output is left unmasked, because the run is private or the step declares outputs or artifacts.</summary>
     [Id(2)] public bool ShowsValues { get; init; }
+
+    /// <summary>Whether standard output is withheld, because the step prints private data in a run that viewers can see.</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool WithholdsOutput { get; init; }
 }

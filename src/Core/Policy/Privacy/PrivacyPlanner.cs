@@ -19,11 +19,16 @@ internal static class PrivacyPlanner
         if (!request.HasEleventhFormat)
             return;
         var carried = new HashSet<string>(StringComparer.Ordinal);
+        var hasChanges = steps.Exists(entry => !entry.Planned.IsProvenReadOnly);
         for (var index = 0; index < steps.Count; index++)
         {
             var (step, source) = steps[index];
-            if (step is { Omitted: null, IsDryRun: false, Action: StepAction.Run } && StepConnectorRegistry.GetForStep(step).SupportsScripts)
-                steps[index] = (MarkStep(request, step, step.Terminal is null ? new(StringComparer.Ordinal) : carried), source);
+            if (step is not { Omitted: null, IsDryRun: false, Action: StepAction.Run } || !StepConnectorRegistry.GetForStep(step).SupportsScripts)
+                continue;
+            step = MarkStep(request, step, step.Terminal is null ? new(StringComparer.Ordinal) : carried);
+            if (hasChanges && IsQueuedPrivateRead(request, step))
+                step = step with { Privacy = (step.Privacy ?? new()) with { WithholdsOutput = true } };
+            steps[index] = (step, source);
         }
     }
 
@@ -54,6 +59,11 @@ internal static class PrivacyPlanner
     // Several people can share the variables of a notebook.
     private static bool HasOnlyOwnValues(PlannedStep step, Actor requester) =>
         step.Terminal is not { Suppliers.IsDefault: false } terminal || terminal.Suppliers.All(supplier => supplier.Person == requester.Person);
+
+    /// <summary>The prompt queues a read behind a change, and thereby moves it into a run that is not private.</summary>
+    private static bool IsQueuedPrivateRead(CompileRequest request, PlannedStep step) =>
+        step is { IsProvenReadOnly: true, IsFollow: false, Terminal.Line: not null }
+        && new PrivateSiteSelector(request, PolicyQuestion.ForStep(step, request.Profile), []).PrintsPrivateData();
 
     private static PlannedStep MarkStep(CompileRequest request, PlannedStep step, HashSet<string> privateNames)
     {

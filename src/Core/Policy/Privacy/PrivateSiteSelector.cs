@@ -26,12 +26,40 @@ internal sealed partial class PrivateSiteSelector(CompileRequest request, Policy
     private readonly bool _isAdHoc = request.Runbook.RunbookId is AdHocCommand.RunbookId or PlannedUndo.RunbookId;
     private readonly List<int> _selected = [];
 
+    private bool IsPrivileged =>
+        question.BecomeUser is not null || (question.HasRootLogin && request.Policy.GetApprovalSettings(request.Profile).ProtectsRootLogins);
+
     public ImmutableArray<int> Select(string script, ImmutableArray<ValueSite> sites)
     {
-        var settings = request.Policy.GetApprovalSettings(request.Profile);
-        AddSites(script, sites, question.BecomeUser is not null || (question.HasRootLogin && settings.ProtectsRootLogins));
+        AddSites(script, sites, IsPrivileged);
         return [.. _selected];
     }
+
+    /// <summary>Returns whether a read prints private files or rows. Logs do not count, because people check a change with them.</summary>
+    public bool PrintsPrivateData()
+    {
+        var settings = request.Policy.Settings;
+        if (!settings.ShouldAutoApproveReads)
+            return false;
+        var facts = question.AnalyzeCommand(request.Policy);
+        if (facts.Commands.Any(command => SensitiveReadRule.DatabaseClients.Contains(command.Program)))
+            return true;
+        var printers = facts.Commands.Where(PrintsMoreThanLogs);
+        if (settings.ShouldOfferReadGrants && printers.Any(command => IsPrivileged || command.BecomeUser is not null))
+            return true;
+        return CredentialReadFinder.FindRead(question, facts, request.Policy) is { } read && read != CredentialReadFinder.UnknownFile;
+    }
+
+    private static bool PrintsMoreThanLogs(AnalyzedCommand command)
+    {
+        if (!FileOperandCatalog.IsPrinter(command.Program) || IsPublic(command))
+            return false;
+        var files = FileOperandCatalog.SplitArguments(command).Operands;
+        return files.Count == 0 || !files.TrueForAll(file => LogFileRegex().IsMatch(file.Text));
+    }
+
+    [GeneratedRegex(@"\A/var/log/|\.log\z", RegexOptions.ExplicitCapture, 5000)]
+    private static partial Regex LogFileRegex();
 
     private static bool IsPublic(AnalyzedCommand command) => PublicPrograms.Contains(command.Program)
         || (FileOperandCatalog.IsPrinter(command.Program) && !FileOperandCatalog.IsRecursive(command)

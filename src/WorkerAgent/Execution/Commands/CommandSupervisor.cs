@@ -43,7 +43,7 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         var outputTask = invocation.HidesOutput || invocation.ReplaceOutput is not null ? DiscardAsync(outSource)
             : invocation.CaptureOutput?.Invoke(outSource)
                 ?? running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
-                ?? pump.PumpStreamAsync(progress ?? snapshots ?? outValues ?? outSource, output);
+                ?? PumpOutputAsync(step, progress ?? snapshots ?? outValues ?? outSource, output, pump);
         var errorTask = invocation.HidesOutput ? DiscardAsync(errorSource) : pump.PumpStreamAsync(errorValues ?? errorSource, error);
         await Task.WhenAll(outputTask, errorTask);
         var exit = await process.Completion;
@@ -74,6 +74,20 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
             await pump.WriteStatusAsync(FormatLeftoverProcessWarning(running.Step, exit));
         if (running.Step is { Planned.Privacy: not null, Redactor.IsMaskingEverything: true })
             await pump.WriteStatusAsync("the remaining output was masked, because the command read too much private data to search for\n");
+    }
+
+    private static async Task PumpOutputAsync(StepExecution step, Stream source, RedactingOutputDecoder output, StepOutputPump pump)
+    {
+        if (step.Planned is not { Privacy.WithholdsOutput: true })
+        {
+            await pump.PumpStreamAsync(source, output);
+            return;
+        }
+
+        var hasOutput = await source.ReadAsync(new byte[1], CancellationToken.None) > 0;
+        await DiscardAsync(source);
+        if (hasOutput)
+            await pump.WriteStatusAsync("this private output is withheld, because viewers can see a run with changes. Enter the line on its own\n");
     }
 
     private static Task DiscardAsync(Stream stream) => stream.CopyToAsync(Stream.Null, CancellationToken.None);
