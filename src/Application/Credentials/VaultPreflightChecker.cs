@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Identity;

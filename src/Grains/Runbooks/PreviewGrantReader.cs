@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Grants;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;

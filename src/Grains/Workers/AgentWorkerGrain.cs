@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Domain.Journal;

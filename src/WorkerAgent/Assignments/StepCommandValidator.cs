@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
@@ -11,7 +10,6 @@ using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.Workers.Channel;
 

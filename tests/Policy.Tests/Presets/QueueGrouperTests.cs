@@ -1,4 +1,3 @@
-using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;

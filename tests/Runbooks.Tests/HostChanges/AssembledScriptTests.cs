@@ -59,7 +59,12 @@ public sealed class AssembledScriptTests
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
         Assert.SkipUnless(folders.Any(folder => File.Exists(Path.Combine(folder, "shellcheck"))), "ShellCheck is not installed.");
         string[] arguments = ["--norc", "--shell=bash", "--format=json", "--include=SC2154,SC1072", "-"];
-        var startInfo = new ProcessStartInfo("shellcheck", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        var startInfo = new ProcessStartInfo("shellcheck", arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            UseShellExecute = false,
+        };
         using var process = Process.Start(startInfo)!;
         await process.StandardInput.WriteAsync(script);
         process.StandardInput.Close();

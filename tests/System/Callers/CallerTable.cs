@@ -1,5 +1,4 @@
 using System.Net.Http.Json;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli;
 using Cavra.Actors.SystemTests.Hosts;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;

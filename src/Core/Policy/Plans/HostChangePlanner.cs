@@ -1,13 +1,7 @@
-using System.Collections.Immutable;
-using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.Changes;
-using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Privacy;
-using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;

@@ -1,8 +1,6 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;

@@ -1,4 +1,3 @@
-using Cavra.Actors.Approvals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;

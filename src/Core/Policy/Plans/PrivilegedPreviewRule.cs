@@ -1,7 +1,5 @@
 using Cavra.Actors.Access;
-using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
-using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;

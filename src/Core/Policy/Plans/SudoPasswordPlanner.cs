@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Sudo;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;

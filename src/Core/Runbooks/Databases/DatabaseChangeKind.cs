@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors;

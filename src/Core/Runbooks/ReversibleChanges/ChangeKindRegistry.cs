@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Kubernetes;

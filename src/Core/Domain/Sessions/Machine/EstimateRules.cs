@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Text.Json;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

@@ -1,7 +1,4 @@
-using System.Collections.Immutable;
-using Cavra.Actors.Changes;
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;

@@ -2,7 +2,6 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
