@@ -25,7 +25,10 @@ public sealed partial class HostRollbackSystemTests
         await _site.ApproveAsync(undo, "completed");
         (await _site.RunOnWebAsync($"exec 2>&1; {State}")).ShouldBe(start);
         printed.Split('\n').Single(line => line.StartsWith("not undone", StringComparison.Ordinal)).ShouldMention($"run {lasting} ... truncate");
-        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldNotContain("Warning");
+        var isEstimate = (await _site.RunCliAsync("run", "logs", $"{undo}")).Split('\n')
+            .ToLookup(line => line.StartsWith("before ", StringComparison.Ordinal));
+        string.Join('\n', isEstimate[false]).ShouldNotContain("Warning");
+        string.Join('\n', isEstimate[true]).ShouldContain("delete /etc/held");
         var shown = await _site.RunCliAsync("run", "show", $"{first}");
         shown.ShouldContain($"undone by run {undo}");
         shown.ShouldNotContain("run undo");

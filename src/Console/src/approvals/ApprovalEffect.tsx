@@ -24,6 +24,15 @@ const listMatchSteps = (item: ApprovalItem) => [...new Set(item.steps.flatMap((s
 export const listPreviews = (item: ApprovalItem): StepFinding[] =>
   (item.findings?.steps ?? []).filter((step) => step.is_preview).sort((a, b) => a.step_number - b.step_number)
 
+const isEstimate = (item: ApprovalItem, preview: StepFinding) =>
+  item.steps.some((step) => step.step_number === preview.step_number && step.inspection?.is_estimate)
+
+/** The approval then covers only the commands. */
+export function hasOnlyEstimates(item: ApprovalItem): boolean {
+  const previews = listPreviews(item)
+  return previews.length > 0 && previews.every((preview) => isEstimate(item, preview))
+}
+
 /** The output of a database's preview has only counts. Its rows are stored separately. */
 const hasRows = (item: ApprovalItem, preview: StepFinding) =>
   item.steps.some((step) => step.connector === 'database') && countsRows(preview.output)
@@ -41,8 +50,7 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
   const incomplete = item.steps.filter((step) => step.effect?.preview === 'incomplete')
   const describe = (steps: ApprovalStep[]) => (item.steps.length === 1 ? 'The command' : <UserText>{formatSteps(steps)}</UserText>)
   const rowPreviews = previews.filter((step) => hasRows(item, step))
-  const estimated = item.steps.filter((step) => step.inspection?.is_estimate)
-  const hasBindingPreview = editSteps.length > 0 || previews.some((preview) => !estimated.some((step) => step.step_number === preview.step_number))
+  const hasEstimates = previews.some((preview) => isEstimate(item, preview))
   // Reading rows is audited, so a list of past requests shows only their counts at first.
   const isDecided = item.state === 'approved' || item.state === 'rejected'
   return (
@@ -71,8 +79,8 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
       {unpreviewed.length > 0 && <p className="small tone-wait">{describe(unpreviewed)} may make other changes, which were not previewed.</p>}
       <p className="small faint">
         {previews.length + matchSteps.length > 0 && <>Previewed <Ago at={previews[0]?.ended_at ?? item.requested_at} />.</>}
-        {!isDecided && matchSteps.length === 0 && hasBindingPreview
-          && ` A step ${estimated.length > 0 ? 'with a preview ' : ''}stops if its changes no longer match.`}
+        {!isDecided && matchSteps.length === 0 && !hasOnlyEstimates(item)
+          && ` A step ${hasEstimates ? 'with a preview ' : ''}stops if its changes no longer match.`}
       </p>
     </div>
   )
