@@ -74,7 +74,9 @@ public sealed partial class ShellSystemTests
         await _site.ApproveWithoutWaitingAsync(run);
         await terminal.WaitForAsync("+ sudo tail");
 
-        var other = JsonNode.Parse(await _site.RunCliAsync("do", "--hosts", "job-1", "--detach", "-o", "json", "--", "echo seen >>followed.log"))!;
+        // If other tests have left tickets open, a notice precedes the JSON.
+        var printed = await _site.RunCliAsync("do", "--hosts", "job-1", "--detach", "-o", "json", "--", "echo seen >>followed.log");
+        var other = JsonNode.Parse(printed[printed.IndexOf('{', StringComparison.Ordinal)..])!;
         await _site.ApproveAsync((long)other["session_id"]!, "completed");
         await terminal.WaitForAsync("job-1  seen");
         (await terminal.PressAsync(":~$", "C-c")).ShouldMention("completed");
