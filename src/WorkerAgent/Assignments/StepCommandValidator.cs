@@ -116,7 +116,7 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
         return listsOwnCommand && policy.AllowsEstimate(assignment, InspectionReadRule.CreateRead(step, estimate.Inspection.Command));
     }
 
-    /// <summary>Replaces the execution of a step's command with that of its inspection, on all hosts at once.</summary>
+    /// <summary>Replaces the execution of a step's command with that of its inspection, on all hosts in parallel.</summary>
     private static StepExecution ToInspection(StepExecution command)
     {
         var inspection = PreviewStepFactory.CreateFromStep(command.Planned!);

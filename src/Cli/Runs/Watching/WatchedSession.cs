@@ -15,7 +15,7 @@ internal sealed class WatchedStep
 
     internal string Phase { get; set; } = "";
 
-    /// <summary>What people call the step. Empty if they know it by its number.</summary>
+    /// <summary>The step's display name. Empty if the step is shown by its number.</summary>
     internal string Label { get; private set; } = "";
 
     /// <summary>Whether Cavra added the step to preview or check a later one.</summary>

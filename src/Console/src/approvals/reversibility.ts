@@ -31,7 +31,7 @@ export const reversibilityLooks: Record<Reversibility, StateLook> = {
   unknown: { word: 'Effect unknown', icon: 'unknown', tone: 'wait' },
 }
 
-/** What each kind of change means, least reversible first. */
+/** The description of each kind of change, least reversible first. */
 const explanations: Record<Reversibility, string> = {
   none: 'There is no rollback.',
   unknown: 'Cavra cannot rule out a change that stays in place.',

@@ -68,7 +68,7 @@ public sealed record StepFinding
     /// </summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPreview { get; init; }
 
-    /// <summary>What people call the step, or for a preview the step that it serves. Absent if they know it by its number (additive).</summary>
+    /// <summary>The display name of the step, or of the previewed step. Absent if the step is shown by its number (additive).</summary>
     [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Label { get; init; }
 
     /// <summary>For a check that Cavra added, the number of the step that it serves (additive).</summary>

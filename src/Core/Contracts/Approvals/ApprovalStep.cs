@@ -80,7 +80,7 @@ public record ApprovalStep
     /// <summary>Whether policy treats the step as destructive (additive). Default: false.</summary>
     [Id(560), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Destructive { get; init; }
 
-    /// <summary>What people call the step, without its number. Absent if they know it by its number (additive).</summary>
+    /// <summary>The step's display name, without its number. Absent if the step is shown by its number (additive).</summary>
     [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Label { get; init; }
 
     /// <summary>For a preview or check that Cavra added, the number of the step that it serves (additive).</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>What a step's target reported before its approval.</summary>
+/// <summary>The result of inspecting a step's target before the approval.</summary>
 [GenerateSerializer, Alias("cavra.inspection-view"), Immutable]
 public sealed record InspectionView
 {

@@ -299,7 +299,7 @@ public sealed record StepView
     /// <summary>True if Cavra added the step to preview a later one (additive).</summary>
     [Id(142), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPreview { get; init; }
 
-    /// <summary>What people call the step, without its number. Absent if they know it by its number (additive).</summary>
+    /// <summary>The step's display name, without its number. Absent if the step is shown by its number (additive).</summary>
     [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Label { get; init; }
 
     /// <summary>For a preview or check that Cavra added, the number of the step that it serves (additive).</summary>

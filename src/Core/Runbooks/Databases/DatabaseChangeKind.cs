@@ -70,7 +70,7 @@ internal sealed class DatabaseChangeKind : ChangeKind
         // A command for another target could create what the SQL needs.
         if (commands.Select(step => step.Database).Distinct(StringComparer.Ordinal).ToList() is not [{ } database])
             return null;
-        // A grant is asked for once, and the check would slow down every read that it covers.
+        // A grant is approved only once, but the check would slow down every read that it covers.
         if (plan.GrantScope is not null)
             return null;
         // One invalid query must not stop a batch of reads.

@@ -85,7 +85,7 @@ internal abstract class ChangeKind
     /// <summary>Lists where the step's automatic rollback would remove what the step wrote.</summary>
     public virtual IEnumerable<string> ListWrittenPlaces(PlannedStep step) => [];
 
-    /// <summary>Whether a command that the worker reports as unchanged was rolled back whole by its target, and so counts as not run.</summary>
+    /// <summary>Whether an unchanged result means that the target rolled the command back, so the step is treated as not run.</summary>
     public virtual bool IsTransactional => false;
 
     /// <summary>Whether the target refuses a command whose preview has changed, and leaves everything as it was.</summary>
@@ -97,7 +97,7 @@ internal abstract class ChangeKind
     /// <summary>Whether the step's work can go on at its target after its processes on the worker have ended.</summary>
     public virtual bool OutlivesWorker(PlannedStep step) => true;
 
-    /// <summary>Says what must be true before an interrupted step is rolled back, or returns null if its connector knows.</summary>
+    /// <summary>Returns the precondition for rolling back an interrupted step, or null to use its connector's.</summary>
     public virtual string? DescribeFinishedWork(PlannedStep step, string worker) => null;
 
     /// <summary>Lists the credentials that the inventory supplies for the step's target.</summary>

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Keeps estimates from delaying or stopping a run. Whatever happens to one, the approval is requested (ADR 47).</summary>
 internal static class EstimateRules
 {
-    /// <summary>Returns the estimates for a run's first event. Nobody reads them if a standing approval decides.</summary>
+    /// <summary>Returns the estimates for a run's first event. A run under a standing approval has no approver to read them.</summary>
     public static string? Serialize(CreateSession create)
     {
         if (create.Estimates.IsDefaultOrEmpty || create.Plan is not { GrantMatch: null, RequestedGrant: null })

@@ -35,7 +35,7 @@ internal static class GrantRules
         session.Plan.Steps[step - 1].Inspection is not { Searches.IsDefault: false }
         || session.Steps[step - 1].Inspection is { State: StepState.Succeeded };
 
-    /// <summary>Lists the hosts that passed only because they were down. One that is back must not print files that nobody checked.</summary>
+    /// <summary>Lists the hosts that were unreachable during the check. They must not print unchecked files if they come back.</summary>
     public static ImmutableArray<NamedValue> ListUncheckedHosts(StepProgress step)
     {
         if (step.Inspection is not { State: StepState.Succeeded } inspection || step.InspectedAttempt != step.Attempt) return default;

@@ -169,7 +169,7 @@ internal sealed record Session
     /// <summary>Whether the session is in a terminal state and can no longer change (invariant I4).</summary>
     public bool Ended => State is SessionState.Completed or SessionState.Failed or SessionState.Cancelled;
 
-    /// <summary>What people call the steps. Each use reads the whole plan, so keep it for a loop.</summary>
+    /// <summary>The steps' display names. Each access reads the whole plan, so store it in a variable before a loop.</summary>
     [JsonIgnore] public StepLabeler Labels => new(Plan);
 
     /// <summary>The open approval, if any. A session has at most one.</summary>
