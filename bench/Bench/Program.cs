@@ -19,6 +19,7 @@ IScenario[] optional =
     new StreamFailoverScenario(), new ServerRestartScenario(), new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(),
     new TeamAccessScenario(), new FileUploadScenario(), new RunSearchScenario(), new ComposePreviewScenario(),
     new IdleUsageScenario(), new KubernetesProxyScenario(), new RepeatedCommandScenario(), new PlaybookScenario(), new SqlQueryScenario(),
+    new QueueScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(optional).Select(s => s.Name));
@@ -81,8 +82,10 @@ root.SetAction(
             : defaults;
         if (soakDuration > TimeSpan.Zero)
             available = [new SoakScenario()];
+        else if (arguments.GetValue(beside) is { } archive && PackagedPrograms.IsPackage(archive))
+            available = [new CommandComparisonScenario(archive)];
         else if (arguments.GetValue(beside) is { } checkout)
-            available = [PackagedPrograms.IsPackage(checkout) ? new CommandComparisonScenario(checkout) : new BuildComparisonScenario(checkout)];
+            available = [new BuildComparisonScenario(checkout), new ChangeComparisonScenario(checkout)];
         var selected = names.Length > 0 && available.Length > 1 ? available.Where(s => names.Contains(s.Name)).ToArray() : available;
         if (selected.Length == 0)
         {

@@ -25,15 +25,16 @@ internal sealed class BuildComparisonScenario(string checkout) : IScenario
 
     public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
     {
-        var programs = BuildDirectories
-            .Select(folder => Path.GetFullPath(folder, Path.GetFullPath(checkout)))
-            .FirstOrDefault(Directory.Exists)
-            ?? throw new DirectoryNotFoundException($"no build in {checkout}: run ./cavra bench --help there first");
+        var programs = FindPrograms(checkout);
         if (BenchPrerequisites.MissingForSshHosts is null)
             context.AddMeasurement(Name, "upload: this over the other", await FileUploadScenario.CompareAsync(programs, cancellationToken), "x");
         await CompareSessionThroughputAsync(context, programs, cancellationToken);
         await CompareLiveEventsAsync(context, programs, cancellationToken);
     }
+
+    internal static string FindPrograms(string checkout) =>
+        BuildDirectories.Select(folder => Path.GetFullPath(folder, Path.GetFullPath(checkout))).FirstOrDefault(Directory.Exists)
+        ?? throw new DirectoryNotFoundException($"no build in {checkout}: run ./cavra bench --help there first");
 
     private async Task CompareSessionThroughputAsync(BenchContext context, string programs, CancellationToken cancellationToken)
     {

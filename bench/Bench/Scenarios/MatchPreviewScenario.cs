@@ -47,7 +47,7 @@ internal sealed class MatchPreviewScenario : IScenario
         context.AddMeasurement(Name, $"memory for {Growth} times the entries", memory, "x", $"<= {Growth}", memory <= Growth);
     }
 
-    private static async Task AddHostAsync(RunningInstallation installation, SshHostFixture hosts, CancellationToken cancellationToken)
+    internal static async Task AddHostAsync(RunningInstallation installation, SshHostFixture hosts, CancellationToken cancellationToken)
     {
         using var admin = installation.CreateClient("admin");
         using var key = new ByteArrayContent(await File.ReadAllBytesAsync(hosts.KeyFile, cancellationToken));

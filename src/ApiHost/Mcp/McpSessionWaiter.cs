@@ -143,10 +143,17 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
             select ToolResultFactory.FromProgramOutput(
                 $"Step {step["step_number"]} of run {sessionId} {step["state"]} at {step["ended_at"]}, exit code {step["exit_code"] ?? "none"}. "
                     + "The last lines of its output follow. "
-                    + (step["is_preview"] is null
-                        ? "Approvers see these lines for information only. The approval does not cover them."
-                        : "These lines show what would change. The approval becomes invalid if the preview changes."),
+                    + DescribeFinding(step),
                 step["output"]!.ToString());
+    }
+
+    private static string DescribeFinding(JsonNode step)
+    {
+        if (step["is_estimate"] is not null)
+            return "These lines estimate what would change. The step runs even if its result differs.";
+        if (step["is_preview"] is not null)
+            return "These lines show what would change. The approval becomes invalid if the preview changes.";
+        return "Approvers see these lines for information only. The approval does not cover them.";
     }
 
     /// <summary>

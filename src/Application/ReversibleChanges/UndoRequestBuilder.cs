@@ -115,7 +115,7 @@ public sealed class UndoRequestBuilder(
         if (!hasChanges && finder.FindCompletingUndo(run) is { } undo)
             return $"Run {undo} has already undone run {run.Id}.";
         if (!hasChanges && latest is not null)
-            return $"Step {latest.Step.Number} of run {run.Id} cannot be undone: {ExplainRemaining(latest)}.";
+            return $"{char.ToUpperInvariant(latest.Label[0])}{latest.Label[1..]} cannot be undone: {ExplainRemaining(latest)}.";
         if (!hasChanges)
             return $"Run {run.Id} left no changes in place that can be undone.";
         return UndoableChangeFinder.GetDeadline(run) <= time.GetUtcNow() ? $"The saved copies of run {run.Id} have expired." : null;

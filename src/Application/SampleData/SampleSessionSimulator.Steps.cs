@@ -61,7 +61,7 @@ internal sealed partial class SampleSessionSimulator
 
     private string GenerateOutput(PlannedStep step, bool isRollback, string? host)
     {
-        var previewed = step.IsDryRun ? Current.Plan.Steps.FirstOrDefault(other => other.Preview?.PreviewStepId == step.StepId) : null;
+        var previewed = step.FindPreviewed(Current.Plan.Steps);
         return previewed is null
             ? SampleOutputGenerator.GenerateOutput(step, isRollback, host, random)
             : SampleOutputGenerator.GeneratePreview(previewed);

@@ -96,7 +96,7 @@ public sealed class ApprovalConfirmationHandler(
     private static IEnumerable<(string, string?)> DescribeStep(ApprovalStep step, StepCommand command)
     {
         yield return (step.Label is null ? $"Step {step.StepNumber}" : "Command", command.ToString());
-        if (!step.Hosts.IsDefault) yield return ("Hosts", string.Join(", ", step.Hosts));
+        yield return ("Hosts", string.Join(", ", step.AllHosts));
         if (!step.Fields.IsDefault) yield return ("Settings", string.Join('\n', step.Fields.Select(entry => $"{entry.Name}: {entry.Value}")));
         yield return ("Credentials", string.Join(", ", step.Credentials));
         if (!step.ReadOnly) yield return ("Rollback", step.Rollback?.Command.ToString() ?? "none");

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
@@ -42,7 +43,7 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
     internal async Task AddAsync(ApiCommandContext call, QueuedChange change)
     {
         ThrowIfFull();
-        await PlanAsync(call, [.. _items, change]);
+        await PlanAsync(call, [.. SelectDependencies(change), change]);
         var follow = _items.FindIndex(item => item.Shell is not null && FollowDetector.IsFollow(item.Label));
         if (follow >= 0 && change.Plan.Effect.Action != "read")
         {
@@ -146,6 +147,19 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         var isUnchecked = change is { Shell: not null, Request.Rollback: null, Edit: null } && step.Effect.Reversal is "partial" or "exact";
         var guard = step.Fields.Any(field => field.Name == "guard") ? ", guarded against a lockout" : "";
         return (isUnchecked ? "can be undone, if the host can save it" : step.ReadEffect().ToLabel()) + guard;
+    }
+
+    /// <summary>
+    /// A line's plan depends on the lines that set state, and on whether an earlier change to its hosts can be rolled back. Leaving out the
+    /// others keeps a long queue fast. <c>:submit</c> plans them all.
+    /// </summary>
+    private IEnumerable<QueuedChange> SelectDependencies(QueuedChange change)
+    {
+        if (change.Shell is null)
+            return _items;
+        var hosts = change.Request.Hosts ?? [];
+        var reversible = _items.FindLast(item => item.Plan.Rollback.Exists && hosts.SequenceEqual(item.Request.Hosts ?? []));
+        return _items.Where(item => item.Plan.Shell.ChangesState || item == reversible || !hosts.SequenceEqual(item.Request.Hosts ?? []));
     }
 
     private static bool CanAskForDefault(QueuedChange line) =>

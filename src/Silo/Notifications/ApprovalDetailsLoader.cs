@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Journal;
@@ -26,7 +27,7 @@ internal static class ApprovalDetailsLoader
         var steps = request.StepNumbers.Select((number, index) =>
         {
             var step = request.Steps.FirstOrDefault(s => s.StepNumber == number);
-            var hosts = step is null || step.Hosts.IsDefault ? [] : step.Hosts;
+            var hosts = step?.AllHosts ?? [];
             var command = index < request.Commands.Length ? request.Commands[index].ToString() : "";
             var effect = step is null ? null : PhraseFallback.GetEffect(step);
             return new NotificationStep(number, step?.Label ?? step?.Name ?? "", command, hosts) { Effect = effect, IsNumbered = isNumbered };
@@ -59,7 +60,8 @@ internal static class ApprovalDetailsLoader
         if (findings is null) return [];
         return [.. findings.Steps.Select(ToOutput)];
 
-        NotificationStepOutput ToOutput(StepFinding step) => new(FormatFindingSummary(step, now), step.Output) { IsPreview = step.IsPreview };
+        NotificationStepOutput ToOutput(StepFinding step) =>
+            new(FormatFindingSummary(step, now), step.Output) { IsPreview = step.IsPreview, IsEstimate = step.IsEstimate };
     }
 
     private static string FormatFindingSummary(StepFinding step, DateTimeOffset now)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
@@ -135,9 +136,9 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
     /// </summary>
     private static ImmutableArray<PlannedHost>? ResolveTargetHosts(PlannedStep step, CommandFrame command)
     {
-        if (step.Hosts.IsDefaultOrEmpty || command.Hosts.IsDefaultOrEmpty)
-            return step.Hosts.IsDefaultOrEmpty == command.Hosts.IsDefaultOrEmpty ? [] : null;
-        var plannedHosts = step.Hosts.ToDictionary(host => host.Name, StringComparer.Ordinal);
+        if (command.Hosts.IsDefaultOrEmpty)
+            return step.AllHosts.IsEmpty ? [] : null;
+        var plannedHosts = step.AllHosts.ToDictionary(host => host.Name, StringComparer.Ordinal);
         var isValid = command.Hosts.All(plannedHosts.ContainsKey) && command.Hosts.Distinct(StringComparer.Ordinal).Count() == command.Hosts.Length;
         return isValid ? [.. command.Hosts.Select(name => plannedHosts[name])] : null;
     }

@@ -143,8 +143,8 @@ internal sealed class GuardedCommand(HostScriptClient client, TimeProvider time)
 
     private async Task<StepExecutionResult> KeepAsync(StepExecutionResult result)
     {
-        await WriteStatusAsync(_step.Guard is { IsHeld: true, Unit: { } unit }
-            ? $"the lockout guard reverts this unless step {unit.LastStep} confirms it"
+        await WriteStatusAsync(_step.Guard is { IsHeld: true, Unit: not null }
+            ? "the lockout guard reverts this unless its last change is confirmed"
             : "a new login works, so the lockout guard has ended");
         return result.Outcome == StepOutcome.Unknown
             ? result with { Outcome = StepOutcome.Succeeded, Reason = null, Detail = null, ExitCode = _step.Expect.ExitCode }

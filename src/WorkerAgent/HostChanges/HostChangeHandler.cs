@@ -1,25 +1,40 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Guards;
+using Cavra.Actors.WorkerAgent.HostChanges.Health;
 using Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 
-/// <summary>Previews, saves and restores the files and services that a step changes on its hosts (ADR 41). The command runs unchanged.</summary>
+/// <summary>Runs the steps on hosts. It previews, saves and restores the files and services that they change (ADR 41).</summary>
 /// <param name="label">Identifies this worker's sandboxes on the machine.</param>
 internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLauncher launcher, TimeProvider time, string label) : IChangeHandler
 {
     private readonly InspectedPreviewCache _inspections = new();
 
-    public bool CanHandle(StepExecution step) =>
-        step is { Planned: { HostChange: not null } or { Inspection: not null, IsDryRun: true }, Hosts.IsEmpty: false, ChangeScope.RunKey: var key }
-        && ListRunKeys(step.Planned.Undo).DefaultIfEmpty(key).All(HostChangeScript.IsValidRunKey);
+    public bool CanHandle(StepExecution step) => !step.Hosts.IsEmpty && (HasPlannedChange(step) || !ChangeRunner.NeedsHandler(step));
+
+    public async Task<StepExecutionResult?> TryAnswerAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        if (invocation is not { Step.ChangeScope: { } scope, Host.Name: var host })
+            return null;
+        if (!scope.UncheckedHosts.IsDefault && scope.UncheckedHosts.FirstOrDefault(each => each.Name == host) is { } skipped)
+            return StepExecutionResult.CreateNotRun(StepReason.Unreachable, skipped.Value);
+        if (scope is not { Recheck: null, RecheckedHosts.IsDefault: false } || !scope.RecheckedHosts.Contains(host))
+            return null;
+        return await new HealthChecker(commands, invocation, time, cancellationToken).RecheckAsync(scope.UnfinishedHosts.Contains(host));
+    }
+
+    public Task<StepExecutionResult?> CheckAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        new InstalledSourceChecker(commands).CheckAsync(invocation, cancellationToken);
 
     public async Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
@@ -104,8 +119,26 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         }
     }
 
+    /// <summary>Applies the guard of a written rollback. That of an automatic one starts later, when the files are saved.</summary>
     public async Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
+        Task<StepExecutionResult> RunAsync() => RunOnHostAsync(invocation, cancellationToken);
+        if (invocation.Step.Planned is not { Guard: not null, Rollback.Automatic: false })
+            return await RunAsync();
+        var client = new HostScriptClient(commands, invocation);
+        if (invocation.Step.IsRollback)
+            return await new GuardClient(client, time).PrepareRollbackAsync(cancellationToken) ?? await RunAsync();
+        return await new GuardedCommand(client, time).RunAsync(RunAsync, cancellationToken);
+    }
+
+    private async Task<StepExecutionResult> RunOnHostAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        if (invocation.Step.Planned is { TestsHost: true })
+            return await HostTester.RunAsync(commands, invocation, cancellationToken);
+        if (invocation.Step is { IsRollback: false, Planned: { OnUnhealthy: not null, HostChange: null } })
+            return await new HealthChecker(commands, invocation, time, cancellationToken).RunReadAsync();
+        if (!HasPlannedChange(invocation.Step))
+            return await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
         if (invocation.Step is { IsRollback: true } or { IsPreview: true })
             return await commands.RunAsync(invocation, cancellationToken);
         if (HostChangeScript.SavesNothing(invocation.Step.Planned!))
@@ -136,6 +169,9 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
     public async Task<IReadOnlyDictionary<string, StepExecutionResult>> ApplyToBatchAsync(
         CommandInvocation invocation, ImmutableArray<PlannedHost> hosts, CancellationToken cancellationToken)
     {
+        if (!HasPlannedChange(invocation.Step))
+            return await commands.RunOnMultipleHostsAsync(invocation, hosts, cancellationToken);
+
         var attempts = hosts.ToDictionary(host => host.Name, host => new HostChangeAttempt(new(commands, invocation with { Host = host })));
         var refusals = await ForEachHostAsync(hosts, host => attempts[host].SaveAsync(cancellationToken));
         // A playbook's hosts can depend on each other, so it runs on the whole batch or not at all.
@@ -147,6 +183,10 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
 
     public Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
         new HostRollbackRunner(commands, invocation, time).RunAsync(cancellationToken);
+
+    private static bool HasPlannedChange(StepExecution step) =>
+        step is { Planned: { HostChange: not null } or { Inspection: not null, IsDryRun: true }, ChangeScope.RunKey: var key }
+        && ListRunKeys(step.Planned.Undo).DefaultIfEmpty(key).All(HostChangeScript.IsValidRunKey);
 
     private static IEnumerable<string> ListRunKeys(PlannedUndo? undo) =>
         undo?.ListRuns().Concat(undo.Assumed.IsDefault ? [] : undo.Assumed).Select(run => run.RunKey) ?? [];

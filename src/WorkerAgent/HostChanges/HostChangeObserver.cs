@@ -19,7 +19,7 @@ internal static class HostChangeObserver
     internal static async Task<StepExecutionResult> RunAsync(
         StepCommandRunner commands, CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        if (invocation.Host is not null && invocation.Step.Command.Edit is { } edit)
+        if (invocation.Step.Command.Edit is { } edit)
             return await FileEditRunner.RunAsync(commands, invocation, edit, cancellationToken);
         if (CreateRequest(invocation) is not { } request)
             return await commands.RunAsync(invocation, cancellationToken);

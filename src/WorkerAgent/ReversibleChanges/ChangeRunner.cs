@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -18,11 +19,14 @@ internal sealed class ChangeRunner(
 {
     private readonly PreviewDriftChecker _driftChecker = new(step, pump, time);
 
+    /// <summary>Without a handler, a preview would make its changes, and a step would save nothing.</summary>
+    internal static bool NeedsHandler(StepExecution step) =>
+        step.Planned is { IsDryRun: true } or { Preview.IsAuto: true } or { Rollback.Automatic: true };
+
     /// <summary>Runs the step or its rollback wherever it has to run.</summary>
     internal Task<StepExecutionResult> RunStepAsync(CancellationToken cancellationToken)
     {
-        // Without a handler, a preview would make its changes, and a step would save nothing.
-        if (handler is null && step.Planned is { IsDryRun: true } or { Preview.IsAuto: true } or { Rollback.Automatic: true })
+        if (handler is null && NeedsHandler(step))
             return Task.FromResult(StepExecutionResult.CreateNotRun(
                 StepReason.SandboxError, "this worker cannot preview or roll back this kind of step automatically. Upgrade the worker"));
         if (step is { IsRollback: true, SavedObjects: not null })
@@ -36,12 +40,10 @@ internal sealed class ChangeRunner(
     private async Task<StepExecutionResult> RunAsync(PlannedHost? host, Func<Task> recordStart, CancellationToken cancellationToken)
     {
         var invocation = CreateInvocation(recordStart) with { Host = host };
-        if (step.ChangeScope is { UncheckedHosts: { IsDefault: false } down } && down.FirstOrDefault(each => each.Name == host!.Name) is { } skipped)
-            return StepExecutionResult.CreateNotRun(StepReason.Unreachable, skipped.Value);
+        if (handler is not null && await handler.TryAnswerAsync(invocation, cancellationToken) is { } answer)
+            return answer;
         if (step.ChangeScope?.Recheck is { } recheck)
             return await RecheckAsync(invocation, recheck, cancellationToken);
-        if (step.ChangeScope is { RecheckedHosts.IsDefault: false } scope && scope.RecheckedHosts.Contains(host!.Name))
-            return await new HealthChecker(commands, invocation, time, cancellationToken).RecheckAsync(scope.UnfinishedHosts.Contains(host.Name));
         if (!_driftChecker.IsBound(host?.Name) || _driftChecker.CreatePreviewExecution() is not { } previewStep)
             return await CheckAndDispatchAsync(invocation, cancellationToken);
         var approved = handler?.TakeCachedPreview(invocation) is { } cached && _driftChecker.IsApproved(host?.Name, cached) ? cached.Preview : null;
@@ -82,9 +84,7 @@ internal sealed class ChangeRunner(
         if (kind == RecheckKind.BeforeStop)
         {
             var typed = invocation with { Step = step with { Command = change.Command } };
-            return await checker.FindDriftAsync(host, current)
-                ?? await new InstalledSourceChecker(commands).CheckAsync(typed, cancellationToken)
-                ?? current;
+            return await checker.FindDriftAsync(host, current) ?? await handler!.CheckAsync(typed, cancellationToken) ?? current;
         }
 
         if (!checker.IsApproved(host, current))
@@ -100,20 +100,11 @@ internal sealed class ChangeRunner(
         return await DispatchAsync(preview with { Pump = silentPump }, cancellationToken);
     }
 
-    private async Task<StepExecutionResult> CheckAndDispatchAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
-        await new InstalledSourceChecker(commands).CheckAsync(invocation, cancellationToken)
-            ?? await DispatchWithGuardAsync(invocation, cancellationToken);
-
-    /// <summary>Applies the guard of a written rollback. That of an automatic one starts later, when the files are saved.</summary>
-    private async Task<StepExecutionResult> DispatchWithGuardAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    private async Task<StepExecutionResult> CheckAndDispatchAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        Task<StepExecutionResult> RunCommandAsync() => DispatchAsync(invocation, cancellationToken);
-        if (step.Planned is not { Guard: not null, Rollback.Automatic: false })
-            return await RunCommandAsync();
-        var client = new HostScriptClient(commands, invocation);
-        if (step.IsRollback)
-            return await new GuardClient(client, time).PrepareRollbackAsync(cancellationToken) ?? await RunCommandAsync();
-        return await new GuardedCommand(client, time).RunAsync(RunCommandAsync, cancellationToken);
+        if (handler is not null && await handler.CheckAsync(invocation, cancellationToken) is { } refusal)
+            return refusal;
+        return await DispatchAsync(invocation, cancellationToken);
     }
 
     /// <summary>Runs the command for hosts that share one process, unless its preview has changed on any of them.</summary>
@@ -137,12 +128,8 @@ internal sealed class ChangeRunner(
 
     private async Task<StepExecutionResult> DispatchAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        if (step.Planned is { TestsHost: true })
-            return await HostTester.RunAsync(commands, invocation, cancellationToken);
-        if (invocation.Step is { IsRollback: false, Planned: { OnUnhealthy: not null, HostChange: null } })
-            return await new HealthChecker(commands, invocation, time, cancellationToken).RunReadAsync();
         if (handler is null)
-            return await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
+            return await commands.RunAsync(invocation, cancellationToken);
         try
         {
             return await (invocation.Step switch

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -12,6 +13,14 @@ internal interface IChangeHandler
 {
     /// <summary>Returns whether all of the step's commands must run through this handler.</summary>
     bool CanHandle(StepExecution step);
+
+    /// <summary>Returns the result of an attempt that neither previews nor changes anything, such as a repeated health check, or null.</summary>
+    Task<StepExecutionResult?> TryAnswerAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        Task.FromResult<StepExecutionResult?>(null);
+
+    /// <summary>Returns why an approved command must not start, apart from a changed preview, or null.</summary>
+    Task<StepExecutionResult?> CheckAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        Task.FromResult<StepExecutionResult?>(null);
 
     /// <summary>Performs the step's <see cref="PlannedStep.Inspection"/>. Nobody has approved the command, so it must have no effect.</summary>
     Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken);

@@ -1,9 +1,12 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Plans;

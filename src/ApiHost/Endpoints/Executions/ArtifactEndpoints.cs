@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Telemetry.Logging;
 using Cavra.Actors.Wire;
 using Microsoft.Net.Http.Headers;
 
@@ -142,7 +143,7 @@ internal sealed class ArtifactEndpoints(
         {
             foreach (var file in step.KeptFiles.IsDefault ? [] : step.KeptFiles)
                 yield return new(step.StepNumber, null, file.Name, file.Size, file.Sha256);
-            foreach (var host in step.Hosts.IsDefault ? [] : step.Hosts)
+            foreach (var host in step.AllHosts)
             {
                 foreach (var file in host.KeptFiles.IsDefault ? [] : host.KeptFiles)
                     yield return new(step.StepNumber, host.Host, file.Name, file.Size, file.Sha256);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
@@ -34,7 +35,7 @@ internal sealed record PreviewStep : ApprovalStep
         Controls = controls;
         TimeoutS = step.TimeoutSeconds;
         Connector = step.Connector ?? StepConnectorRegistry.Default;
-        Hosts = step.Hosts.IsDefault ? [] : [.. step.Hosts.Select(h => h.Name)];
+        Hosts = [.. step.HostNames];
         Services = step.Services.IsDefault ? [] : step.Services;
         Variables = (step.Become ?? step.Rollback?.Become) is null ? default : [.. step.Credentials.Select(c => c.Env).OfType<string>()];
         Omitted = step.Omitted;

@@ -19,7 +19,7 @@ export function TimeSlider({ now, stream, at }: { now: Session; stream: SessionS
   const [held, setHeld] = useState<number>()
   const value = Math.min(last, held ?? at ?? last)
   // The stream can be ahead of the run that was last fetched. Those events would be drawn past the end of the track.
-  const marks = useMemo(() => landmarks(stream.events).filter((m) => m.event <= last), [stream, stream.version, last])
+  const marks = useMemo(() => landmarks(stream.events, now.steps).filter((m) => m.event <= last), [stream, stream.version, last, now.steps])
   useEffect(() => {
     if (held === undefined) return
     const timer = setTimeout(() => {

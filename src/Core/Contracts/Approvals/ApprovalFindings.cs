@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
 
@@ -67,6 +68,9 @@ public sealed record StepFinding
     /// grouped. The approval is void if the preview changes.
     /// </summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPreview { get; init; }
+
+    /// <summary>Whether the preview only informs, so that the step runs even if its result differs (additive).</summary>
+    [Id(681), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsEstimate { get; init; }
 
     /// <summary>The display name of the step, or of the previewed step. Absent if the step is shown by its number (additive).</summary>
     [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Label { get; init; }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
 
@@ -41,6 +42,9 @@ public record ApprovalStep
     /// <summary>All hosts that the step targets. Default: none.</summary>
     [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Hosts { get; init; }
+
+    /// <inheritdoc cref="PlannedStep.AllHosts"/>
+    [JsonIgnore] public ImmutableArray<string> AllHosts => Hosts.IsDefault ? [] : Hosts;
 
     /// <summary>How the step is rolled out across its hosts.</summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
@@ -254,6 +255,9 @@ public sealed record PlannedStep
     /// <summary>The files and services of an automatic preview or rollback on hosts. Null for other steps.</summary>
     [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedHostChange? HostChange { get; init; }
 
+    /// <summary>The host change that the step makes. A preview step has that of its command, and makes none.</summary>
+    [JsonIgnore] public PlannedHostChange? AppliedChange => IsDryRun ? null : HostChange;
+
     /// <summary>The inspection of an ad hoc change. A preview step has that of its command. Null for other steps.</summary>
     [Id(540), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedInspection? Inspection { get; init; }
 
@@ -295,6 +299,10 @@ public sealed record PlannedStep
 
     /// <summary>The other runbooks whose requirements apply to the step, because it is included from them or undoes them. Default: none.</summary>
     [Id(175), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<SourceRunbook> SourceRunbooks { get; init; }
+
+    /// <summary>Returns the first step that this automatic preview belongs to, or null if it is none.</summary>
+    public PlannedStep? FindPreviewed(IEnumerable<PlannedStep> plan) =>
+        IsDryRun && StepId is { } id ? plan.FirstOrDefault(other => other.Preview?.PreviewStepId == id) : null;
 }
 
 /// <summary>A rollback command.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy;
@@ -102,6 +103,9 @@ public sealed record SessionPlan
 
     /// <summary>Returns the host batch that contains the step, or null if the step is not part of one.</summary>
     public HostRound? FindRoundForStep(int step) => Rounds.IsDefault ? null : Rounds.FirstOrDefault(r => r.First <= step && step <= r.Last);
+
+    /// <summary>Lists the steps without their automatic previews.</summary>
+    public IEnumerable<PlannedStep> ListCommands() => Steps.Where(step => !step.IsDryRun);
 
     /// <summary>Lists the steps that people are asked to approve.</summary>
     public IEnumerable<PlannedStep> ListApprovedSteps() =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials;
@@ -262,6 +263,9 @@ public sealed record StepView
 
     /// <summary>The step's status on each of its hosts (additive).</summary>
     [Id(26), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<HostProgress> Hosts { get; init; }
+
+    /// <inheritdoc cref="PlannedStep.AllHosts"/>
+    [JsonIgnore] public ImmutableArray<HostProgress> AllHosts => Hosts.IsDefault ? [] : Hosts;
 
     /// <summary>How the step is rolled out across its hosts (additive).</summary>
     [Id(27), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public Rollout? Rollout { get; init; }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
@@ -63,7 +64,7 @@ internal static class ApprovalSentenceFormatter
 
     private static List<string> ListPlaces(ImmutableArray<ApprovalStep> steps)
     {
-        var hosts = steps.Where(step => !step.Hosts.IsDefault).SelectMany(step => step.Hosts).Distinct(StringComparer.Ordinal).ToList();
+        var hosts = steps.SelectMany(step => step.AllHosts).Distinct(StringComparer.Ordinal).ToList();
         var others = steps.Where(step => !step.Fields.IsDefault)
             .SelectMany(step => step.Fields)
             .Where(field => field.Name is "database" or "cluster")

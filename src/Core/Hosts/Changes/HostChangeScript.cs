@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
@@ -83,7 +84,7 @@ public static class HostChangeScript
     /// <summary>Returns whether the step's command runs without saved copies. An optional diff must not add the limits of saving.</summary>
     public static bool SavesNothing(PlannedStep step) =>
         step is { HostChange: null }
-            or { HostChange: { IsDiffOptional: true } or { Probe: not null }, IsDryRun: false, Rollback: not { Automatic: true } };
+            or { AppliedChange: { IsDiffOptional: true } or { Probe: not null }, Rollback: not { Automatic: true } };
 
     /// <summary>Returns whether the text can be part of a path on a host.</summary>
     public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');

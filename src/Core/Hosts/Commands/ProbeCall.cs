@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Sessions;
 
@@ -95,12 +96,12 @@ public sealed record ProbeCall(
     /// <summary>Returns whether the rest of the command or run may rely on this deletion or signal having reached every match.</summary>
     public bool HasDependents(IEnumerable<PlannedStep> laterSteps, string host)
     {
-        var changes = laterSteps.Where(step => step is { IsProvenReadOnly: false, IsDryRun: false });
+        var changes = laterSteps.Where(step => step.IsChange);
         if (IsSignal)
             return !LaterImpacts.IsEmpty || changes.Any();
         if (Impacts is not [{ Kind: HostImpacts.Deletion }, ..])
             return false;
-        var stepImpacts = changes.Where(step => !step.Hosts.IsDefault && step.Hosts.Any(other => other.Name == host))
+        var stepImpacts = changes.Where(step => step.HostNames.Contains(host))
             .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts);
         return LaterImpacts.Concat(stepImpacts).Any(impact => !impact.IsCleanup);
     }

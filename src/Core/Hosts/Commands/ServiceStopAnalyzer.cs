@@ -10,7 +10,7 @@ public static class ServiceStopAnalyzer
     /// <summary>Lists what the step does to units, containers and Compose projects, even if it cannot be undone.</summary>
     public static IEnumerable<HostChangeItem> ListServices(PlannedStep step)
     {
-        if (step is not { IsProvenReadOnly: false, IsDryRun: false, Undo: null, Hosts.IsDefaultOrEmpty: false })
+        if (step is not { IsChange: true, Undo: null, Hosts.IsDefaultOrEmpty: false })
             return [];
         return HostCommandAnalyzer.ListKnownOperations(step).Where(operation => operation.Kind == HostOperationKind.Service)
             .Concat(ListDeletedProjects(step))

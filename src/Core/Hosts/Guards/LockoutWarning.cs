@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;
@@ -25,7 +26,7 @@ public static class LockoutWarning
 
     public static bool AppliesTo(PlannedStep step)
     {
-        if (step is not { Guard: null, IsProvenReadOnly: false, IsDryRun: false, Connector: ShellConnectors.Ssh }
+        if (step is not { Guard: null, IsChange: true, Connector: ShellConnectors.Ssh }
             || step.Hosts.IsDefaultOrEmpty
             || !step.Command.Argv.Append(step.WorkingDirectory).Any(text => text.AsSpan().ContainsAny(Hints)))
             return false;

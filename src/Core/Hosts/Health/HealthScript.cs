@@ -55,7 +55,7 @@ public static class HealthScript
 
     /// <summary>Returns the code that makes <c>up</c> wait by the same rules, or an empty string.</summary>
     internal static string LoadWait(PlannedStep step, HostScriptVersion version) =>
-        step is { OnUnhealthy: not null, IsDryRun: false } ? LoadJudge(step, version) + "await_health() { await_release \"$@\"; }\n" : "";
+        step.OnUnhealthy is not null ? LoadJudge(step, version) + "await_health() { await_release \"$@\"; }\n" : "";
 
     private static string LoadJudge(PlannedStep step, HostScriptVersion version) =>
         FormattableString.Invariant($"health_grace={GetGraceSeconds(step)}\n") + version.Load("containers-health");

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Sessions;
 
@@ -12,7 +13,7 @@ public static class ShellStates
     private const int JsonOverheadBytes = 64;
 
     /// <summary>Returns the machines that the step runs on.</summary>
-    public static IEnumerable<string> GetMachines(PlannedStep step) => step.Hosts.IsDefaultOrEmpty ? [Worker] : step.Hosts.Select(h => h.Name);
+    public static IEnumerable<string> GetMachines(PlannedStep step) => step.HostNames.DefaultIfEmpty(Worker);
 
     /// <summary>Returns the state of one machine, or null if there is none.</summary>
     public static ShellState? FindForMachine(ImmutableArray<ShellState> states, string machine) =>

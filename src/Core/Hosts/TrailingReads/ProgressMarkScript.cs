@@ -45,8 +45,7 @@ public static class ProgressMarkScript
         return hasScript && !command.Argv[^1].Contains("PIPESTATUS", StringComparison.Ordinal) ? command.Argv[^1] : null;
     }
 
-    private static bool IsUsedBy(PlannedStep step) =>
-        !step.IsDryRun && step is { HostChange.IsKeptAfterFailedRead: true } or { OnUnhealthy: not null };
+    private static bool IsUsedBy(PlannedStep step) => step is { AppliedChange.IsKeptAfterFailedRead: true } or { OnUnhealthy: not null };
 
     private static string InsertMarks(string script)
     {

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -15,7 +16,7 @@ internal static class AttendedTimeoutRule
         {
             var (planned, step) = steps[i];
             // A guard reverts only after its command has ended, so a longer limit would prolong a lockout.
-            if (step is not { CanExtendTimeout: true, IsPreview: false } || planned is not { IsDryRun: false, Guard: null })
+            if (!step.CanExtendTimeout || planned.Guard is not null)
                 continue;
             if (StepEffectAnalyzer.Describe(planned, PreviewCoverage.None).Action != EffectAction.Change)
                 continue;

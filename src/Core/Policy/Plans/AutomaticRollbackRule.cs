@@ -11,7 +11,6 @@ namespace Cavra.Actors.Policy.Plans;
 internal static class AutomaticRollbackRule
 {
     private const string AllowedRule = "rollback.auto";
-    internal const string IrreversibleRule = "rollback.auto-irreversible";
 
     public static PolicyDecision Evaluate(PlannedStep step, ChangeKind kind, CompileRequest request)
     {
@@ -19,7 +18,7 @@ internal static class AutomaticRollbackRule
             .Select(kind.FindIrreversibleAction).FirstOrDefault(found => found is not null);
         var hit = action is null
             ? new RuleHit(AllowedRule, $"Allowed: the rollback restores only the {kind.ObjectsName} that the step changed.")
-            : new RuleHit(IrreversibleRule,
+            : new RuleHit(ChangeKind.IrreversibleRuleId,
                 $"'rollback: auto' cannot undo '{action}'. Write a rollback command instead, or set 'irreversible: true'.");
         var verdict = action is null ? Verdict.Allow : Verdict.Deny;
         return new() { Verdict = verdict, Rules = [hit], Reason = hit.Reason, Revision = request.Policy.DecisionRevision };

@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
@@ -5,9 +8,11 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -20,10 +25,8 @@ namespace Cavra.Actors.Policy.Plans;
 public sealed record KnownCredential(string Id, ImmutableDictionary<TargetEnvironment, string?> Environments);
 
 /// <summary>All inputs to plan compilation. Equal requests produce equal plans.</summary>
-public sealed record CompileRequest
+public sealed record CompileRequest : PlanningRequest
 {
-    public required Runbook Runbook { get; init; }
-
     /// <summary>The stored version of the runbook.</summary>
     public required int Version { get; init; }
 
@@ -33,16 +36,8 @@ public sealed record CompileRequest
     /// <summary>The repository that the runbook was synced from, or null if a user saved it directly.</summary>
     public RunbookOrigin? Origin { get; init; }
 
-    /// <summary>Whether the runbook version was stored before release 1.0.0. See <see cref="UnsafeRollbackRule"/>.</summary>
-    public bool PredatesV1 { get; init; }
-
-    internal bool IsAdHoc => Runbook.RunbookId == AdHocCommand.RunbookId;
-
     /// <summary>Whether the changes that people approve are inspected first.</summary>
     public bool InspectsChanges { get; init; }
-
-    /// <inheritdoc cref="AdHocCommand.DeclinesDiff"/>
-    public bool DeclinesDiff { get; init; }
 
     /// <inheritdoc cref="AdHocCommand.IsHostByHost"/>
     public bool IsHostByHost { get; init; }
@@ -52,14 +47,8 @@ public sealed record CompileRequest
     /// <summary>The requested approval mode, or null for the default.</summary>
     public ValidationMode? Mode { get; init; }
 
-    /// <summary>Whether a single approval covers every step that is known before the run starts.</summary>
-    public bool ApproveOnce { get; init; }
-
     /// <summary>Whether the policy's one approval per run applies. A request for any mode other than a single approval overrides it.</summary>
     internal bool UsesRunApproval => (Mode is null || ApproveOnce) && Policy.GetApprovalSettings(Profile).ShouldApproveOnce;
-
-    /// <summary>Whether to omit steps that are mutating or that prompt a user.</summary>
-    public bool IsReadOnly { get; init; }
 
     /// <summary>Whether a schedule starts the run. See <see cref="UnchangedRunRule"/>.</summary>
     public bool IsScheduled { get; init; }
@@ -67,47 +56,17 @@ public sealed record CompileRequest
     /// <summary>Whether a schedule or an alert starts the run, so that a pause would wait for nobody.</summary>
     public bool IsUnattended { get; init; }
 
-    /// <summary>See <see cref="PlanRequest.SkippedHosts"/>. Plans that have any must not be cached.</summary>
-    public ImmutableArray<string> SkippedHosts { get; init; }
-
     /// <inheritdoc cref="PlanRequest.IsForFutureRuns"/>
     public bool IsForFutureRuns { get; init; }
 
     /// <summary>Whether every server and worker checks a step's <see cref="PlannedStep.ReadAssumption"/>, so that the plan can rely on it.</summary>
     public bool CanDeferReadChecks { get; init; } = true;
 
-    /// <summary>Whether every server knows lockout guards.</summary>
-    public bool CanGuard { get; init; } = true;
-
-    /// <summary>Whether steps without a rollback can get an automatic one. See <see cref="RollbackDefaults"/>.</summary>
-    public bool InfersRollbacks { get; init; }
-
-    /// <summary>Whether every server accepts <c>EXPLAIN</c> of a change as a read, and settings and queries in a preview of rows.</summary>
-    public bool AllowsExtendedSql { get; init; } = true;
-
-    /// <summary>Whether every server accepts previews that list a command's matches.</summary>
-    public bool CanProbeHosts { get; init; } = true;
-
     /// <summary>The requester's active read grants, which let a preview switch users. Plans that have any must not be cached.</summary>
     public ImmutableArray<Grant> ReadGrants { get; init; } = [];
 
-    /// <summary>Whether all servers can read plans that need <see cref="PlannedHostChange.TreeCapability"/>.</summary>
-    public bool AllowsTreeUndo { get; init; } = true;
-
-    /// <summary>Whether every server and worker can read the plans of format level 10.</summary>
-    public bool HasTenthFormat { get; init; } = true;
-
-    /// <summary>Whether every server and worker can read the plans of format level 11.</summary>
-    public bool HasEleventhFormat { get; init; } = true;
-
     /// <summary>Whether an external policy engine will decide on the plan.</summary>
     public bool HasExternalPolicy { get; init; }
-
-    /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
-    public bool OmitsLateRowPreviews { get; init; }
-
-    /// <summary>How long automatic rollbacks keep their saved copies. Zero while a server of an earlier release may delete them.</summary>
-    public TimeSpan SavedCopyLifetime { get; init; } = PlannedUndo.DefaultLifetime;
 
     /// <summary>The input values by name, each as JSON text.</summary>
     public ImmutableSortedDictionary<string, string> InputsJson { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
@@ -129,14 +88,6 @@ public sealed record CompileRequest
     /// </summary>
     public IReadOnlyDictionary<string, KnownCredential>? Credentials { get; init; }
 
-    /// <summary>The inventory hosts, by name.</summary>
-    public IReadOnlyDictionary<string, InventoryHost> Hosts { get; init; } = ImmutableDictionary<string, InventoryHost>.Empty;
-
-    /// <summary>The Kubernetes clusters in the inventory, by name.</summary>
-    public IReadOnlyDictionary<string, KubernetesCluster> KubeClusters { get; init; } = ImmutableDictionary<string, KubernetesCluster>.Empty;
-
-    public IReadOnlyDictionary<string, InventoryDatabase> Databases { get; init; } = ImmutableDictionary<string, InventoryDatabase>.Empty;
-
     /// <summary>The sizes of the stored files that the inputs refer to, by digest.</summary>
     public IReadOnlyDictionary<string, long> FileSizes { get; init; } = ImmutableDictionary<string, long>.Empty;
 
@@ -154,10 +105,30 @@ public sealed record CompileRequest
     /// <summary>The grant that lets the requester run steps without approval in an emergency, or null for normal approval.</summary>
     public EmergencyGrant? Emergency { get; init; }
 
-    /// <summary>Returns whether the credential has a value in the run's environment, as far as that is known here.</summary>
-    internal bool HasCredential(string id) =>
-        Credentials is null
-        || Credentials.GetValueOrDefault(id)?.Environments.ContainsKey(EnvironmentProfileCatalog.GetRules(Profile).Environment) == true;
+    internal override TargetEnvironment Environment => EnvironmentProfileCatalog.GetRules(Profile).Environment;
+
+    internal override bool IsRollbackMandatory => EnvironmentProfileCatalog.GetRules(Profile).RollbackMandatory;
+
+    internal override bool AcceptsMissingRollback => !IsRollbackMandatory || Policy.GetApprovalSettings(Profile).CanApproveIrreversibleAlone;
+
+    internal override bool HasRulesOnUndo =>
+        HasExternalPolicy || Policy.Requirements.Any(rule => rule.When.Facts.Any(fact => fact is ("step", "irreversible" or null)));
+
+    internal override ImmutableArray<DeclaredTool> Tools => Policy.Tools;
+
+    internal override bool HasCredential(string id) =>
+        Credentials is null || Credentials.GetValueOrDefault(id)?.Environments.ContainsKey(Environment) == true;
+
+    internal override bool ProtectsRootLogin(PlannedStep step) => RootLoginRule.AppliesTo(step, Profile, Policy);
+
+    internal override bool HasNoSideEffects(PlannedStep step) => ReadOnlyStepAnalyzer.HasNoSideEffects(step, Profile, Policy);
+
+    internal override IEnumerable<CommandAnalysisResult> AnalyzeCommandAndRollback(PlannedStep step) =>
+        new[] { PolicyQuestion.ForStep(step, Profile), PolicyQuestion.ForRollback(step, Profile) }
+            .OfType<PolicyQuestion>()
+            .Select(question => question.AnalyzeCommand(Policy));
+
+    internal override IReadOnlySet<string> ShellBuiltins => Policy.ShellBuiltins;
 
     /// <summary>Replaces the steps of an ad hoc request, whose digest covers those that Cavra adds.</summary>
     internal CompileRequest WithAdHocSteps(ImmutableArray<RunbookStep> steps)

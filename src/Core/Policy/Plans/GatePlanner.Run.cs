@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
@@ -48,9 +49,10 @@ internal sealed partial class GatePlanner
     private PlannedGate CreateRunGate(List<(PlannedStep Planned, RunbookStep Step)> covered, bool isFirst)
     {
         var beforeStep = covered[0].Planned.Number;
+        var subject = autoApproval.Subject.Format(covered[0].Planned);
         var rule = isFirst
             ? new RuleHit("gate.once", "One approval covers all steps whose commands and previews are known.")
-            : new RuleHit("gate.late", $"Step {beforeStep} needs its own approval, because its command or preview depends on earlier steps.");
+            : new RuleHit("gate.late", $"{subject} needs its own approval, because its command or preview depends on earlier steps.");
         var gate = CreateGate(covered, [.. covered.Select(s => s.Planned.Number)], beforeStep, rule);
         foreach (var (planned, step) in covered)
         {

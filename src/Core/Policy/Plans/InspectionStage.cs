@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Databases;
@@ -52,8 +53,7 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
     {
         if (kind.PlanInspection(step, CreateScope(step, firstStep: 1)) is not { } inspected)
             return;
-        inspected = OptionalUndoRule.ApplyToInspected(inspected, source, request);
-        inspected = SudoPasswordPlanner.AddPasswordForInspection(inspected, request);
+        inspected = kind.BindToInspection(inspected, source, request);
         // A missing password must not refuse a command that sudo allows without one.
         if (!inspected.Credentials.Except(step.Credentials).All(use => request.HasCredential(use.Id)))
             return;
@@ -75,17 +75,13 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
     /// <param name="firstStep">The first step that has not run when the inspection does.</param>
     private InspectionScope CreateScope(PlannedStep step, int firstStep) => new()
     {
+        Request = request,
         EarlierChanges = steps.Take((firstStep - 1)..(step.Number - 1)).Select(entry => entry.Planned)
             .Where(earlier => earlier is { IsProvenReadOnly: false, Omitted: null }),
         CanRead = command => CanRead(InspectionReadRule.CreateRead(step, command)),
         CheckUserSwitch = CheckUserSwitch,
         IsCredentialFile = path => CredentialFiles.IsCredentialFile(path),
         CredentialFiles = [.. request.Policy.CredentialFiles.Except(CredentialFileDetector.ShippedPatterns, StringComparer.Ordinal)],
-        ProtectsRootLogins = RootLoginRule.AppliesTo(step, request.Profile, request.Policy),
-        Tools = request.Policy.Tools,
-        Hosts = request.Hosts,
-        DeclinesDiff = request.DeclinesDiff,
-        SavedCopyLifetime = request.SavedCopyLifetime,
     };
 
     private bool CanRead(PlannedStep read)

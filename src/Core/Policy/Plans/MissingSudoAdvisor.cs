@@ -9,13 +9,13 @@ internal static class MissingSudoAdvisor
 {
     private const int MaxExaminedSteps = 20;
 
-    public static IEnumerable<string> ListWarnings(SessionPlan plan) => plan.Steps.Where(MentionsSystemctl).Take(MaxExaminedSteps).Any(LacksRoot)
-        ? ["systemctl usually needs root to change a service. Add sudo, or run the step as root."]
-        : [];
+    public static IEnumerable<string> ListWarnings(SessionPlan plan) =>
+        plan.ListCommands().Where(MentionsSystemctl).Take(MaxExaminedSteps).Any(LacksRoot)
+            ? ["systemctl usually needs root to change a service. Add sudo, or run the step as root."]
+            : [];
 
     private static bool MentionsSystemctl(PlannedStep step) =>
-        step is { IsDryRun: false, Hosts.IsDefaultOrEmpty: false }
-        && step.Command.Argv.Any(word => word.Contains("systemctl", StringComparison.Ordinal));
+        !step.AllHosts.IsEmpty && step.Command.Argv.Any(word => word.Contains("systemctl", StringComparison.Ordinal));
 
     private static bool LacksRoot(PlannedStep step) =>
         !StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Users.Contains("root")

@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
@@ -72,14 +74,14 @@ public sealed class PlanCompiler
         };
     }
 
-    /// <summary>Fixes the steps and their order: the defaults of SQL, each wave of a rolling update or queue, and preview steps.</summary>
+    /// <summary>Fixes the steps and their order: each kind's defaults, each wave of a rolling update or queue, and preview steps.</summary>
     private WavePlanner ExpandSteps()
     {
         _request = QueueGrouper.Apply(_request, _inputs);
-        _request = _request with { Runbook = new SqlStepDefaults(_request, _inputs.Values).Apply() };
-        var runbook = RowChangeDefaults.Apply(_request, _inputs.Values);
+        foreach (var kind in ChangeKindRegistry.All)
+            _request = _request with { Runbook = kind.AddDefaults(new(_request, _inputs.Values)) };
         var waves = new WavePlanner(_request.Hosts, _profile.Environment, _inputs.Values) { SkippedHosts = _request.SkippedHosts };
-        runbook = StepPreview.InsertPreviewSteps(waves.ExpandRollingUpdates(runbook));
+        var runbook = StepPreview.InsertPreviewSteps(waves.ExpandRollingUpdates(_request.Runbook));
         if (_request.UsesRunApproval)
             runbook = new PreviewHoister(_inputs.Values).HoistPreviews(runbook);
         _request = _request with { Runbook = runbook };
@@ -96,9 +98,8 @@ public sealed class PlanCompiler
             _steps.Add((_interner.InternStep(planned), step));
         }
 
-        GuardUnitPlanner.JoinGuards(_request, _steps);
-        HostChangePlanner.CompletePreviews(_steps);
-        SudoPasswordPlanner.AddPasswords(_request, _steps);
+        foreach (var kind in ChangeKindRegistry.All)
+            kind.CompletePlan(_steps, planner.Binder.Context);
         return planner;
     }
 
@@ -114,11 +115,12 @@ public sealed class PlanCompiler
 
     private void Validate(StepBinder binder, WavePlanner waves, StepDecider decider)
     {
+        var hostProblems = binder.Context.HostResolver.Problems;
         foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. _steps.Select(s => s.Planned)]))
-            binder.HostProblems.TryAdd(number, problem);
+            hostProblems.TryAdd(number, problem);
         foreach (var (key, problem) in waves.Problems)
-            binder.HostProblems.Set(_steps.FindIndex(s => s.Step.Wave?.Key == key) + 1, problem.Message, problem.Cause);
-        Refusal?[] unresolved = [binder.HostProblems.ToRefusal(), binder.TargetRefusal, .. binder.ConditionProblems, _request.Requirements?.Refusal];
+            hostProblems.Set(_steps.FindIndex(s => s.Step.Wave?.Key == key) + 1, problem.Message, problem.Cause);
+        Refusal?[] unresolved = [.. binder.Context.ListRefusals(), .. binder.ConditionProblems, _request.Requirements?.Refusal];
         _problems.AddRange(unresolved.OfType<Refusal>());
         _problems.AddRange(PlanValidator.ValidateSteps(_request, _steps.FindAll(s => s.Planned.Omitted is null), binder.ValueProblems, _profile));
         if (decider.HasTooManyQuorums)
@@ -130,7 +132,7 @@ public sealed class PlanCompiler
     private (GatePlanner Planner, ImmutableArray<PlannedGate> Gates) PlanGates()
     {
         var commands = _steps.FindAll(s => s.Planned is { Omitted: null, Ask: null });
-        var autoApproval = new AutoApprovalEvaluator(_request.Profile, _request.Policy);
+        var autoApproval = new AutoApprovalEvaluator(_request.Profile, _request.Policy, new(_request));
         var planner = new GatePlanner(commands, _steps.Count, autoApproval, _request.Mode is not null, _request.Emergency);
         var gates = planner.PlanGates(_request, _mode);
         if (planner.HasTooManyQuorums)
@@ -167,7 +169,7 @@ public sealed class PlanCompiler
     private IEnumerable<string> ListWarnings(SessionPlan plan) =>
     [
         .. StepFailureRules.DescribeReplacedActions(_steps, _profile),
-        .. HostRollbackAdvisor.ListWarnings(plan, _request),
+        .. RollbackAdvisor.ListWarnings(plan, _request),
         .. UnsafeRollbackRule.ListNotices(plan),
         .. MissingSudoAdvisor.ListWarnings(plan),
     ];

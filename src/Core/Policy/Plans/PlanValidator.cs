@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
@@ -164,9 +166,8 @@ internal static class PlanValidator
                 + "Set 'rollback' to a command that undoes it, or 'no_rollback' to the reason why there is none."
             : $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
                 + "set irreversible: true if the step cannot be rolled back.";
-        detail += HostRollbackAdvisor.AdviseOnMissingRollbacks(withoutRollback, request);
+        detail += RollbackAdvisor.AdviseOnMissingRollbacks(withoutRollback, request);
         detail += SudoShellAdvisor.Advise(withoutRollback[0], request);
-        detail += RowChangeDefaults.AdviseOnMissingRollback(withoutRollback[0]);
         return Refusal.Create(ApiError.RollbackRequired, detail).WithExtra("step_numbers", numbers).WithExtra("runbook_id", request.Runbook.RunbookId);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
 {
     public Runbook HoistPreviews(Runbook runbook)
     {
-        if (runbook.Steps.Skip(1).All(step => !step.IsDryRun))
+        if (runbook.Steps.All(step => step.Preview is null))
             return runbook;
         var (start, rest) = (new List<RunbookStep>(), new List<RunbookStep>());
         var changed = new HashSet<string>(StringComparer.Ordinal);
@@ -97,7 +97,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
         if (Analyze(step) is not { } facts)
             return false;
         if (!HostChangeKind.IsOnHosts(step))
-            return step.Cluster is not null || facts.Commands.All(IsRead);
+            return ChangeKindRegistry.FindForStep(step) is { CanAffectHosts: false } || facts.Commands.All(IsRead);
         var command = SubstituteInputs(step);
         return HostCommandAnalyzer.Analyze(command, step.Cwd, step.Become, []) is { PreviewProblem: null } effects
             && (effects.Operations.All(operation => operation.Kind == HostOperationKind.Service)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
@@ -40,7 +41,7 @@ public sealed class PreviewStepAdapter(CompileRequest request, bool isInline, Fu
     private HashSet<int> SelectCommands(SessionPlan plain)
     {
         var approved = plain.ListApprovedSteps().Select(step => step.Number).ToHashSet();
-        return [.. ListCommands(plain).Index().Where(command => HasPreviewStep(command.Index, command.Item)).Select(command => command.Index)];
+        return [.. plain.ListCommands().Index().Where(command => HasPreviewStep(command.Index, command.Item)).Select(command => command.Index)];
 
         bool HasPreviewStep(int index, PlannedStep step) =>
             step is { IsProvenReadOnly: false, Terminal: null } && approved.Contains(step.Number)
@@ -53,8 +54,6 @@ public sealed class PreviewStepAdapter(CompileRequest request, bool isInline, Fu
 
     private static RunbookStep AddPreview(RunbookStep step) => step with { Preview = new(step.Command, []) { IsAuto = true } };
 
-    private static List<PlannedStep> ListCommands(SessionPlan plan) => [.. plan.Steps.Where(step => !step.IsDryRun)];
-
     /// <summary>Returns whether the plan can start, and asks the same people as often as the plain one.</summary>
     private static bool IsFree(CompiledPlan compiled, SessionPlan plain) =>
         compiled is { Plan: { } plan, Problems.IsEmpty: true } && ListQuorums(plan).SequenceEqual(ListQuorums(plain));
@@ -64,7 +63,7 @@ public sealed class PreviewStepAdapter(CompileRequest request, bool isInline, Fu
     /// <summary>Returns whether a command's preview is allowed, needs no approval and precedes all changes.</summary>
     private static bool HasFreePreview(SessionPlan plan, int index)
     {
-        var commands = ListCommands(plan);
+        var commands = plan.ListCommands().ToList();
         var firstApproved = commands.Find(step => step.Decision.Verdict != Verdict.Allow)?.Number;
         var preview = plan.Steps.First(step => step.StepId == commands[index].Preview!.PreviewStepId);
         return commands[index].Decision.Verdict != Verdict.Deny && preview.Decision.Verdict == Verdict.Allow && preview.Number < firstApproved;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Databases;
@@ -15,6 +16,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 

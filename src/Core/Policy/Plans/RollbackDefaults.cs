@@ -3,12 +3,13 @@ using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Chooses the rollback that a step gets without asking for one. Call it for each step in order.</summary>
-internal sealed class RollbackDefaults(CompileRequest request, HostChangePlanner hostChanges, UnsafeRollbackRule unsafeRollbacks)
+internal sealed class RollbackDefaults(CompileRequest request, UnsafeRollbackRule unsafeRollbacks)
 {
     private readonly ProfileRules _profile = EnvironmentProfileCatalog.GetRules(request.Profile);
     private readonly HashSet<string> _restoredHosts = new(StringComparer.Ordinal);
@@ -25,15 +26,13 @@ internal sealed class RollbackDefaults(CompileRequest request, HostChangePlanner
 
     private RunbookStep Choose(RunbookStep step, PlannedStep bound)
     {
-        if (step.IsPreview)
-            return step;
         var lacksRollback = StepFailureRules.LacksRollback(step, bound.Phase, step.Destructive, _profile);
         var isAutomatic = step.Rollback is { IsAutomatic: true } || (request.InfersRollbacks && lacksRollback);
-        if (isAutomatic && unsafeRollbacks.TryRemove(bound, step, hostChanges))
+        if (isAutomatic && unsafeRollbacks.TryRemove(bound, step))
             return step with { Rollback = null, RequiresRollback = false, Irreversible = true };
         // Saving files needs a shell and free space, which could stop a step that has always run. Only steps that need a rollback get one.
         var wantsRollback = request is { InfersRollbacks: true, IsReadOnly: false } && (step.InfersRollback || lacksRollback);
-        if (wantsRollback && HostChangePlanner.CanInferRollback(bound, request))
+        if (wantsRollback && ChangeKindRegistry.FindForStep(step)?.CanInferRollback(bound, request) == true)
         {
             var rollback = AutomaticRollback.Command with { IsOptional = request.IsAdHoc, IsDefault = true };
             return step with { Rollback = rollback, RequiresRollback = true };

@@ -26,7 +26,7 @@ internal static class ServiceHealthRule
     private static List<PlannedStep> SelectSteps(
         CompileRequest request, List<PlannedStep> lines, List<PlannedStep> plan, Predicate<PlannedStep> hasDefaultRollback)
     {
-        var unguarded = lines.FindAll(step => step is { IsDryRun: false, Guard: null, Hosts.IsDefaultOrEmpty: false })
+        var unguarded = lines.FindAll(step => step is { Guard: null, Hosts.IsDefaultOrEmpty: false })
             .FindAll(step => !GuardUnits.Contain(plan, step.Number));
         var starts = unguarded.FindAll(StartsServices).FindAll(hasDefaultRollback);
         if (starts.Count == 0)

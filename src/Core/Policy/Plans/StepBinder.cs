@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Targets;
@@ -18,13 +20,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
 {
     private readonly IReadOnlyDictionary<string, string> _inputs = checkedInputs.Values;
     private readonly ProfileRules _profile = EnvironmentProfileCatalog.GetRules(request.Profile);
-    private readonly StepHostResolver _hostPlanner =
-        new(request.Hosts, EnvironmentProfileCatalog.GetRules(request.Profile).Environment) { SkippedHosts = request.SkippedHosts };
-
     private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
-    private readonly KubeStepPlanner _kubePlanner = new(request, checkedInputs.Values);
-    private readonly DatabaseStepPlanner _databasePlanner = new(request, checkedInputs.Values);
-    private readonly SqlInputTypePlanner _sqlTypePlanner = new(request, checkedInputs.Values);
     private readonly TerminalPlanner _terminalPlanner = new();
 
     /// <summary>Errors from evaluating step conditions.</summary>
@@ -32,11 +28,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
         _dataPlanner.TooCostlySteps.Contains(problem.Key) ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
         $"The condition of step {problem.Key} cannot be evaluated: {problem.Value}"));
 
-    /// <summary>Errors from resolving step hosts, by step number.</summary>
-    public TargetProblems HostProblems => _hostPlanner.Problems;
-
-    /// <summary>The reason why steps cannot use their Kubernetes clusters or databases, or null.</summary>
-    public Refusal? TargetRefusal => _kubePlanner.Refusal ?? _databasePlanner.Refusal;
+    public PlanningContext Context { get; } = new(request, checkedInputs.Values);
 
     /// <summary>Errors for template values that are not allowed at their position in a command, by step number.</summary>
     public Dictionary<int, string> ValueProblems { get; } = [];
@@ -44,7 +36,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
     public RunbookStep AddInputTypes(RunbookStep step)
     {
         step = StepConnectorRegistry.FindByName(step.Connector)?.AddInputTypes(step, request.Runbook) ?? step;
-        return _sqlTypePlanner.AddInputTypes(step);
+        return ChangeKindRegistry.All.Aggregate(step, (typed, kind) => kind.AddInputTypes(typed, Context));
     }
 
     /// <summary>Binds the steps in order. Binding the latest step again replaces it.</summary>
@@ -52,7 +44,6 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
     public PlannedStep Bind(int number, StepPhase phase, RunbookStep step, bool rollsBackEarlier)
     {
         var (omitted, template) = _dataPlanner.PlanStepData(number, step);
-        var hosts = omitted is null ? _hostPlanner.ResolveHosts(number, step, _inputs) : default;
         // Resolve values even for an omitted step, because its command is still displayed.
         var values = StepOutputSubstitution.AddOutputPlaceholders(
             _inputs,
@@ -65,7 +56,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
         var valueProblem = ListCommandAndRollback(step).Select(c => connector.ValidateInputValues(c, values)).FirstOrDefault(p => p is not null);
         if (valueProblem is not null)
             ValueProblems[number] = valueProblem;
-        var planned = CreatePlannedStep(number, phase, step, connector, values, hosts);
+        var planned = CreatePlannedStep(number, phase, step, connector, values);
         planned = planned with
         {
             Template = template is not null && StepNameFormatter.ReferencesStepOutputs(planned.Name)
@@ -75,17 +66,16 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
             OnFailure = ResolveFailureAction(phase, step, rollsBackEarlier),
             IsUnattended = request.IsUnattended && step is { OnFailure: not OnFailure.Pause, Ask: null },
         };
-        planned = _databasePlanner.AddDatabase(planned, step);
-        planned = AddShellState(_kubePlanner.AddCluster(PlannedStepFields.CopyToPlannedStep(planned, step, _inputs), step), step);
+        planned = PlannedStepFields.CopyToPlannedStep(planned, step, _inputs);
+        foreach (var kind in ChangeKindRegistry.All)
+            planned = kind.Bind(planned, step, Context);
+        planned = AddShellState(planned, step);
         var canAssumeRead = request is { CanDeferReadChecks: true, IsReadOnly: false };
         return canAssumeRead ? DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy) : planned;
     }
 
     /// <summary>Adds the names that later steps need from the step's shell. Call it after all steps are bound.</summary>
     public PlannedStep AddSavedNames(PlannedStep planned) => request.SharedTerminal is null ? _terminalPlanner.AddSavedNames(planned) : planned;
-
-    /// <inheritdoc cref="KubeStepPlanner.Confine"/>
-    public PlannedStep Confine(PlannedStep planned, bool isReadOnly) => _kubePlanner.Confine(planned, isReadOnly);
 
     private PlannedStep AddShellState(PlannedStep planned, RunbookStep step)
     {
@@ -113,13 +103,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
     }
 
     private PlannedStep CreatePlannedStep(
-        int number,
-        StepPhase phase,
-        RunbookStep step,
-        StepConnector connector,
-        IReadOnlyDictionary<string, string> values,
-        ImmutableArray<PlannedHost> hosts
-    ) =>
+        int number, StepPhase phase, RunbookStep step, StepConnector connector, IReadOnlyDictionary<string, string> values) =>
         new()
         {
             Number = number,
@@ -135,16 +119,13 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
             Irreversible = step.Irreversible,
             Rollback = step.Rollback is { } rollback ? PlanRollback(rollback, connector.SubstituteInputs(rollback.Command, values)) : null,
             RetryBackoffSeconds = ToWholeSeconds(step.RetryBackoff),
-            Credentials = CollectCredentials(step, hosts),
+            Credentials = [.. step.Credentials.Select(c => new CredentialUse(c.Id, c.Env, ToWholeSeconds(c.Ttl)) { PathEnv = c.PathEnv })],
             Expect = step.Expect,
             Writable = InputSubstitution.SubstituteInputs(step.Writable, _inputs),
             Network = CollectNetworkDestinations(step, connector, values),
             Targets = InputSubstitution.SubstituteInputs(step.Targets, _inputs),
             Connector = step.Connector == StepConnectorRegistry.Default ? null : step.Connector,
-            Hosts = hosts,
-            Inventory = _hostPlanner.ResolveKnownHosts(number, step, _inputs, hosts),
             Become = step.Become,
-            Rollout = StepHostResolver.ResolveRollout(step.Rollout, hosts),
             Wave = step.Wave is { StopAfter: > 1 } wave ? new PlannedWave(wave.Key, wave.TargetHosts, wave.StopAfter) : null,
             Services = step.Services.IsEmpty ? default : step.Services,
             StepId = step.StepId,
@@ -194,18 +175,6 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
         if (step.Folder is { Sha256: not null } folder)
             files = files.Add(folder.ToInputFile());
         return files.IsEmpty ? default : files;
-    }
-
-    /// <summary>
-    /// Returns the step's declared credentials plus the keys and passwords of its hosts, which are leased like any other credential.
-    /// </summary>
-    private static ImmutableArray<CredentialUse> CollectCredentials(RunbookStep step, ImmutableArray<PlannedHost> hosts)
-    {
-        var declared = step.Credentials.Select(c => new CredentialUse(c.Id, c.Env, ToWholeSeconds(c.Ttl)) { PathEnv = c.PathEnv })
-            .ToImmutableArray();
-        if (hosts.IsDefaultOrEmpty)
-            return declared;
-        return [.. declared, .. StepHostResolver.ListCredentials(hosts).Where(key => declared.All(use => use.Id != key.Id))];
     }
 
     /// <summary>Returns the step's declared network destinations plus those that its connector connects to.</summary>

@@ -10,7 +10,11 @@ namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Adds the blast radius, the policy decision and the quorum to each planned step.</summary>
 internal sealed class StepDecider(
-    CompileRequest request, IReadOnlySet<int> readOnlySteps, int changedHostCount, HostChangePlanner hostChanges, UnsafeRollbackRule unsafeRollbacks)
+    CompileRequest request,
+    IReadOnlySet<int> readOnlySteps,
+    int changedHostCount,
+    IReadOnlyDictionary<int, RuleHit> denials,
+    UnsafeRollbackRule unsafeRollbacks)
 {
     /// <summary>Whether the approvers required for any step are too many to combine into one quorum.</summary>
     public bool HasTooManyQuorums { get; private set; }
@@ -39,17 +43,15 @@ internal sealed class StepDecider(
             || (rollbackDecision is { Verdict: Verdict.RequireApproval } && decision.Verdict == Verdict.Allow && rollbackQuestion!.RunsAsAnotherUser);
         if (rollbackDecision is not null && approveRollback && decision.Verdict != Verdict.Deny)
             decision = MergeRollbackDecision(decision, rollbackDecision);
-        decision = LockoutGuardPlanner.ApplyToDecision(decision, planned, request);
         decision = unsafeRollbacks.ApplyToDecision(decision, planned.Number);
         var quorum = CombineQuorums(planned.Number, step);
         return planned with
         {
-            IsIncludedCheck = request.HasTenthFormat && step is { IsCheck: true, IsPreview: false } && !planned.IsProvenReadOnly,
             Destructive = destructive,
             IsProvenReadOnly = planned.IsProvenReadOnly || HasNoEffect(planned, request),
             EnforceReadOnly = planned.EnforceReadOnly
                 || (planned.IsProvenReadOnly && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
-            Decision = HideShellValues(planned, hostChanges.ApplyToDecision(decision, planned.Number)),
+            Decision = HideShellValues(planned, AddDenial(decision, planned.Number)),
             RollbackDecision = planned.Rollback is { Automatic: true }
                 ? AutomaticRollbackRule.Evaluate(planned, ChangeKindRegistry.GetForStep(step), request)
                 : rollbackDecision is null ? null
@@ -62,6 +64,13 @@ internal sealed class StepDecider(
     /// <summary>Returns whether the step changes nothing, as whichever user, even if it inspects nothing either.</summary>
     public static bool HasNoEffect(PlannedStep step, CompileRequest request) =>
         step is { Rollback: null, Ask: null } && ReadOnlyStepAnalyzer.HasNoSideEffects(step with { Become = null }, request.Profile, request.Policy);
+
+    private PolicyDecision AddDenial(PolicyDecision decision, int number)
+    {
+        if (decision.Verdict == Verdict.Deny || !denials.TryGetValue(number, out var hit))
+            return decision;
+        return decision with { Verdict = Verdict.Deny, Rules = [hit], Reason = hit.Reason, TwoKey = false };
+    }
 
     /// <summary>Policy rules can quote a value from a notebook's earlier blocks, but their reasons are stored unencrypted.</summary>
     private static PolicyDecision HideShellValues(PlannedStep planned, PolicyDecision decision) =>

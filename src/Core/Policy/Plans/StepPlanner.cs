@@ -2,29 +2,30 @@ using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Plans each step without asking policy about it: its target, its default rollback, its locks and what its hosts must save.</summary>
+/// <summary>Plans each step without asking policy about it: its target, its default rollback, its locks and what must be saved for it.</summary>
 internal sealed class StepPlanner
 {
     private readonly CompileRequest _request;
-    private readonly HostChangePlanner _changePlanner;
     private readonly UnsafeRollbackRule _unsafeRollbacks;
     private readonly RollbackDefaults _defaults;
     private readonly HashSet<int> _readOnlySteps = [];
     private readonly HashSet<string> _changedHosts = new(StringComparer.Ordinal);
     private bool _rollsBackEarlier;
+    private bool _canRepeatChecks;
 
     public StepPlanner(CompileRequest request, InputValidationResult inputs)
     {
         _request = request;
-        _changePlanner = new(request, inputs.Values);
-        _unsafeRollbacks = new(request.PredatesV1);
-        _defaults = new(request, _changePlanner, _unsafeRollbacks);
         Binder = new(request, inputs);
+        _unsafeRollbacks = new(Binder.Context);
+        _defaults = new(request, _unsafeRollbacks);
     }
 
     public StepBinder Binder { get; }
@@ -34,20 +35,30 @@ internal sealed class StepPlanner
     {
         written = Binder.AddInputTypes(written);
         var planned = Binder.Bind(number, phase, written, _rollsBackEarlier);
+        if (written.IsPreview)
+            return (PlanAccess(planned, written), written);
+
         var step = _defaults.Apply(written, planned);
         // A rollback can need credentials and shell variables of its own.
         if (!ReferenceEquals(step, written))
             planned = Binder.Bind(number, phase, step, _rollsBackEarlier);
         _rollsBackEarlier |= step is { RequiresRollback: true, Rollback: not null };
 
-        planned = ProveReadOnly(planned, step);
-        planned = ReadOnEveryHost(ConfineAndLock(planned, step));
-        planned = _changePlanner.AddHostChange(planned, step);
-        return (planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } }, step);
+        planned = ReadOnEveryHost(PlanAccess(planned, step));
+        var isChange = _request.HasTenthFormat && !planned.IsProvenReadOnly;
+        planned = planned with
+        {
+            RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null },
+            SkipsLocks = isChange && !step.Lock && StepTarget.ForStep(planned).LockNames.Any(),
+            IsIncludedCheck = isChange && step.IsCheck,
+            IsRepeatableCheck = _canRepeatChecks && IsRepeatableCheck(planned, step),
+        };
+        _canRepeatChecks |= planned is { HostChange: not null, Undo: null, Rollback.Automatic: true };
+        return (planned, step);
     }
 
     /// <summary>Returns the next stage. Call it after all steps are planned, because the blast radius depends on all of them.</summary>
-    public StepDecider CreateDecider() => new(_request, _readOnlySteps, _changedHosts.Count, _changePlanner, _unsafeRollbacks);
+    public StepDecider CreateDecider() => new(_request, _readOnlySteps, _changedHosts.Count, Binder.Context.Denials, _unsafeRollbacks);
 
     private PlannedStep ProveReadOnly(PlannedStep planned, RunbookStep step)
     {
@@ -71,26 +82,34 @@ internal sealed class StepPlanner
     /// Locks the step's target like a declared one, so that two runs cannot restart the same service concurrently. Reads lock only what they
     /// declare, so they neither block other runs nor wait for them.
     /// </summary>
-    private PlannedStep ConfineAndLock(PlannedStep planned, RunbookStep step)
+    private PlannedStep PlanAccess(PlannedStep planned, RunbookStep step)
     {
-        if (_readOnlySteps.Contains(planned.Number))
-            return Binder.Confine(planned with { IsProvenReadOnly = true }, isReadOnly: true);
-        var isPrivilegedRead = IsPrivilegedRead(planned);
-        planned = Binder.Confine(planned with { IsProvenReadOnly = isPrivilegedRead }, isReadOnly: false);
-        var locks = StepTarget.ForStep(planned).LockNames.ToList();
-        if (!step.Lock || locks.Count == 0)
-            return planned with { SkipsLocks = _request.HasTenthFormat && locks.Count > 0 && !isPrivilegedRead && !step.IsPreview };
+        planned = ProveReadOnly(planned, step);
+        var isPlainRead = _readOnlySteps.Contains(planned.Number);
+        planned = planned with { IsProvenReadOnly = isPlainRead || IsPrivilegedRead(planned) };
+        planned = ChangeKindRegistry.FindForStep(step)?.PlanChange(planned, step, Binder.Context) ?? planned;
+        if (isPlainRead || !step.Lock || StepTarget.ForStep(planned).LockNames.ToList() is not [_, ..] locks)
+            return planned;
+
         return planned with
         {
             Targets = [.. planned.Targets.Union(locks, StringComparer.Ordinal)],
             // An action budget is counted under the locks.
-            LockedTargets = isPrivilegedRead && planned.ActionBudget is null ? planned.Targets : default,
+            LockedTargets = planned is { IsProvenReadOnly: true, ActionBudget: null } ? planned.Targets : default,
         };
     }
 
+    /// <summary>A check is repeated within another step's rollback, so it must need nothing but the logins to its hosts.</summary>
+    private bool IsRepeatableCheck(PlannedStep planned, RunbookStep step) =>
+        step is { Ask: null, Rollback: null, Cluster: null, Database: null, Credentials: [], Writable: [] }
+        && planned is { HostChange: null, Template: null, Files.IsDefaultOrEmpty: true }
+        && planned.Terminal is null or { Sources: [], Line: null or { ReceivesState: false } }
+        && !StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts
+        && ReadOnlyStepAnalyzer.IsRollbackUnnecessary(planned, _request.Profile, _request.Policy);
+
     /// <summary>An ad hoc read that fails on one host, as when <c>grep</c> finds nothing, still runs on the others.</summary>
     private PlannedStep ReadOnEveryHost(PlannedStep planned) =>
-        _request.IsAdHoc && planned is { IsProvenReadOnly: true, IsDryRun: false, Rollout: { } rollout }
+        _request.IsAdHoc && planned is { IsProvenReadOnly: true, Rollout: { } rollout }
             ? planned with { Rollout = rollout with { StopAfter = planned.Hosts.Length } }
             : planned;
 

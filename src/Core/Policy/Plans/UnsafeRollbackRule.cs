@@ -1,4 +1,6 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -7,16 +9,18 @@ namespace Cavra.Actors.Policy.Plans;
 /// Plans a step as irreversible if its automatic rollback was accepted before release 1.0.0, but could restore a service's data from before
 /// the service stopped. Policy then treats it like any other irreversible step. In a newer runbook, the step is refused instead.
 /// </summary>
-internal sealed class UnsafeRollbackRule(bool predatesV1)
+internal sealed class UnsafeRollbackRule(PlanningContext context)
 {
     internal const string RuleId = "rollback.auto-removed";
 
     private readonly Dictionary<int, RuleHit> _notices = [];
 
     /// <summary>Returns whether the step must lose its automatic rollback, and remembers why.</summary>
-    public bool TryRemove(PlannedStep planned, RunbookStep step, HostChangePlanner hostChanges)
+    public bool TryRemove(PlannedStep planned, RunbookStep step)
     {
-        if (!predatesV1 || planned.Hosts.IsDefaultOrEmpty || hostChanges.FindOnlyLateStop(planned, step) is not { } problem)
+        if (!context.Request.PredatesV1 || planned.AllHosts.IsEmpty)
+            return false;
+        if (new HostChangePlanner(context).FindOnlyLateStop(planned, step) is not { } problem)
             return false;
         _notices[planned.Number] = new(RuleId, $"Step {planned.Number} runs without its automatic rollback, because {problem}.");
         return true;

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Collections.Immutable;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Plans;
@@ -128,7 +129,7 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
                 ("as", step.Become ?? ""),
                 ("blast_radius", step.BlastRadius.ToWireName()),
                 ("destructive", step.Destructive),
-                ("irreversible", step.Irreversible || step is { IsDryRun: false, HostChange.MayBeIrreversible: true }),
+                ("irreversible", step.Irreversible || step.AppliedChange is { MayBeIrreversible: true }),
                 ("namespace", kubeNamespace),
                 ("tables", effect.Tables?.Cast<object?>().ToArray()),
                 ("rows", effect.Rows)),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Databases;
@@ -108,7 +109,7 @@ public sealed record PolicyQuestion
         Copy = step.Copy,
         IsUndoOptional = step.HostChange is { IsUndoOptional: true },
         HasRootLogin = RootLoginRule.HasRootLogin(step),
-        LacksMandatoryRollback = step is { Irreversible: true } or { IsDryRun: false, HostChange.MayBeIrreversible: true }
+        LacksMandatoryRollback = step is { Irreversible: true } or { AppliedChange.MayBeIrreversible: true }
             && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
         RollbackCommand = step.Rollback is { Automatic: false, Ask: null } rollback
             ? StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, rollback.Command)
@@ -157,5 +158,5 @@ public sealed record PolicyQuestion
         IsOnHosts ? CommandAnalyzer.Analyze(Command, isOnHosts: true).Commands.Select(c => c.BecomeUser).OfType<string>() : [];
 
     private static ImmutableArray<string> GetBecomePrograms(PlannedStep step) =>
-        step.Hosts.IsDefaultOrEmpty ? ["sudo"] : [.. step.Hosts.Select(h => h.BecomeMethod).Distinct().Order().Select(m => m.ToWireName())];
+        [.. step.AllHosts.Select(h => h.BecomeMethod).Distinct().Order().Select(m => m.ToWireName()).DefaultIfEmpty("sudo")];
 }

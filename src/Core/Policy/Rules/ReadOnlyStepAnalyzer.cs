@@ -34,8 +34,7 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether the step, its rollback and its preview are all proven read-only.</summary>
     public static bool IsProvenReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        // An automatic preview needs no proof, because the worker prevents every change. In a database, it writes and rolls back.
-        step is { IsDryRun: true, Database: null }
+        IsHarmlessPreview(step)
         // Artifacts are copied off the machine, so a step that has any is never read-only.
         || (step.Keep.IsDefaultOrEmpty
             && ProveStepReadOnly(step, profile, data) is { } facts
@@ -81,7 +80,7 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether the step is proven to have no side effects.</summary>
     internal static bool HasNoSideEffects(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        step is { IsDryRun: true, Database: null } || ProveStepReadOnly(step, profile, data) is not null;
+        IsHarmlessPreview(step) || ProveStepReadOnly(step, profile, data) is not null;
 
     /// <summary>
     /// Returns whether a rollback would have nothing to revert, regardless of the user that the step runs as. Reading as root still needs
@@ -90,6 +89,9 @@ public static class ReadOnlyStepAnalyzer
     internal static bool IsRollbackUnnecessary(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         step.IsDryRun || (!IsUnprovable(step)
             && LeavesNothingToUndo((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data));
+
+    /// <summary>An automatic preview needs no proof, because the worker prevents every change. In a database, it writes and rolls back.</summary>
+    private static bool IsHarmlessPreview(PlannedStep step) => step is { IsDryRun: true, CapturesRows: false };
 
     private static bool InspectsSystem(AnalyzedCommand command) => command.AppearsReadOnly && !NonInspectingPrograms.Contains(command.Program);
 

@@ -16,14 +16,21 @@ internal static class RowPreviewRule
 
     /// <summary>Returns whether the rule asks for approval of a kind of statement, which matters only when it is committed.</summary>
     public static bool IsWaived(CommandRule rule, PolicyQuestion question) =>
-        question is { IsDryRun: true, Database: not null } && rule is { Effect: not RuleEffect.Deny, Sql.IsEmpty: false };
+        AppliesTo(question) && rule is { Effect: not RuleEffect.Deny, Sql.IsEmpty: false };
 
     public static RuleHit? FindUnknownFunction(PolicyQuestion question) =>
-        question is { IsDryRun: true, Database: not null, Command.Argv: [_, _, var sql] } && !SqlRowScript.ChangesOnlyRows(sql)
+        AppliesTo(question) && question.Command.Argv is [_, _, var sql] && !SqlRowScript.ChangesOnlyRows(sql)
             ? new(FunctionRuleId, "The SQL uses a function or syntax that Cavra does not know. The preview runs it several times, and a rollback may not undo its effects.")
             : null;
 
     public static bool CanAutoApprove(PlannedStep step, EnvironmentProfile profile, PolicyData policy) =>
-        step is { IsDryRun: true, Database: not null, Decision.Verdict: Verdict.Allow }
+        AppliesTo(step) && step.Decision.Verdict == Verdict.Allow
         && (EnvironmentProfileCatalog.GetRules(profile).Environment != TargetEnvironment.Prod || policy.ShouldAutoApproveReads(profile));
+
+    /// <summary>Returns whether the step is a preview of rows whose rollback removes all of its effects.</summary>
+    public static bool IsRolledBack(PlannedStep step) => AppliesTo(step) && step.Decision.Rules.All(rule => rule.Id != FunctionRuleId);
+
+    private static bool AppliesTo(PolicyQuestion question) => question is { IsDryRun: true, Database: not null };
+
+    private static bool AppliesTo(PlannedStep step) => step is { IsDryRun: true, Database: not null };
 }

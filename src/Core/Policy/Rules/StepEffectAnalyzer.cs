@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
@@ -21,7 +22,7 @@ public static class StepEffectAnalyzer
         preview = PreviewStepFactory.ShowsEffect(step) ? preview : PreviewCoverage.None;
         if (StepConnectorRegistry.FindForStep(step) is not { } connector)
             return new(EffectAction.Unknown, Reversal.Unknown, preview, []);
-        if (IsRolledBackPreview(step))
+        if (RowPreviewRule.IsRolledBack(step))
             return new(EffectAction.Change, Reversal.Exact, preview, ListUsers(step, connector));
         var action = GetAction(step, connector);
         var reversal = action == EffectAction.Read ? Reversal.NotNeeded : GetReversal(step);
@@ -50,9 +51,6 @@ public static class StepEffectAnalyzer
 
     /// <summary>Returns whether a query calls an administrative function, such as <c>pg_reload_conf</c>.</summary>
     public static bool HasSqlAction(PlannedStep step) => GetFacts(step, StepConnectorRegistry.GetForStep(step)).HasSqlAction;
-
-    private static bool IsRolledBackPreview(PlannedStep step) =>
-        step is { IsDryRun: true, Database: not null } && step.Decision.Rules.All(rule => rule.Id != RowPreviewRule.FunctionRuleId);
 
     private static EffectAction GetAction(PlannedStep step, StepConnector connector) => step switch
     {

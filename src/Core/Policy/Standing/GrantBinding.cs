@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
@@ -91,7 +92,7 @@ public static class GrantBinding
 
     /// <summary>Lists the steps that run a command. An automatic preview follows from the step that it previews.</summary>
     internal static IEnumerable<PlannedStep> ListCommandSteps(SessionPlan plan) =>
-        plan.Steps.Where(step => step is { Omitted: null, Ask: null, IsDryRun: false });
+        plan.ListCommands().Where(step => step is { Omitted: null, Ask: null });
 
     /// <summary>Lists the rules for which a plan asks people.</summary>
     internal static IEnumerable<RuleHit> ListApprovalRules(SessionPlan plan) => plan.Steps

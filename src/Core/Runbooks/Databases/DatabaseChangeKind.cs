@@ -1,4 +1,7 @@
+using System.Collections.Frozen;
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Model;
@@ -13,6 +16,12 @@ namespace Cavra.Actors.Runbooks.Databases;
 internal sealed class DatabaseChangeKind : ChangeKind
 {
     private static readonly StepCommand CheckCommand = new() { Argv = [SqlScript.PrecheckCommand] };
+
+    private static readonly FrozenSet<string> Verbs = WordSet.FromText("""
+        ALTER ANALYSE ANALYZE BEGIN CALL CHECK CHECKPOINT CLUSTER COMMENT COPY CREATE DELETE DO DROP EXPLAIN FLUSH GRANT INSERT KILL LOCK MERGE NOTIFY
+        OPTIMIZE PURGE REASSIGN REFRESH REINDEX RENAME REPAIR REPLACE RESET REVOKE SELECT SET START STOP TRUNCATE UPDATE VACUUM WITH
+        CHANGE CHECKSUM PREPARE SAVEPOINT SHOW USE
+        """);
 
     public override string ObjectsName => "rows";
 
@@ -52,6 +61,34 @@ internal sealed class DatabaseChangeKind : ChangeKind
 
     public override string? FindRollbackProblem(RunbookStep step) => null;
 
+    public override bool PreviewsWithOutputs => true;
+
+    public override Runbook AddDefaults(PlanningContext context)
+    {
+        var completed = new SqlStepDefaults(context.Request, context.Inputs).Apply();
+        return RowChangeDefaults.Apply(context.Request with { Runbook = completed }, context.Inputs);
+    }
+
+    public override RunbookStep AddInputTypes(RunbookStep step, PlanningContext context) =>
+        new SqlInputTypePlanner(context.Request, context.Inputs).AddInputTypes(step);
+
+    public override PlannedStep Bind(PlannedStep planned, RunbookStep step, PlanningContext context) =>
+        new DatabaseStepPlanner(context.Request, context.Inputs).AddDatabase(planned, step, context.DatabaseProblems);
+
+    public override string? AdviseOnMissingRollback(PlannedStep step, PlanningRequest request) => step.Database switch
+    {
+        { IsPostgres: true, AllowPreviews: false, Name: var name } when IsRowChange(step.Command) =>
+            $"For automatic rollbacks, an admin can run `cavra db edit {name} --allow-previews`.",
+        not null when IsMistyped(step) => "If you meant a query, check the SQL for typos and invisible characters.",
+        _ => null,
+    };
+
+    public override bool IsMistyped(PlannedStep step)
+    {
+        var sql = step.Command.Argv[0].TrimStart();
+        return sql is not ['-' or '/' or '#' or '(', ..] && !Verbs.Contains(string.Concat(sql.TakeWhile(char.IsLetter)).ToUpperInvariant());
+    }
+
     public override string? FindIrreversibleAction(AnalyzedCommand command) => null;
 
     public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command) => [];
@@ -89,9 +126,7 @@ internal sealed class DatabaseChangeKind : ChangeKind
         };
     }
 
-    public override RunbookStep RestrictToPreview(RunbookStep step) => step with { IsDryRun = true, Targets = [] };
-
-    public override PlannedStep RestrictToPreview(PlannedStep step) => step with { IsDryRun = true };
+    public override RunbookStep RestrictToPreview(RunbookStep step) => step with { Targets = [] };
 
     public override Reversal GetReversal(PlannedStep step) => Reversal.Exact;
 
@@ -113,6 +148,8 @@ internal sealed class DatabaseChangeKind : ChangeKind
         // The connector takes its text as one argument.
         Command = new() { Argv = [string.Join(' ', undo.Command.Argv)] },
     };
+
+    public override RunbookStep AddRollbackTarget(RunbookStep undo, PlannedStep step) => undo with { Database = step.Database?.Name, Network = [] };
 
     public override Refusal? CheckUndoTarget(PlannedStep original, PlannedStep undo)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Inspections;
@@ -67,7 +68,7 @@ public static class PlannedStepFields
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new("lock", "none: other runs can change its targets meanwhile"));
         if (step.Copy is { } copy)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(FileCopyCommand.Describe(copy));
-        if (step is { IsDryRun: false, HostChange.Probe.PreviewStep: var listStep })
+        if (step is { AppliedChange.Probe.PreviewStep: var listStep })
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(PlannedProbe.Field, FormattableString.Invariant($"{listStep}")));
         if (HostChangeItems.Describe(step) is { IsEmpty: false } restored)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(HostChangeItems.RestoredField, string.Join('\n', restored)));

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts;
@@ -13,7 +14,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>Plans changes to files and services on hosts. <c>HostChangePlanner</c> checks the command once its inputs are known.</summary>
+/// <summary>Plans changes to files and services on hosts.</summary>
 internal sealed class HostChangeKind : ChangeKind
 {
     /// <summary>A change to the login user's own keys needs root for its lockout guard.</summary>
@@ -56,6 +57,27 @@ internal sealed class HostChangeKind : ChangeKind
         ? "Cavra cannot tell which files a playbook changes. List them under 'files', or write a rollback command."
         : null;
 
+    public override PlannedStep Bind(PlannedStep planned, RunbookStep step, PlanningContext context) =>
+        context.HostResolver.AddHosts(planned, step, context.Inputs);
+
+    public override bool CanInferRollback(PlannedStep step, PlanningRequest request) => HostChangePlanner.CanInferRollback(step, request);
+
+    public override string? AdviseOnMissingRollback(PlannedStep step, PlanningRequest request) =>
+        request.InfersRollbacks && !step.AllHosts.IsEmpty && HostChangePlanner.ExplainMissingRollback(step, request) is { } problem
+            ? $"Cavra cannot roll it back automatically, because {problem}."
+            : null;
+
+    public override PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context) =>
+        new HostChangePlanner(context).AddHostChange(planned, step);
+
+    public override void CompletePlan(List<(PlannedStep Planned, RunbookStep Step)> steps, PlanningContext context)
+    {
+        GuardUnitPlanner.JoinGuards(context.Request, steps);
+        HostPreviewPlanner.CompletePreviews(steps);
+        SudoPasswordPlanner.AddPasswords(context.Request, steps);
+        LockoutGuardPlanner.DenyUnsupportedGuards(steps.Select(entry => entry.Planned), context);
+    }
+
     public override string? FindIrreversibleAction(AnalyzedCommand command) => null;
 
     public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command) => [];
@@ -64,6 +86,9 @@ internal sealed class HostChangeKind : ChangeKind
         step.Connector == StepConnectorRegistry.DefaultWithHosts ? new HostInspectionBuilder(step, scope).Build() : null;
 
     public override bool BindsCommandsToInspection => true;
+
+    public override PlannedStep BindToInspection(PlannedStep inspected, RunbookStep source, PlanningRequest request) =>
+        SudoPasswordPlanner.AddPasswordForInspection(OptionalUndoRule.ApplyToInspected(inspected, source, request), request);
 
     public override bool HasPreviewStep(PlannedStep step, ImmutableArray<DeclaredTool> tools)
     {
@@ -76,11 +101,10 @@ internal sealed class HostChangeKind : ChangeKind
         return HostPreviewRules.HasStableDiff(step, tools) || HostPreviewRules.CanList(step, readsDocker: false);
     }
 
-    public override RunbookStep RestrictToPreview(RunbookStep step) =>
-        step with { IsDryRun = true, Become = null, Credentials = [], Targets = [] };
+    public override RunbookStep RestrictToPreview(RunbookStep step) => step with { Become = null, Credentials = [], Targets = [] };
 
     public override PlannedStep RestrictToPreview(PlannedStep step) =>
-        step with { IsDryRun = true, Become = null, Credentials = [.. step.Credentials.Where(credential => credential.Env is null)] };
+        step with { Become = null, Credentials = [.. step.Credentials.Where(credential => credential.Env is null)] };
 
     public override Reversal GetReversal(PlannedStep step) => step.HostChange switch
     {
@@ -109,6 +133,9 @@ internal sealed class HostChangeKind : ChangeKind
 
     public override IEnumerable<string> ListWrittenPlaces(PlannedStep step) =>
         HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations.Where(WritesContent).Select(operation => operation.Target);
+
+    public override string DescribeFinishedWork(PlannedStep step, string worker, string? unknownHosts) =>
+        $"it is no longer running on {unknownHosts ?? "its hosts"}";
 
     public override IEnumerable<string?> ListLogins(PlannedStep step) =>
         step.AllHosts.SelectMany(host => host.ConnectionChain)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;
@@ -11,14 +12,16 @@ namespace Cavra.Actors.Runbooks.Hosts;
 /// <summary>Plans the inspection of one change on hosts: its diff or list, its undo and its sudo rules (ADR 47).</summary>
 internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope scope)
 {
+    private PlanningRequest Request => scope.Request;
+
     private List<PlannedStep> Earlier => field ??= [.. HostPreviewRules.SelectChangesOnSameHosts(change, scope.EarlierChanges)];
 
     public PlannedStep? Build()
     {
         var hasStableDiff = HasStableDiff();
         var writesText = hasStableDiff || DiffOperations.List(change).Any(DiffOperations.WritesText);
-        var hasDiff = writesText && !scope.DeclinesDiff && !change.HasOutsideState;
-        var hasList = !hasStableDiff && !scope.DeclinesDiff && HostPreviewRules.CanList(change);
+        var hasDiff = writesText && !Request.DeclinesDiff && !change.HasOutsideState;
+        var hasList = !hasStableDiff && !Request.DeclinesDiff && HostPreviewRules.CanList(change);
         if (!hasDiff && !hasList && !HasOtherChecks())
             return null;
 
@@ -29,14 +32,14 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
         var showsDiff = change is { Preview: not null, HostChange.Probe: null } || (hasDiff && CanReadOwnFiles());
         var canBind = hasPreviewStep || hasList || (hasStableDiff && showsDiff);
         var step = canBind ? AddHostChange(change) : change;
-        step = step with { Hosts = [.. step.Hosts.Select(host => host with { BecomeMethod = scope.Hosts[host.Name].BecomeMethod })] };
+        step = step with { Hosts = [.. step.Hosts.Select(host => host with { BecomeMethod = Request.Hosts[host.Name].BecomeMethod })] };
         var probe = hasList && !hasPreviewStep ? CreateProbe(step) : step.HostChange?.Probe;
         return AddInspection(step, probe, showsDiff, canBind);
     }
 
     private bool HasStableDiff() => change.Action switch
     {
-        StepAction.Run => HostPreviewRules.HasStableDiff(change, scope.Tools),
+        StepAction.Run => HostPreviewRules.HasStableDiff(change, Request.Tools),
         StepAction.Copy copy => copy.File.Upload is not null,
         _ => false,
     };
@@ -51,16 +54,16 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
     {
         if (step.HostChange is { } planned)
             return step with { HostChange = planned with { IsDiffOptional = true } };
-        var created = HostPreviewRules.CreateChange(step, HostPreviewRules.Analyze(step, scope.Tools), scope.SavedCopyLifetime);
+        var created = HostPreviewRules.CreateChange(step, HostPreviewRules.Analyze(step, Request.Tools), Request.SavedCopyLifetime);
         step = step with { HostChange = created with { IsDiffOptional = true } };
-        return HostChangeKind.HintsAtPrivileges(step.Command.Argv) ? StepHostResolver.AddEscalation(step, scope.Hosts) : step;
+        return HostChangeKind.HintsAtPrivileges(step.Command.Argv) ? StepHostResolver.AddEscalation(step, Request.Hosts) : step;
     }
 
     private PlannedProbe? CreateProbe(PlannedStep step)
     {
-        if (step.HostChange!.IsExpandedOnHost && HostPreviewRules.HasStableDiff(HostPreviewRules.AnalyzeForUndo(step, scope.Tools)))
+        if (step.HostChange!.IsExpandedOnHost && HostPreviewRules.HasStableDiff(HostPreviewRules.AnalyzeForUndo(step, Request.Tools)))
             return null;
-        var probe = HostPreviewRules.CreateProbe(step, readsDocker: true, scope.ProtectsRootLogins);
+        var probe = HostPreviewRules.CreateProbe(step, readsDocker: true, Request.ProtectsRootLogin(change));
         return HostPreviewRules.AddEstimates(probe, step, Earlier) with { PreviewStep = step.Number };
     }
 
@@ -90,9 +93,9 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
             Accounts = canSwitch ? [.. accounts] : [],
             IsBinding = isBinding || step.Preview is not null,
             ChecksUndo = step.Rollback is { Automatic: true } && (canSwitch || !accounts.Contains(step.HostChange!.Account ?? "")),
-            RequiresSudo = !scope.DeclinesDiff && !SudoCall.MayBeOptional(step),
+            RequiresSudo = !Request.DeclinesDiff && !SudoCall.MayBeOptional(step),
             IsGranted = userSwitch == UserSwitch.Granted,
-            ProtectsRootLogins = scope.ProtectsRootLogins,
+            ProtectsRootLogins = Request.ProtectsRootLogin(change),
             CredentialFiles = scope.CredentialFiles,
         };
         return step with { Inspection = inspection };

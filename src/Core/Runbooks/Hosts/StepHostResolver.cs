@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -23,8 +24,24 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
     /// <inheritdoc cref="PlanRequest.SkippedHosts"/>
     public ImmutableArray<string> SkippedHosts { get; init; }
 
+    /// <summary>Adds the step's hosts, with their keys and passwords.</summary>
+    public PlannedStep AddHosts(PlannedStep planned, RunbookStep step, IReadOnlyDictionary<string, string> inputs)
+    {
+        if (planned.Omitted is not null || ResolveHosts(planned.Number, step, inputs) is not { IsDefault: false } hosts)
+            return planned;
+        var rule = step.Rollout;
+        var count = hosts.Length;
+        return planned with
+        {
+            Hosts = hosts,
+            Credentials = [.. planned.Credentials, .. ListCredentials(hosts).ExceptBy(planned.Credentials.Select(use => use.Id), use => use.Id)],
+            Inventory = ResolveKnownHosts(planned.Number, step, inputs, hosts),
+            Rollout = new(rule.AtOnce.ToAbsoluteCount(count), rule.StopAfter.ToAbsoluteCount(count), Math.Min(rule.Canary, count)),
+        };
+    }
+
     /// <summary>Returns the distinct hosts of a step. Returns a default array if the step has no hosts or they cannot be resolved.</summary>
-    public ImmutableArray<PlannedHost> ResolveHosts(int stepNumber, RunbookStep runbookStep, IReadOnlyDictionary<string, string> inputs)
+    private ImmutableArray<PlannedHost> ResolveHosts(int stepNumber, RunbookStep runbookStep, IReadOnlyDictionary<string, string> inputs)
     {
         if (runbookStep.Hosts.IsEmpty)
             return default;
@@ -60,7 +77,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
     /// Returns the additional inventory hosts that a step can see but does not run on. Returns a default array if there are none or they
     /// cannot be resolved.
     /// </summary>
-    public ImmutableArray<KnownHost> ResolveKnownHosts(
+    private ImmutableArray<KnownHost> ResolveKnownHosts(
         int stepNumber, RunbookStep runbookStep, IReadOnlyDictionary<string, string> inputs, ImmutableArray<PlannedHost> stepHosts)
     {
         // Include all hosts of a rolling update. A playbook runs on one wave but its preview runs on all hosts, and templates must see the
@@ -68,7 +85,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
         var waveHosts = runbookStep.Wave is { } wave && StepConnectorRegistry.FindByName(runbookStep.Connector)!.HandlesMultipleHosts
             ? wave.Hosts
             : [];
-        if (stepHosts.IsDefault || (runbookStep.Inventory.IsEmpty && waveHosts.IsEmpty))
+        if (runbookStep.Inventory.IsEmpty && waveHosts.IsEmpty)
             return default;
         // Select the two sets separately, because one selector cannot combine them.
         var selections = new[] { runbookStep.Inventory, waveHosts }.Where(terms => !terms.IsEmpty)
@@ -111,13 +128,6 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
         }).ToImmutableArray();
         return step with { Hosts = hosts, Credentials = [.. ListCredentials(hosts).UnionBy(step.Credentials, use => use.Id)] };
     }
-
-    /// <summary>Converts a rollout rule to absolute host counts. Returns null if there are no hosts.</summary>
-    public static Rollout? ResolveRollout(RolloutRule rule, ImmutableArray<PlannedHost> hosts) =>
-        hosts.IsDefaultOrEmpty
-            ? null
-            : new Rollout(
-                rule.AtOnce.ToAbsoluteCount(hosts.Length), rule.StopAfter.ToAbsoluteCount(hosts.Length), Math.Min(rule.Canary, hosts.Length));
 
     /// <summary>
     /// Converts an inventory host and its jump hosts to a planned host. Host selection has already verified that every jump host exists and

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Runbooks.Model;
@@ -49,6 +50,25 @@ internal sealed class KubernetesChangeKind : ChangeKind
             : $"This step can make changes outside the cluster because it sets '{field}', and 'rollback: auto' cannot undo those changes. Move them to a separate step, or write a rollback command.";
     }
 
+    /// <summary>The cluster's credential is leased like any other, but the worker keeps it out of the sandbox.</summary>
+    public override PlannedStep Bind(PlannedStep planned, RunbookStep step, PlanningContext context)
+    {
+        if (planned.Omitted is not null || context.ClusterResolver.ResolveCluster(planned.Number, step, context.Inputs) is not { } cluster)
+            return planned;
+        if (cluster.Credential is { } id)
+            planned = planned with { Credentials = planned.Credentials.Add(new(id, null, (int)StepCredential.MaxTtl.TotalSeconds)) };
+        return planned with { Cluster = cluster };
+    }
+
+    public override PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context) =>
+        KubeStepConfiner.Confine(planned, context);
+
+    public override bool CanAffectHosts => false;
+
+    public override bool CanEnforceReads => true;
+
+    public override bool NeedsRequester => true;
+
     public override string? FindIrreversibleAction(AnalyzedCommand command)
     {
         if (command is not { Program: "kubectl" or "oc", AppearsReadOnly: false, Subcommand.Verb: { Dynamic: false } verb })
@@ -95,12 +115,10 @@ internal sealed class KubernetesChangeKind : ChangeKind
     public override bool HasPreviewStep(PlannedStep step, ImmutableArray<DeclaredTool> tools) =>
         step.Command is { Shell: false, Argv: ["kubectl", ..] } && ListCalls(step) is [var call] && FindEditedObjects(call).Any();
 
-    public override RunbookStep RestrictToPreview(RunbookStep step) =>
-        step with { IsDryRun = true, Credentials = [], Writable = [], Network = [], Targets = [] };
+    public override RunbookStep RestrictToPreview(RunbookStep step) => step with { Credentials = [], Writable = [], Network = [], Targets = [] };
 
     public override PlannedStep RestrictToPreview(PlannedStep step) => step with
     {
-        IsDryRun = true,
         Credentials = [.. step.Credentials.Where(credential => credential.Id == step.Cluster?.Credential)],
         Network = [],
         Writable = [],
@@ -116,7 +134,7 @@ internal sealed class KubernetesChangeKind : ChangeKind
 
     public override bool OutlivesWorker(PlannedStep step) => !step.EnforceReadOnly;
 
-    public override string DescribeFinishedWork(PlannedStep step, string worker) =>
+    public override string DescribeFinishedWork(PlannedStep step, string worker, string? unknownHosts) =>
         $"its processes on worker {worker} have ended and cluster {step.Cluster!.Name} has finished its last request";
 
     public override IEnumerable<string?> ListLogins(PlannedStep step) => [step.Cluster!.Credential];
@@ -125,6 +143,13 @@ internal sealed class KubernetesChangeKind : ChangeKind
     {
         var namespaces = part.Steps.Select(step => step.Cluster?.WriteNamespaces is [var name] ? name : null).Distinct().ToList();
         return undo with { Cluster = part.Steps[0].Cluster?.Name, Namespace = namespaces is [var only] ? only : null };
+    }
+
+    public override RunbookStep AddRollbackTarget(RunbookStep undo, PlannedStep step)
+    {
+        var cluster = step.Cluster!;
+        var isLimited = cluster.WriteNamespaces is [var only] && only == cluster.DefaultNamespace;
+        return undo with { Cluster = cluster.Name, Namespace = isLimited ? cluster.DefaultNamespace : null };
     }
 
     /// <summary>Returns the programs that the step starts, or null if it can start unknown ones.</summary>

@@ -163,7 +163,7 @@ internal sealed partial class RunbookValidator
                 + "runs without them. Use inputs or values instead of shell variables.";
         if (kind.FindPreviewProblem(step) is { } problem)
             return problem;
-        return step.Database is null && StepOutputSubstitution.GetReferencedOutputs(step.Command).FirstOrDefault() is { } output
+        return !kind.PreviewsWithOutputs && StepOutputSubstitution.GetReferencedOutputs(step.Command).FirstOrDefault() is { } output
             ? $"The command uses {output}, which is an output of an earlier step. With `preview: auto`, it can use only inputs and values."
             : null;
     }

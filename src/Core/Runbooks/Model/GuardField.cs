@@ -79,11 +79,11 @@ internal static class GuardField
         if (guard is { IsHeld: true, Unit: { } unit })
         {
             yield return FormattableString.Invariant(
-                $"Guarded together with step {unit.LastStep}. The host rolls this back unless the next guarded step starts within {unit.HoldSeconds} s.");
+                $"Guarded together with later changes. The host rolls this back unless the next of them starts within {unit.HoldSeconds} s.");
             yield break;
         }
 
-        var action = guard.Unit is { } whole ? $"rolls back the guarded steps {whole.FirstStep} to {whole.LastStep}" : "rolls this back";
+        var action = guard.Unit is null ? "rolls this back" : "rolls back all changes under this guard";
         yield return FormattableString.Invariant($"The host {action} unless Cavra can log in and become root within {guard.TimeoutSeconds} s.");
         if (guard.IsOptional)
             yield return "It runs unguarded on a host without systemd or root access, and where it cannot be undone.";

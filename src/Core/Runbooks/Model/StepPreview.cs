@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -181,6 +182,6 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Undo = step.Undo,
             SourceRunbooks = step.SourceRunbooks,
         };
-        return preview.IsAuto ? ChangeKindRegistry.GetForStep(step).RestrictToPreview(previewStep) : previewStep;
+        return preview.IsAuto ? ChangeKindRegistry.GetForStep(step).RestrictToPreview(previewStep) with { IsDryRun = true } : previewStep;
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
@@ -77,7 +78,7 @@ public sealed record BlockRun(SessionId Id, string BlockId, CommandBlockState St
         };
         var block = ShellBlock.Analyze(step.Command);
         var saves = SharedTerminalBinder.ListSavedNames(block);
-        ImmutableArray<string> hosts = step.Hosts.IsDefault ? [] : [.. step.Hosts.Select(h => h.Host)];
+        ImmutableArray<string> hosts = [.. step.AllHosts.Select(h => h.Host)];
         var changes = step.ShellChanges.IsDefault ? [] : step.ShellChanges;
         if (state == CommandBlockState.Succeeded && changes.IsEmpty && !saves.IsEmpty)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Runbooks.Model;
@@ -7,11 +8,14 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.ReversibleChanges;
 
 /// <summary>
-/// The planning rules for one kind of change that supports <c>preview: auto</c> and <c>rollback: auto</c> (ADR 37). The worker's part is
-/// an <c>IChangeHandler</c>.
+/// The planning rules for one kind of target (ADR 37): its defaults, its place in a plan, and its inspection, preview and undo. The worker's
+/// part is an <c>IChangeHandler</c>.
 /// </summary>
 internal abstract class ChangeKind
 {
+    /// <summary>The rule that denies a <c>rollback: auto</c> which cannot work.</summary>
+    public const string IrreversibleRuleId = "rollback.auto-irreversible";
+
     /// <summary>What a rollback restores, as a plural noun for messages.</summary>
     public abstract string ObjectsName { get; }
 
@@ -36,6 +40,44 @@ internal abstract class ChangeKind
     /// <summary>Returns why the step's fields rule out <c>rollback: auto</c>, or null.</summary>
     public abstract string? FindRollbackProblem(RunbookStep step);
 
+    /// <summary>Whether a command with <c>preview: auto</c> can use the outputs of earlier steps.</summary>
+    public virtual bool PreviewsWithOutputs => false;
+
+    /// <summary>Returns the runbook with the defaults that decide which steps the plan has, such as a preview.</summary>
+    public virtual Runbook AddDefaults(PlanningContext context) => context.Request.Runbook;
+
+    /// <summary>Marks the templates in a step of any kind with the types of their values.</summary>
+    public virtual RunbookStep AddInputTypes(RunbookStep step, PlanningContext context) => step;
+
+    /// <summary>Pins the target and its credentials in the plan. It is called for every step, because no other may use those credentials.</summary>
+    public abstract PlannedStep Bind(PlannedStep planned, RunbookStep step, PlanningContext context);
+
+    /// <summary>Returns whether an automatic rollback would cover every effect of a bound step that has no rollback.</summary>
+    public virtual bool CanInferRollback(PlannedStep step, PlanningRequest request) => false;
+
+    /// <summary>Returns a sentence that helps the author of a step without its mandatory rollback, or null.</summary>
+    public virtual string? AdviseOnMissingRollback(PlannedStep step, PlanningRequest request) => null;
+
+    /// <summary>Returns whether the command is evidently mistyped, so that nobody should be asked to approve it without a rollback.</summary>
+    public virtual bool IsMistyped(PlannedStep step) => false;
+
+    /// <summary>Adds what the worker must save for the step, and where it may write.</summary>
+    public virtual PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context) => planned;
+
+    /// <summary>Adds what depends on other steps, after all are planned and before policy decides.</summary>
+    public virtual void CompletePlan(List<(PlannedStep Planned, RunbookStep Step)> steps, PlanningContext context)
+    {
+    }
+
+    /// <summary>Whether a step of this kind can change files on hosts, on which a later preview may depend.</summary>
+    public virtual bool CanAffectHosts => true;
+
+    /// <summary>Whether the worker can restrict any command of this kind to reading.</summary>
+    public virtual bool CanEnforceReads => false;
+
+    /// <summary>Whether the worker needs the requester's name, to act as that person.</summary>
+    public virtual bool NeedsRequester => false;
+
     /// <summary>Names what the command does that evidently cannot be undone, or returns null. The worker must enforce the same limits.</summary>
     public abstract string? FindIrreversibleAction(AnalyzedCommand command);
 
@@ -51,6 +93,9 @@ internal abstract class ChangeKind
     /// <summary>Whether an ad hoc command is held to its inspection. Any other inspection is a <see cref="StepEstimate"/>.</summary>
     public virtual bool BindsCommandsToInspection => false;
 
+    /// <summary>Completes a command that is held to its inspection.</summary>
+    public virtual PlannedStep BindToInspection(PlannedStep inspected, RunbookStep source, PlanningRequest request) => inspected;
+
     /// <summary>Returns whether a request with <c>"diff": true</c> gives the command a numbered preview step, as in release 1.0.0.</summary>
     public virtual bool HasPreviewStep(PlannedStep step, ImmutableArray<DeclaredTool> tools) => false;
 
@@ -62,7 +107,7 @@ internal abstract class ChangeKind
     public abstract RunbookStep RestrictToPreview(RunbookStep step);
 
     /// <summary>Removes the same access for the repeated preview, which runs immediately before the step.</summary>
-    public abstract PlannedStep RestrictToPreview(PlannedStep step);
+    public virtual PlannedStep RestrictToPreview(PlannedStep step) => step;
 
     /// <summary>Returns how much of the step its automatic rollback takes back.</summary>
     public abstract Reversal GetReversal(PlannedStep step);
@@ -98,13 +143,17 @@ internal abstract class ChangeKind
     public virtual bool OutlivesWorker(PlannedStep step) => true;
 
     /// <summary>Returns the precondition for rolling back an interrupted step, or null to use its connector's.</summary>
-    public virtual string? DescribeFinishedWork(PlannedStep step, string worker) => null;
+    /// <param name="unknownHosts">The hosts whose outcome is unknown, formatted as a list, or null if there are none.</param>
+    public virtual string? DescribeFinishedWork(PlannedStep step, string worker, string? unknownHosts) => null;
 
     /// <summary>Lists the credentials that the inventory supplies for the step's target.</summary>
     public abstract IEnumerable<string?> ListLogins(PlannedStep step);
 
     /// <summary>Directs a step that undoes a part of a run at that part's target.</summary>
     public abstract RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part);
+
+    /// <summary>Directs a step that runs a finished step's written rollback at that step's target.</summary>
+    public virtual RunbookStep AddRollbackTarget(RunbookStep undo, PlannedStep step) => undo;
 
     /// <summary>Returns a refusal if a step of the undo would restore what the original step saved to the wrong place.</summary>
     public virtual Refusal? CheckUndoTarget(PlannedStep original, PlannedStep undo) => null;

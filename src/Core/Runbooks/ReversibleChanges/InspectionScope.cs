@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
@@ -7,6 +8,8 @@ namespace Cavra.Actors.Runbooks.ReversibleChanges;
 /// <summary>What a <see cref="ChangeKind"/> can ask about the run and the policy while it plans the inspection of one step.</summary>
 internal sealed record InspectionScope
 {
+    public required PlanningRequest Request { get; init; }
+
     /// <summary>The changes that run between the inspection and the step, on any target.</summary>
     public required IEnumerable<PlannedStep> EarlierChanges { get; init; }
 
@@ -20,18 +23,6 @@ internal sealed record InspectionScope
 
     /// <inheritdoc cref="PlannedInspection.CredentialFiles"/>
     public required ImmutableArray<string> CredentialFiles { get; init; }
-
-    /// <inheritdoc cref="PlannedInspection.ProtectsRootLogins"/>
-    public required bool ProtectsRootLogins { get; init; }
-
-    public required ImmutableArray<DeclaredTool> Tools { get; init; }
-
-    public required IReadOnlyDictionary<string, InventoryHost> Hosts { get; init; }
-
-    /// <summary>Whether the requester wants no diff and no list, and accepts that sudo may refuse the command.</summary>
-    public required bool DeclinesDiff { get; init; }
-
-    public required TimeSpan SavedCopyLifetime { get; init; }
 }
 
 internal enum UserSwitch

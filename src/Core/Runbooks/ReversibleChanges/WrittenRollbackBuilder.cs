@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -32,7 +33,7 @@ internal static class WrittenRollbackBuilder
     {
         var step = part.Steps[0];
         var rollback = step.Rollback!;
-        return undo with
+        undo = undo with
         {
             Undo = null,
             RollbackOf = part.Undo.ListRuns()[0],
@@ -42,12 +43,10 @@ internal static class WrittenRollbackBuilder
             Connector = step.Connector ?? StepConnectorRegistry.Default,
             Cwd = step.WorkingDirectory,
             Hosts = part.Hosts,
-            Network = step.Database is null ? step.Network : [],
+            Network = step.Network,
             Credentials = [.. step.Credentials.Select(ToStepCredential)],
-            Cluster = step.Cluster?.Name,
-            Namespace = step.Cluster is { WriteNamespaces: [var only] } cluster && only == cluster.DefaultNamespace ? only : null,
-            Database = step.Database?.Name,
         };
+        return ChangeKindRegistry.FindForStep(step)?.AddRollbackTarget(undo, step) ?? undo;
     }
 
     private static StepCredential ToStepCredential(CredentialUse use) =>

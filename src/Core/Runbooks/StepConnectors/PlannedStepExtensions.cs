@@ -16,8 +16,8 @@ public static class PlannedStepExtensions
     {
         if (step.Rollback is not { Ask: null, Automatic: false } rollback)
             return step.Rollback?.ForDisplay;
-        if (step.Database is not null)
-            return rollback with { Command = StepConnectorRegistry.GetForStep(step).ToDisplayCommand(rollback.Command) };
+        if (StepConnectorRegistry.FindForStep(step) is { RequiresDatabase: true } connector)
+            return rollback with { Command = connector.ToDisplayCommand(rollback.Command) };
         return (rollback with { Command = PerHostCommandFormatter.Format(step, isRollback: true, own => own) }).ForDisplay;
     }
 }

@@ -25,9 +25,7 @@ public static class PreviewStepFactory
             return step;
         if (step.Inspection is not { IsForbidden: false })
             return null;
-        if (step.StepId is { } id && step.IsDryRun)
-            return plan.FirstOrDefault(other => other.Preview?.PreviewStepId == id);
-        return plan.FirstOrDefault(other => other.Number == step.Number);
+        return step.FindPreviewed(plan) ?? plan.FirstOrDefault(other => other.Number == step.Number);
     }
 
     /// <summary>
@@ -38,7 +36,7 @@ public static class PreviewStepFactory
     {
         var preview = FindPreview(step) ?? throw new ArgumentException("the step has no preview", nameof(step));
         if (preview.IsAuto)
-            step = ChangeKindRegistry.GetForStep(step).RestrictToPreview(step);
+            step = ChangeKindRegistry.GetForStep(step).RestrictToPreview(step) with { IsDryRun = true };
         return step with
         {
             Command = preview.Command,

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 
@@ -23,7 +25,7 @@ public static class ReadOnlyStepEnforcer
 
     /// <summary>Returns whether read-only enforcement would restrict anything in this step.</summary>
     internal static bool HasAnythingToRestrict(PlannedStep step) => !step.Services.IsDefaultOrEmpty || !step.Writable.IsDefaultOrEmpty
-        || step.Cluster is not null
+        || ChangeKindRegistry.FindForStep(step) is { CanEnforceReads: true }
         || ListCommands(step).Select(StepConnectorRegistry.GetForStep(step).ToPolicyCommand).Any(ReadOnlySqlClientRewriter.ContainsSqlClientCall);
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Notifications.Kinds;
@@ -22,6 +23,15 @@ public sealed record ApprovalNotificationDetails(string RequestedBy, string Reas
 public sealed record NotificationStepOutput(string Summary, string Output)
 {
     public bool IsPreview { get; init; }
+
+    public bool IsEstimate { get; init; }
+
+    public string Heading => this switch
+    {
+        { IsEstimate: true } => "Estimated changes:",
+        { IsPreview: true } => "Changes to approve:",
+        _ => "Output of earlier steps (for context only, not covered by this approval):",
+    };
 }
 
 /// <summary>A step listed in an approval notification.</summary>

@@ -85,9 +85,9 @@ public sealed class SlackNotificationProvider : INotificationProvider
 
         if (details.Steps.Length > ApprovalNotificationDetails.MaxSteps)
             WritePlainTextSection(json, $"and {details.Steps.Length - ApprovalNotificationDetails.MaxSteps} more steps");
-        foreach (var outputs in details.PriorStepOutputs.Take(MaxOutputs).GroupBy(output => output.IsPreview))
+        foreach (var outputs in details.PriorStepOutputs.Take(MaxOutputs).GroupBy(output => output.Heading, StringComparer.Ordinal))
         {
-            WritePlainTextSection(json, outputs.Key ? "Changes to approve:" : "Output of earlier steps (for context only, not covered by this approval):");
+            WritePlainTextSection(json, outputs.Key);
             foreach (var output in outputs) WritePriorStepOutput(json, output);
         }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -18,9 +19,6 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
 
     // Reads more than the display limit, because hosts with identical preview output are shown only once.
     private const int MaxPreviewReadBytes = 16 * ApprovalFindings.MaxPreviewLength;
-
-    // Preview steps come directly before the step that they preview. A step group can have several previews.
-    private const string IsPreviewSql = PhraseFallback.IsPreviewStepSql;
 
     private const string IsFinishedSql = "s.state IN ('succeeded', 'failed') AND s.completed_at IS NOT NULL";
 
@@ -45,13 +43,14 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
                 FROM execution_steps s
                 WHERE gate.has_preview AND s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number < gate.step_number AND {IsFinishedSql}
                     AND s.step_number > (SELECT COALESCE(max(b.step_number), 0) FROM execution_steps b
-                        WHERE b.session_id = gate.session_id AND b.tenant_id = $1 AND b.step_number < gate.step_number AND NOT b.{IsPreviewSql})
+                        WHERE b.session_id = gate.session_id AND b.tenant_id = $1 AND b.step_number < gate.step_number
+                        AND NOT b.{PhraseFallback.IsPreviewStepSql})
                 ORDER BY s.step_number DESC LIMIT {ApprovalFindings.MaxPreviews + 1})
                 UNION ALL
                 (SELECT o.*, false, false FROM (
                     (SELECT s.step_number, s.name, s.state, s.exit_code, s.completed_at AS ended_at FROM execution_steps s
                     WHERE s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number < gate.step_number AND {IsFinishedSql}
-                        AND NOT (gate.has_preview AND s.{IsPreviewSql})
+                        AND NOT (gate.has_preview AND s.{PhraseFallback.IsPreviewStepSql})
                     ORDER BY s.step_number DESC LIMIT {ApprovalFindings.MaxSteps})
                     UNION ALL
                     (SELECT s.step_number, s.name, 'failed', (f.payload ->> 'exit_code')::integer, f.created_at FROM execution_steps s

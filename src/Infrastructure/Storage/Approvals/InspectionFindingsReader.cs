@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -48,7 +49,7 @@ internal sealed class InspectionFindingsReader(DatabaseExecutor database)
             var finding = report with { StepNumber = step.StepNumber, Name = PlannedPreview.StepNamePrefix + step.Name, Label = step.Label };
             finding = finding with { HasMore = finding.HasMore || step.Inspection!.ListSteps().Length > MaxChunks };
             if (step.Inspection!.IsEstimate)
-                finding = finding with { Output = $"{StepEstimate.Label}\n{finding.Output}" };
+                finding = finding with { IsEstimate = true, Output = $"{StepEstimate.Label}\n{finding.Output}" };
             items = items.SetItem(index, items[index] with { Findings = findings with { Steps = [finding, .. findings.Steps] } });
         }
 

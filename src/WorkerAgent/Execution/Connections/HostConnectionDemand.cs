@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
@@ -23,10 +24,10 @@ internal sealed class HostConnectionDemand(ImmutableArray<PlannedStep> steps)
         var uses = new Dictionary<string, (int LastStep, int FirstStepWithRollback)>(StringComparer.Ordinal);
         foreach (var step in steps)
         {
-            if (step.Hosts.IsDefaultOrEmpty || step.Omitted is not null || StepConnectorRegistry.GetForStep(step) is not SshConnector)
+            if (step.Omitted is not null || StepConnectorRegistry.GetForStep(step) is not SshConnector)
                 continue;
             var rollbackStep = step.Rollback is { Ask: null } ? step.Number : int.MaxValue;
-            foreach (var host in step.Hosts)
+            foreach (var host in step.AllHosts)
             {
                 var (last, first) = uses.GetValueOrDefault(host.Name, (0, int.MaxValue));
                 uses[host.Name] = (Math.Max(last, step.Number), Math.Min(first, rollbackStep));

@@ -55,9 +55,10 @@ internal sealed class AnswerFileTracker
     }
 
     /// <summary>Returns the machines whose files the step can access. A playbook uses the worker's workspace as well as its hosts.</summary>
-    private static IEnumerable<string> GetMachines(PlannedStep step) =>
-        step.Hosts.IsDefaultOrEmpty
-            ? [WorkerMachineKey]
-            : step.Hosts.Select(host => host.Name)
-                .Concat(StepConnectorRegistry.FindForStep(step) is { UsesWorkFolderWithHosts: true } ? [WorkerMachineKey] : []);
+    private static IEnumerable<string> GetMachines(PlannedStep step)
+    {
+        if (StepConnectorRegistry.FindForStep(step) is { UsesWorkFolderWithHosts: true })
+            return step.HostNames.Append(WorkerMachineKey);
+        return step.HostNames.DefaultIfEmpty(WorkerMachineKey);
+    }
 }

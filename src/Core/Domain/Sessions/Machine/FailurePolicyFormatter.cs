@@ -19,9 +19,9 @@ internal static class FailurePolicyFormatter
         // The first reads of a queue run again on each host, after the changes to the earlier hosts.
         var start = first.QueueHost is null ? first.Number : approved[0].Number;
         var last = approved[^1].Number;
-        var steps = session.Plan.Steps.Skip(start - 1)
+        var steps = session.Plan.ListCommands().SkipWhile(step => step.Number < start)
             .TakeWhile(step => step.Number <= last || IsRead(step) || step.Phase == StepPhase.Postcheck)
-            .Where(step => step is { Omitted: null, IsDryRun: false }).ToList();
+            .Where(step => step.Omitted is null).ToList();
         var reversible = session.Plan.Steps.Take(last).FirstOrDefault(step => CanBeRolledBack(session, step))?.Number ?? int.MaxValue;
         var barrier = session.Plan.Steps.Take(last).Skip(reversible).Where(step => step.LineNumber > session.Plan.Steps[reversible - 1].LineNumber)
             .FirstOrDefault(step => IrreversibleChangeRules.WouldBeIrreversible(session, step))?.Number ?? int.MaxValue;

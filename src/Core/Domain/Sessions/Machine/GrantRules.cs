@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy;
@@ -63,15 +64,13 @@ internal static class GrantRules
         if (!PrivilegedPreviewRule.ReliesOnGrant(preview)) return false;
         var approved = session.Approvals.Where(approval => approval is { State: ApprovalState.Approved, Request.Automatic: false })
             .SelectMany(approval => approval.Request.StepNumbers);
-        if (approved.Any(number => IsPreviewOf(session.Plan.Steps[number - 1], preview))) return false;
+        if (approved.Any(number => number == step || session.Plan.Steps[number - 1].Preview?.PreviewStepId == (preview.StepId ?? "")))
+            return false;
         if (context is not { Grants: { } grants, Policy: { } policy }) return true;
         return !grants.Any(grant => grant.GetState(context.Now, policy.ReadGrantRevision) == GrantState.Active
             && grant.Scope.Environment == session.Plan.Environment
             && PrivilegedPreviewRule.IsCovered(preview, grant.Scope));
     }
-
-    private static bool IsPreviewOf(PlannedStep approved, PlannedStep preview) =>
-        approved.Number == preview.Number || (approved.Preview is { } own && own.PreviewStepId == preview.StepId);
 
     private static IEnumerable<Grant> ListUsableGrants(Session session, int step, DecisionContext context)
     {

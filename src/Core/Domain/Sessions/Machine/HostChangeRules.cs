@@ -17,14 +17,15 @@ internal static class HostChangeRules
             return null;
         var scope = HealthRules.AddToScope(new(GetRunKey(session)), session, step.Number, isRollback);
         var neighbors = FindStepsOnSameHosts(step, session.Plan.Steps).Where(other => other.HostChange is not null).Select(other => other.Number);
-        if (session.Run is { IsInspection: true } || step.IsDryRun)
-            scope = scope with { NextStep = RecheckRules.FindNextChange(session) };
         if (RecheckRules.FindRunning(session.Steps[step.Number - 1]) is { } recheck)
             scope = AddApproval(scope, session, step) with { Recheck = recheck.Kind };
-        if (session.Run is { IsInspection: true })
-            return scope with { Steps = [.. neighbors.Where(number => session.Steps[number - 1].IsAhead)] };
-        if (step.IsDryRun)
-            return scope with { Steps = [.. neighbors.Where(number => number > step.Number && session.Steps[number - 1].IsAhead)] };
+        var isInspection = session.Run is { IsInspection: true };
+        if (isInspection || step.IsDryRun)
+        {
+            var ahead = neighbors.Where(number => (isInspection || number > step.Number) && session.Steps[number - 1].IsAhead);
+            return scope with { NextStep = RecheckRules.FindNextChange(session), Steps = [.. ahead] };
+        }
+
         if (step.Inspection is { Searches.IsDefault: false })
             scope = scope with { UncheckedHosts = GrantRules.ListUncheckedHosts(session.Steps[step.Number - 1]) };
         if (!isRollback)

@@ -29,7 +29,7 @@ internal static class HostOrderFormatter
     {
         var blocks = new List<List<PlannedStep[]>>();
         var end = 0;
-        var commands = plan.Steps.Where(step => step is { Omitted: null, IsDryRun: false, IsFollow: false });
+        var commands = plan.ListCommands().Where(step => step is { Omitted: null, IsFollow: false });
         foreach (var copies in commands.GroupBy(step => step.Repeat?.LineStep ?? step.Repeat?.First ?? step.Number, (_, same) => same.ToArray()))
         {
             if (copies[0].Number > end)

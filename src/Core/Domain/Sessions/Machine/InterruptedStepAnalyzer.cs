@@ -41,15 +41,11 @@ internal static class InterruptedStepAnalyzer
     /// <summary>Describes what an operator must verify before it is safe to roll back.</summary>
     public static string DescribeRollbackPrecheck(PlannedStep step, StepProgress progress, string worker)
     {
-        if (!step.Hosts.IsDefaultOrEmpty)
-        {
-            var unknown = progress.Hosts.Values.Where(h => h.Outcome == StepOutcome.Unknown).Select(h => h.Host).ToList();
-            return $"it is no longer running on {(unknown.Count == 0 ? "its hosts" : PauseMessages.FormatNameList(unknown))}";
-        }
-
         if (!step.Services.IsDefaultOrEmpty)
             return $"'systemctl list-jobs' on worker {worker} shows no job for {PauseMessages.FormatNameList([.. step.Services])}";
-        if (ChangeKindRegistry.FindForStep(step)?.DescribeFinishedWork(step, worker) is { } finished)
+        var unknown = progress.Hosts.Values.Where(h => h.Outcome == StepOutcome.Unknown).Select(h => h.Host).ToList();
+        var unknownHosts = unknown.Count == 0 ? null : PauseMessages.FormatNameList(unknown);
+        if (ChangeKindRegistry.FindForStep(step)?.DescribeFinishedWork(step, worker, unknownHosts) is { } finished)
             return finished;
         var location = step.Network.IsDefaultOrEmpty ? "" : $" at {PauseMessages.FormatNameList([.. step.Network])}";
         return StepConnectorRegistry.FindForStep(step)?.DescribeFinishedWork(location)

@@ -15,7 +15,7 @@ internal static class RecheckRules
     {
         if (AsksPerStep(session.Plan))
             return 0;
-        return session.Plan.Steps.FirstOrDefault(step => !step.IsDryRun && session.Steps[step.Number - 1].IsAhead)?.Number ?? 0;
+        return session.Plan.ListCommands().FirstOrDefault(step => session.Steps[step.Number - 1].IsAhead)?.Number ?? 0;
     }
 
     /// <summary>Returns a step whose preview must be repeated before <paramref name="next"/> is dispatched, or null.</summary>
@@ -24,7 +24,7 @@ internal static class RecheckRules
         for (var number = next; number <= session.Steps.Length; number++)
         {
             var step = session.Plan.Steps[number - 1];
-            if (step is { HostChange: not null, IsDryRun: false } && SelectKind(session, step, session.Plan.Steps[next - 1]) is { } kind)
+            if (step.AppliedChange is not null && SelectKind(session, step, session.Plan.Steps[next - 1]) is { } kind)
                 return (number, kind);
         }
 
@@ -61,7 +61,7 @@ internal static class RecheckRules
         session.Steps[last.WaitingStep - 1].State == StepState.Succeeded && IsStopFor(session, session.Plan.Steps[last.WaitingStep - 1], step);
 
     private static bool IsStopFor(Session session, PlannedStep stop, PlannedStep step) =>
-        stop is { IsProvenReadOnly: false, IsDryRun: false } && stop.Number < step.Number
+        stop.IsChange && stop.Number < step.Number
         && HostChangeRules.FindStepsOnSameHosts(stop, [step]).Any()
         && InspectionFold.FindProgress(session, step)?.Hosts.Values.Any(host => host.FollowsStop) == true
         && ServiceStopAnalyzer.IsStopFor(stop, step);

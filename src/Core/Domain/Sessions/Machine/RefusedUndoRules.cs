@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -12,7 +13,7 @@ internal static class RefusedUndoRules
 
     /// <summary>Returns whether the step ran unsaved on any host. It then counts as a step without a rollback.</summary>
     public static bool HasRunUnsaved(Session session, PlannedStep step) =>
-        step is { IsDryRun: false, HostChange.IsUndoOptional: true } && HasRefusal(session.Steps[step.Number - 1]);
+        step.AppliedChange is { IsUndoOptional: true } && HasRefusal(session.Steps[step.Number - 1]);
 
     /// <summary>Returns whether the step ran unsaved, or has yet to run and its preview found that it would.</summary>
     public static bool IsUnsaved(Session session, PlannedStep step) => HasRunUnsaved(session, step)
@@ -52,7 +53,7 @@ internal static class RefusedUndoRules
     /// <summary>Corrects the planned effect with what the hosts have reported.</summary>
     public static StepEffect Apply(StepEffect effect, Session session, PlannedStep step)
     {
-        if (step.IsDryRun || step.HostChange is not { IsUndoOptional: true } change)
+        if (step.AppliedChange is not { IsUndoOptional: true } change)
             return effect;
         if (HasRunUnsaved(session, step))
             return effect with { Reversal = Reversal.None };

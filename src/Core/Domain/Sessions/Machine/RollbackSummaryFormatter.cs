@@ -48,7 +48,7 @@ internal static class RollbackSummaryFormatter
     internal static string FormatFailure(Session session) => session.Steps.LastOrDefault(step => step.State == StepState.Failed) switch
     {
         null => "nothing was rolled back",
-        { Outcome: StepOutcome.Unknown } step => WorkerLossMessages.FormatUnknownStepOutcome(step.Number),
+        { Outcome: StepOutcome.Unknown } step => WorkerLossMessages.FormatUnknownStepOutcome(session.Labels.Mention(step.Number)),
         var step => $"{session.Labels.MentionWithName(step.Number)} failed",
     };
 

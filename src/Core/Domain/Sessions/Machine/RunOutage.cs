@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
@@ -37,7 +38,7 @@ internal sealed class RunOutage
     {
         var hosts = _stopped.Select(entry => entry.Host).ToHashSet(StringComparer.Ordinal);
         var related = ListChanges().Where(
-            step => step.Number > _stopped[0].Step.Number || (!step.Hosts.IsDefault && step.Hosts.Any(host => hosts.Contains(host.Name))));
+            step => step.Number > _stopped[0].Step.Number || hosts.Overlaps(step.HostNames));
         ImmutableArray<int> stops = [.. _stopped.Select(entry => entry.Step.Number).Distinct().OrderDescending()];
         var isOnlyChange = related.All(step => !step.Hosts.IsDefaultOrEmpty && ServiceStopAnalyzer.OnlyStopsOrPulls(step));
         return isOnlyChange && IsEndedBy(stops) ? stops : [];
@@ -55,7 +56,7 @@ internal sealed class RunOutage
     }
 
     private IEnumerable<PlannedStep> ListChanges() => _session.Plan.Steps.Where(
-        step => step is { IsProvenReadOnly: false, EnforceReadOnly: false, IsDryRun: false } && _session.Steps[step.Number - 1].MayHaveActed);
+        step => step is { IsChange: true, EnforceReadOnly: false } && _session.Steps[step.Number - 1].MayHaveActed);
 
     private void AddStep(PlannedStep step)
     {

@@ -92,11 +92,7 @@ internal static partial class SessionFold
         var key = new RunKey(e.AssignmentId, step, e.Attempt ?? 1, e.IsRollback);
         var outcomeText = e.ProcessesStopped ? WorkerLossMessages.StoppedAfterRestart : WorkerLossMessages.FormatLateOutcome(outcome);
         // Replace the "outcome unknown" message so that the operator sees the reported outcome.
-        var detail = PhraseFallback.StartsWithMessage(updated.Detail, WorkerLossMessages.FormatUnknownStepOutcome(step))
-            ? $"step {step}: {outcomeText}"
-            : PhraseFallback.StartsWithMessage(updated.Detail, WorkerLossMessages.FormatUnknownRollbackOutcome(step))
-            ? $"the rollback of step {step}: {outcomeText}"
-            : updated.Detail;
+        var detail = WorkerLossMessages.ReplaceUnknownOutcome(updated, step, outcomeText);
         updated = updated with { Detail = detail, Orphans = updated.Orphans.RemoveAll(o => o.Key == key) };
         return updated.WithStep(step, s => e.IsRollback
             ? s with { RollbackOutcome = outcome, RollbackExitCode = e.ExitCode, Unsettled = null, Settled = s.Settled.Add(key) }

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
@@ -38,7 +40,7 @@ internal static class SessionFrameFactory
             RunbookVersion = plan.RunbookVersion,
             RunbookDigest = plan.RunbookDigest,
             ValidationMode = plan.ValidationMode,
-            Requester = plan.Steps.Any(step => step.Cluster is not null) ? session.RequestedBy : null,
+            Requester = plan.Steps.Any(step => ChangeKindRegistry.FindForStep(step) is { NeedsRequester: true }) ? session.RequestedBy : null,
         };
     }
 

@@ -139,7 +139,7 @@ internal static partial class SessionMachine
     {
         var step = turn.Session.Plan.Steps[number - 1];
         var progress = turn.Session.Steps[number - 1];
-        if (step is not { IsDryRun: false, Inspection: not null, HostChange.IsUndoOptional: true } || progress.UndoObstacle is not null)
+        if (step is not { Inspection: not null, AppliedChange.IsUndoOptional: true } || progress.UndoObstacle is not null)
             return false;
         var failed = progress.Hosts.Values.Where(host => host.State == StepState.Failed).ToList();
         if (failed.Count == 0 || !failed.TrueForAll(host => host is { Outcome: StepOutcome.NotRun, UndoObstacle: not null }))

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -118,7 +119,8 @@ internal static partial class SessionMachine
         {
             To = SessionState.Paused,
             Reason = reason,
-            Detail = WorkerLossMessages.FormatUnknownStepOutcome(number) + unstartedSuffix + GuardRules.DescribePendingRevert(step),
+            Detail = WorkerLossMessages.FormatUnknownStepOutcome(turn.Session.Labels.Mention(number))
+                + unstartedSuffix + GuardRules.DescribePendingRevert(step),
         };
         var rollbackSteps = GetRollbackStepsAfterLoss(turn.Session, execution);
         if (!rollbackSteps.IsEmpty && !InterruptedStepAnalyzer.HasStopped(step, evidence)) WithholdRollback(turn, execution, worker, pause);
@@ -136,7 +138,7 @@ internal static partial class SessionMachine
         {
             To = SessionState.Paused,
             Reason = SessionReason.RollbackFailed,
-            Detail = WorkerLossMessages.FormatUnknownRollbackOutcome(number),
+            Detail = WorkerLossMessages.FormatUnknownRollbackOutcome(turn.Session.Labels.Mention(number)),
         });
     }
 
@@ -192,7 +194,8 @@ internal static partial class SessionMachine
     /// </summary>
     private static void HandleUnknownOutcome(SessionTurn turn, int number, bool isStopRequested)
     {
-        var detail = WorkerLossMessages.FormatUnknownStepOutcome(number) + GuardRules.DescribePendingRevert(turn.Session.Plan.Steps[number - 1]);
+        var detail = WorkerLossMessages.FormatUnknownStepOutcome(turn.Session.Labels.Mention(number))
+            + GuardRules.DescribePendingRevert(turn.Session.Plan.Steps[number - 1]);
         if (!isStopRequested && RunChangeAnalyzer.IsScheduledCheck(turn, number))
         {
             turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = SessionReason.StepFailed, Detail = detail + "; it only reads" });

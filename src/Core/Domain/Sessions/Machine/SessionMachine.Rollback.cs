@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.StepChecks;
@@ -206,7 +207,7 @@ internal static partial class SessionMachine
                     To = SessionState.Paused,
                     Reason = SessionReason.RollbackFailed,
                     Detail = verdict.Outcome == StepOutcome.Unknown
-                        ? WorkerLossMessages.FormatUnknownRollbackOutcome(number)
+                        ? WorkerLossMessages.FormatUnknownRollbackOutcome(turn.Session.Labels.Mention(number))
                         : $"the rollback of {turn.Session.Labels.Mention(number)} failed{FormatAutomaticRollbackFailure(turn.Session, frame)}",
                 }
             );

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Grants;
@@ -38,7 +39,8 @@ internal static class StandingGrantRules
     public static string? FindGateProblem(Session session, (int At, PlannedGate Gate) gate, DecisionContext context)
     {
         if (FindProblem(session, gate.Gate.StepNumbers, context) is { } problem) return problem;
-        var isRepeated = gate.Gate.StepNumbers.Any(number => session.Steps[number - 1].ActedBefore && !session.Plan.Steps[number - 1].IsDryRun);
+        var isRepeated = session.Plan.ListCommands().IntersectBy(gate.Gate.StepNumbers, step => step.Number)
+            .Any(step => session.Steps[step.Number - 1].ActedBefore);
         if (gate.At < 0 || isRepeated) return "It covers no repeated steps.";
         return session.Approvals.All(approval => approval.Request.Automatic) ? null : "People have already been asked about this run.";
     }

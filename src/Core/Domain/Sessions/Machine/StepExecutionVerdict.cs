@@ -22,8 +22,7 @@ internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Rea
         return frame.Status switch
         {
             StepOutcome.Succeeded when frame.ExitCode is { } code && code != expected => new(StepOutcome.Failed, StepReason.ExitCode),
-            StepOutcome.Succeeded when !isRollback && !HasExpectedOutputs(frame, step) => new(StepOutcome.Failed, StepReason.ExpectationFailed),
-            StepOutcome.Succeeded when !isRollback && !HasExpectedArtifacts(frame, step) => new(StepOutcome.Failed, StepReason.ExpectationFailed),
+            StepOutcome.Succeeded when !isRollback && !HasExpectedResults(frame, step) => new(StepOutcome.Failed, StepReason.ExpectationFailed),
             StepOutcome.Succeeded => new(StepOutcome.Succeeded, null),
             // A host cannot confirm the end of another user's process, but nothing can race with a read.
             StepOutcome.Unknown when frame.Reason == StepReason.Timeout && step is { IsProvenReadOnly: true, Rollback: null } =>
@@ -43,24 +42,24 @@ internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Rea
         };
     }
 
+    /// <summary>Hosts report their outputs and artifacts with their progress. A later step validates the outputs that it uses.</summary>
+    private static bool HasExpectedResults(StepResultFrame frame, PlannedStep step) =>
+        step.Hosts.IsDefaultOrEmpty ? HasExpectedOutputs(frame, step) && HasExpectedArtifacts(frame, step) : frame.Outputs.IsDefaultOrEmpty;
+
     /// <summary>
     /// Returns whether the result has exactly the step's declared outputs, and each value meets the length and character limits for inputs.
     /// </summary>
     private static bool HasExpectedOutputs(StepResultFrame frame, PlannedStep step)
     {
         var reported = frame.Outputs.IsDefault ? [] : frame.Outputs;
-        // Per-host outputs are reported with host progress and validated when a later step uses them.
-        var expected = step.Outputs.IsDefault || !step.Hosts.IsDefaultOrEmpty ? [] : step.Outputs.Select(o => o.Name);
+        var expected = step.Outputs.IsDefault ? [] : step.Outputs.Select(o => o.Name);
         return reported.Select(o => o.Name).SequenceEqual(expected, StringComparer.Ordinal)
             && reported.All(o => StepOutputReader.ValidateValue(o.Value) is null);
     }
 
-    /// <summary>
-    /// Returns whether every artifact that the step names was stored. Patterns may match nothing, and per-host artifacts are reported with
-    /// host progress, so neither is checked.
-    /// </summary>
+    /// <summary>Returns whether every artifact that the step names was stored. A pattern may match nothing.</summary>
     private static bool HasExpectedArtifacts(StepResultFrame frame, PlannedStep step) =>
-        step.Keep.IsDefault || !step.Hosts.IsDefaultOrEmpty
+        step.Keep.IsDefault
         || step.Keep.All(k => KeptFile.ContainsWildcard(k) || (!frame.KeptFiles.IsDefault && frame.KeptFiles.Any(f => f.Name == k)));
 
     private static StepExecutionVerdict CreateUnchanged(StepOutcome outcome, StepResultFrame frame) =>

@@ -21,7 +21,7 @@ internal static class StepTimeoutCalculator
     public static TimeSpan GetMaxDuration(PlannedStep step, bool isRollback)
     {
         var timeoutSeconds = GetTimeoutSeconds(step, isRollback) + GuardRules.GetExtraSeconds(step, isRollback);
-        if (step.Rollout is not { } rollout || step.Hosts.IsDefaultOrEmpty)
+        if (step.Rollout is not { } rollout)
             return TimeSpan.FromSeconds(timeoutSeconds);
         var parallelism = Math.Clamp(rollout.AtOnce, 1, MaxAssumedParallelism);
         var rounds = ((step.Hosts.Length + parallelism - 1) / parallelism) + ((rollout.Canary + parallelism - 1) / parallelism);

@@ -16,6 +16,6 @@ internal static class VotedStepResolver
             return number;
         if (step.StepId == SqlScript.PrecheckStepId)
             return Resolve(session, number + 1);
-        return step.IsDryRun ? plan.Steps.First(later => later.Preview?.PreviewStepId == step.StepId).Number : number;
+        return step.FindPreviewed(plan.Steps)?.Number ?? number;
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
@@ -19,7 +20,21 @@ internal static class WorkerLossMessages
         _ => "later reported failure",
     };
 
-    internal static string FormatUnknownStepOutcome(int number) => $"what became of step {number} is unknown";
+    /// <summary>Returns the run's detail with a late outcome. Earlier releases named every step by its number.</summary>
+    internal static string? ReplaceUnknownOutcome(Session session, int number, string outcome)
+    {
+        foreach (var step in new[] { $"step {number}", session.Labels.Mention(number) })
+        {
+            if (PhraseFallback.StartsWithMessage(session.Detail, FormatUnknownStepOutcome(step)))
+                return $"{step}: {outcome}";
+            if (PhraseFallback.StartsWithMessage(session.Detail, FormatUnknownRollbackOutcome(step)))
+                return $"the rollback of {step}: {outcome}";
+        }
 
-    internal static string FormatUnknownRollbackOutcome(int number) => $"what became of the rollback of step {number} is unknown";
+        return session.Detail;
+    }
+
+    internal static string FormatUnknownStepOutcome(string step) => $"what became of {step} is unknown";
+
+    internal static string FormatUnknownRollbackOutcome(string step) => $"what became of the rollback of {step} is unknown";
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy.Rules;
@@ -77,11 +78,6 @@ internal static class LaterReloadFinder
         return step.Hosts.IsDefaultOrEmpty || HostCommandAnalyzer.Analyze(step, step.Command) is not { Problem: null, Operations.IsEmpty: false };
     }
 
-    private static ImmutableArray<string?> ListHosts(PlannedStep step, StepProgress progress)
-    {
-        if (step.Hosts.IsDefaultOrEmpty)
-            return [null];
-        var names = step.Hosts.Select(host => host.Name).Reverse();
-        return [.. names.Where(name => progress.Hosts.GetValueOrDefault(name) is { MayHaveActed: true } or { State: StepState.RolledBack })];
-    }
+    private static ImmutableArray<string?> ListHosts(PlannedStep step, StepProgress progress) => RunChange.ToHosts(
+        step, step.HostNames.Where(name => progress.Hosts.GetValueOrDefault(name) is { MayHaveActed: true } or { State: StepState.RolledBack }));
 }

@@ -44,7 +44,7 @@ internal static class LaterRestartFinder
 
     private static IEnumerable<LaterRestart> ListRestarts(Session run) =>
         from step in run.Plan.Steps
-        where !step.Hosts.IsDefaultOrEmpty && run.Steps[step.Number - 1].Dispatched && UndoableChangeFinder.IsChange(step)
+        where run.Steps[step.Number - 1] is { Dispatched: true, Hosts.IsEmpty: false } && UndoableChangeFinder.IsChange(step)
         from operation in HostCommandAnalyzer.Analyze(step, step.Command).Operations.Concat(ListDeployments(step))
         where operation is { Kind: HostOperationKind.Service, Name: "start" or "restart" or "reload" }
         from host in run.Steps[step.Number - 1].Hosts.Values

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
@@ -23,12 +24,22 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
 
     public bool IsIrreversible => IrreversibleChangeRules.IsIrreversible(Run, Step.Number);
 
-    public string Label => $"step {Step.Number} of run {Run.Id}";
+    /// <summary>Names the change without quoting its command.</summary>
+    public string Label => Run.Labels switch
+    {
+        { IsNumbered: true } => $"step {Step.Number} of run {Run.Id}",
+        var labels when labels.IsOnlyCommand(Step.Number) => $"run {Run.Id}",
+        var labels => $"{labels.MentionByPosition([Step.Number])} of run {Run.Id}",
+    };
 
     /// <summary>Sorts changes from the oldest to the newest.</summary>
     public (DateTimeOffset Time, long Run, int Step) Position => (StartedAt, Run.Id.Value, Step.Number);
 
     public IEnumerable<string> Places => Hosts is [null] ? ActivationRules.ListPlaces(Step) : Hosts.OfType<string>();
+
+    /// <summary>Converts hosts in the order of their step to the form of <see cref="Hosts"/>.</summary>
+    public static ImmutableArray<string?> ToHosts(PlannedStep step, IEnumerable<string> names) =>
+        step.Hosts.IsDefaultOrEmpty ? [null] : [.. names.Reverse()];
 
     public bool Follows(RunChange other) => Run.Id == other.Run.Id ? Step.Number > other.Step.Number : Position.CompareTo(other.Position) > 0;
 

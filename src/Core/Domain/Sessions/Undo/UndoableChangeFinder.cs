@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -96,7 +98,7 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
     }
 
     private static IEnumerable<string?> ListChangedHosts(Session run, PlannedStep step) =>
-        step.Hosts.IsDefaultOrEmpty ? [null] : [.. StepHostFold.ListChangedHosts(step, run.Steps[step.Number - 1]).Reverse()];
+        RunChange.ToHosts(step, StepHostFold.ListChangedHosts(step, run.Steps[step.Number - 1]));
 
     private IEnumerable<string?> ListRestoredHosts(Session run, PlannedStep step)
     {

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Operations;
@@ -27,7 +28,7 @@ internal static partial class PrivateEditFinder
 
     private static bool MayShowContent(PlannedStep step)
     {
-        if (step.Hosts.IsDefaultOrEmpty || step.IsDryRun || step.IsProvenReadOnly) return false;
+        if (step.Hosts.IsDefaultOrEmpty || !step.IsChange) return false;
         if (step.Undo is not null) return true;
         // An editor's patch has no preview. The host reports on the file when it is opened.
         if (FileEditCommand.Parse(step.Command.ToString()) is not null) return false;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
@@ -48,7 +49,7 @@ internal static class SessionRowBuilder
         {
             var (previousHosts, step) = (before.Steps[index].Hosts, after.Steps[index]);
             if (ReferenceEquals(previousHosts, step.Hosts)) continue;
-            var isRead = after.Plan.Steps[index] is { IsProvenReadOnly: true } or { IsDryRun: true };
+            var isRead = !after.Plan.Steps[index].IsChange;
             foreach (var (name, host) in step.Hosts.Where(h => h.Value.State != StepState.Pending))
                 if (!ReferenceEquals(previousHosts.GetValueOrDefault(name), host)) rows.Add(new(step.Number, step.Attempt, now, host, isRead));
         }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
@@ -87,8 +88,7 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
     }
 
     /// <summary>Returns the hosts that the step runs on and, in a rolling update, the hosts on whose behalf it runs elsewhere.</summary>
-    private static IEnumerable<string> GetHostNames(PlannedStep step) =>
-        (step.Hosts.IsDefault ? [] : step.Hosts).Select(h => h.Name).Concat(step.Repeat?.Hosts ?? []);
+    private static IEnumerable<string> GetHostNames(PlannedStep step) => step.HostNames.Concat(step.Repeat?.Hosts ?? []);
 
     private static bool IsHostMatch(string name, StepState state, HostProgress? result, RunPageQuery query) =>
         (query.State is null || state == query.State) && (query.Host is null || name == query.Host)

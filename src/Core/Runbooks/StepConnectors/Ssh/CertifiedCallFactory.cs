@@ -80,7 +80,7 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
     private PlannedStep? CreateProbedStep(PlannedStep step, HostScriptVersion version) => (step, purpose) switch
     {
         ({ HostChange.Probe: not null, IsDryRun: true }, CertifiedCall.Step or CertifiedCall.Preview) => ProbeScript.CreateListStep(step, version),
-        ({ HostChange.Probe: not null, IsDryRun: false }, CertifiedCall.Limited) => ProbeScript.CreateLimitedStep(step, version),
+        ({ AppliedChange.Probe: not null }, CertifiedCall.Limited) => ProbeScript.CreateLimitedStep(step, version),
         _ => null,
     };
 }

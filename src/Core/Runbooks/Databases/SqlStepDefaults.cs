@@ -1,18 +1,16 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Completes the SQL steps once their engine is known: translates backslash commands, and marks administrative actions.</summary>
-internal sealed class SqlStepDefaults(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
 {
-    private bool IsAdHoc => request.Runbook.RunbookId == AdHocCommand.RunbookId;
-
     public Runbook Apply() => request.Runbook with
     {
         Prechecks = [.. request.Runbook.Prechecks.Select(CompleteStep)],
@@ -27,7 +25,7 @@ internal sealed class SqlStepDefaults(CompileRequest request, IReadOnlyDictionar
         if (request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
             return step;
         // A stored runbook can expect the row counts of the portable translation.
-        if (IsAdHoc || SqlParameterBinder.TranslateClientCommand(sql) is null)
+        if (request.IsAdHoc || SqlParameterBinder.TranslateClientCommand(sql) is null)
             step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };
         return IsUndeclaredAction(step, database) ? step with { Irreversible = true } : step;
     }
@@ -35,12 +33,10 @@ internal sealed class SqlStepDefaults(CompileRequest request, IReadOnlyDictionar
     /// <summary>Finds a command such as <c>SELECT pg_terminate_backend(7)</c>, which would otherwise run as the read user.</summary>
     private bool IsUndeclaredAction(RunbookStep step, InventoryDatabase database)
     {
-        if (!IsAdHoc || step.Rollback is not null || database is not { IsPostgres: true, WriteCredential: not null })
+        if (!request.IsAdHoc || step.Rollback is not null || database is not { IsPostgres: true, WriteCredential: not null })
             return false;
-        var isRollbackMandatory = EnvironmentProfileCatalog.GetRules(request.Profile).RollbackMandatory;
-        if (isRollbackMandatory && !request.Policy.GetApprovalSettings(request.Profile).CanApproveIrreversibleAlone)
-            return false;
-        return SqlActionFinder.HasAction(step.Command.Argv[0])
+        return request.AcceptsMissingRollback
+            && SqlActionFinder.HasAction(step.Command.Argv[0])
             && SqlScript.Parse(step.Command, isPostgres: true, out _).All(statement => SqlScript.LooksLikeQuery(statement, isPostgres: true));
     }
 }

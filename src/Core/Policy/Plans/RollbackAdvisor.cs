@@ -1,22 +1,22 @@
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Tells authors where <c>rollback: auto</c> would work on hosts.</summary>
-internal static class HostRollbackAdvisor
+/// <summary>Tells authors where <c>rollback: auto</c> would work.</summary>
+internal static class RollbackAdvisor
 {
     private const int MaxListedSteps = 10;
 
     /// <summary>Returns a sentence with a leading space for a refusal, or an empty string.</summary>
     public static string AdviseOnMissingRollbacks(List<PlannedStep> steps, CompileRequest request)
     {
-        var covered = steps.Where(step => HostChangePlanner.CanInferRollback(step, request)).Take(MaxListedSteps).ToList();
+        var covered = steps.Where(step => CanInferRollback(step, request)).Take(MaxListedSteps).ToList();
         if (covered.Count > 0 && request.SavedCopyLifetime > TimeSpan.Zero)
             return $" 'rollback: auto' would work for step {string.Join(", ", covered.Select(step => step.Number))}.";
-        return request.InfersRollbacks && steps is [{ Hosts.IsDefaultOrEmpty: false } only]
-            && HostChangePlanner.ExplainMissingRollback(only, request) is { } problem
-            ? $" Cavra cannot roll it back automatically, because {problem}."
-            : "";
+        if (ChangeKindRegistry.FindForStep(steps[0])?.AdviseOnMissingRollback(steps[0], request) is not { } advice)
+            return "";
+        return steps.Count == 1 ? $" {advice}" : $" Step {steps[0].LineNumber}: {advice}";
     }
 
     /// <summary>Names the steps that are declared irreversible, or whose rollback does nothing, although Cavra could restore them.</summary>
@@ -24,10 +24,13 @@ internal static class HostRollbackAdvisor
     {
         var numbers = plan.Steps.Where(step => step is { Irreversible: true } or { Rollback.Command.Argv: ["true" or "/bin/true" or "echo", ..] })
             .Take(MaxListedSteps)
-            .Where(step => HostChangePlanner.CanInferRollback(step with { Irreversible = false, Rollback = null }, request))
+            .Where(step => CanInferRollback(step with { Irreversible = false, Rollback = null }, request))
             .Select(step => step.Number).ToList();
         return numbers.Count == 0 || plan.Environment != TargetEnvironment.Prod
             ? []
             : [$"rollback: auto would work for step {string.Join(", ", numbers)}."];
     }
+
+    private static bool CanInferRollback(PlannedStep step, CompileRequest request) =>
+        ChangeKindRegistry.FindForStep(step)?.CanInferRollback(step, request) == true;
 }

@@ -1,25 +1,29 @@
+using System.Collections.Immutable;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Privacy;
-using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Adds what hosts must save for <c>preview: auto</c> and <c>rollback: auto</c> to a plan, and finds what they cannot cover.</summary>
-internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+internal sealed class HostChangePlanner(PlanningContext context)
 {
     private const string PreviewRule = "preview.auto-unsupported";
-    private readonly Dictionary<int, RuleHit> _denials = [];
-    private bool _hasAutomaticRollback;
+    private readonly PlanningRequest _request = context.Request;
 
     /// <summary>Returns whether an automatic rollback would cover every effect of a step that has no rollback.</summary>
-    public static bool CanInferRollback(PlannedStep step, CompileRequest request) =>
-        step is { Rollback: null, Irreversible: false, Omitted: null, IsDryRun: false, Hosts.IsDefaultOrEmpty: false }
+    public static bool CanInferRollback(PlannedStep step, PlanningRequest request) =>
+        step is { Rollback: null, Irreversible: false, Omitted: null, Hosts.IsDefaultOrEmpty: false }
         && step.Terminal is not { Line.ReceivesState: true } && !PrivateValues.AreUsedBy(step)
         && AnalyzeForUndo(step, request) is { Problem: null } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
@@ -27,7 +31,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
 
     /// <summary>Returns why a step on hosts cannot use <c>rollback: auto</c> without <c>files</c>, as a clause, or null.</summary>
-    public static string? ExplainMissingRollback(PlannedStep step, CompileRequest request)
+    public static string? ExplainMissingRollback(PlannedStep step, PlanningRequest request)
     {
         var effects = AnalyzeForUndo(step, request);
         return effects.Problem ?? FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]);
@@ -36,7 +40,7 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
     /// <summary>Returns the reason if only a stop in the middle of the command prevents an automatic rollback, or else null.</summary>
     public string? FindOnlyLateStop(PlannedStep planned, RunbookStep step)
     {
-        var effects = HostPreviewRules.Analyze(planned, request.Policy.Tools);
+        var effects = HostPreviewRules.Analyze(planned, _request.Tools);
         var items = HostChangeKind.IsUsedBy(step)
             ? CreateChange(planned, step, AnalyzeForChange(planned, step)).Items
             : [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)];
@@ -45,121 +49,73 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
         return FindRestoreProblem(planned, effects, items, allowsLateStop: true) is null ? FindLateStop(effects) : null;
     }
 
-    /// <summary>
-    /// Gives each preview step the files of its own step. A preview that runs ahead of other changes to its hosts gets their files too, so
-    /// that the worker can calculate the state that they leave.
-    /// </summary>
-    public static void CompletePreviews(List<(PlannedStep Planned, RunbookStep Step)> steps)
-    {
-        var changes = steps.Select(entry => entry.Planned).Where(step => step.HostChange is not null).ToList();
-        var changesByHost = changes.SelectMany(step => step.Hosts.Select(host => (host.Name, step))).ToLookup(pair => pair.Name, pair => pair.step);
-        foreach (var owners in changes.Where(step => step.Preview is { IsAuto: true }).GroupBy(step => step.Preview!.PreviewStepId))
-        {
-            var index = steps.FindIndex(entry => entry.Planned.StepId == owners.Key);
-            if (owners.First().HostChange!.Probe is not null)
-            {
-                HostProbePlanner.CompletePreview(steps, index, [.. owners]);
-                continue;
-            }
-
-            var sources = owners.SelectMany(owner => owner.Hosts.SelectMany(host => changesByHost[host.Name])
-                .Where(step => step.Number > index && step.Number <= owner.Number)).DistinctBy(step => step.Number).ToList();
-            if (owners.First().HostChange!.IsDiffOptional)
-                sources.RemoveAll(step => step.Number < owners.First().Number && !HostPreviewRules.IsCalculable(step));
-            var change = owners.First().HostChange! with { Items = [.. sources.SelectMany(step => step.HostChange!.Items).Distinct()] };
-            ImmutableArray<InputFile> files = [.. sources.SelectMany(step => step.Files.IsDefault ? [] : step.Files).Distinct()];
-            var preview = steps[index].Planned;
-            preview = preview with { HostChange = change, Command = CreateReadCommand(preview, change), Files = files.IsEmpty ? default : files };
-            steps[index] = (preview, steps[index].Step);
-            MarkIfDisturbed(steps, index, owners.First());
-        }
-    }
-
-    /// <summary>
-    /// Makes the diff of an ad hoc command an estimate if an earlier command may change the same files in a way that cannot be calculated.
-    /// Approvers see such a diff, but every line of it is ignored when it is repeated.
-    /// </summary>
-    private static void MarkIfDisturbed(List<(PlannedStep Planned, RunbookStep Step)> steps, int index, PlannedStep owner)
-    {
-        var preview = steps[index].Planned;
-        var earlier = HostProbePlanner.ListEarlierChanges(steps, index, owner);
-        if (!owner.HostChange!.IsDiffOptional || !HostPreviewRules.IsDisturbed(preview.HostChange!.Items, earlier))
-            return;
-        ImmutableArray<string> everyLine = ["^"];
-        steps[index] = (preview with { Outputs = [preview.Outputs[0] with { Ignore = everyLine }] }, steps[index].Step);
-        steps[owner.Number - 1] = (owner with { Preview = owner.Preview! with { Ignore = everyLine } }, steps[owner.Number - 1].Step);
-    }
-
     public PlannedStep AddHostChange(PlannedStep planned, RunbookStep step)
     {
-        planned = LockoutGuardPlanner.CheckUndoGuard(planned, request);
+        planned = LockoutGuardPlanner.CheckUndoGuard(planned, _request);
         if (!HostChangeKind.IsUsedBy(step) || planned.Hosts.IsDefaultOrEmpty)
-            return _hasAutomaticRollback && IsRepeatableCheck(planned, step) ? planned with { IsRepeatableCheck = true } : planned;
+            return planned;
         if (planned.Undo is not null)
             return planned with { HostChange = new() { Account = planned.Become } };
 
         var effects = AnalyzeForChange(planned, step);
         var change = CreateChange(planned, step, effects) with
         {
-            IsDiffOptional = step.Preview is not null && request.IsAdHoc,
-            Probe = planned.Preview is { IsAuto: true } ? HostProbePlanner.CreateProbe(planned, effects, request) : null,
+            IsDiffOptional = step.Preview is not null && _request.IsAdHoc,
+            Probe = planned.Preview is { IsAuto: true } ? HostProbePlanner.CreateProbe(planned, effects, _request) : null,
         };
-        change = change with { IsUndoOptional = OptionalUndoRule.Applies(step, change, request, isInspected: step.Preview is not null) };
+        change = change with { IsUndoOptional = OptionalUndoRule.Applies(step, change, _request, isInspected: step.Preview is not null) };
         if (FindDenial(planned, effects, change, hasList: !step.Files.IsEmpty) is { } denial)
-            _denials[planned.Number] = denial;
-        _hasAutomaticRollback |= planned.Rollback is { Automatic: true };
+            context.Denials[planned.Number] = denial;
         planned = planned with
         {
             HostChange = change,
             Rollback = planned.Rollback is { Automatic: true } rollback ? rollback with { Become = change.Account } : planned.Rollback,
             Preview = planned.Preview is { IsAuto: true } preview ? preview with { Command = CreateReadCommand(planned, change) } : planned.Preview,
         };
-        return LockoutGuardPlanner.AddGuard(planned, effects, request);
+        return LockoutGuardPlanner.AddGuard(planned, effects, _request);
     }
 
-    /// <summary>Denies a step whose <c>auto</c> cannot work, unless policy already denies it.</summary>
-    public PolicyDecision ApplyToDecision(PolicyDecision decision, int stepNumber) =>
-        decision.Verdict != Verdict.Deny && _denials.TryGetValue(stepNumber, out var hit)
-            ? decision with { Verdict = Verdict.Deny, Rules = [hit], Reason = hit.Reason, TwoKey = false }
-            : decision;
-
-    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, CompileRequest request)
+    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, PlanningRequest request)
     {
-        var effects = HostPreviewRules.AnalyzeForUndo(step, request.Policy.Tools);
+        var effects = HostPreviewRules.AnalyzeForUndo(step, request.Tools);
         var isTooNew = !request.AllowsTreeUndo || (!request.HasTenthFormat && effects.Operations.Any(operation => operation.IsContainer));
-        return isTooNew ? HostPreviewRules.Analyze(step, request.Policy.Tools) : effects;
+        return isTooNew ? HostPreviewRules.Analyze(step, request.Tools) : effects;
     }
 
     private HostCommandEffects AnalyzeForChange(PlannedStep planned, RunbookStep step)
     {
         var readsTrees = planned.Rollback is { Automatic: true } && step.Files.IsEmpty;
-        return readsTrees ? AnalyzeForUndo(planned, request) : HostPreviewRules.Analyze(planned, request.Policy.Tools);
+        return readsTrees ? AnalyzeForUndo(planned, _request) : HostPreviewRules.Analyze(planned, _request.Tools);
     }
 
     private PlannedHostChange CreateChange(PlannedStep planned, RunbookStep step, HostCommandEffects effects)
     {
-        var change = HostPreviewRules.CreateChange(planned, effects, request.SavedCopyLifetime);
+        var change = HostPreviewRules.CreateChange(planned, effects, _request.SavedCopyLifetime);
         if (step.Files.IsEmpty)
             return change;
-        var listed = InputSubstitution.SubstituteInputs(step.Files, inputs)
+        var listed = InputSubstitution.SubstituteInputs(step.Files, context.Inputs)
             .Select(path => new HostChangeItem(HostChangeItem.Listed, HostPaths.Normalize(path) ?? path));
         return change with { Items = [.. listed, .. change.Items], Account = UsesSudoForRoot(planned) ? "root" : change.Account };
     }
 
-    private static StepCommand CreateReadCommand(PlannedStep step, PlannedHostChange change) =>
+    public static StepCommand CreateReadCommand(PlannedStep step, PlannedHostChange change) =>
         step.Undo is null ? HostPreviewRules.CreateReadCommand(change.Items) : step.Command;
 
-    private bool UsesSudoForRoot(PlannedStep step) => PolicyQuestion.ForStep(step, request.Profile).FindSudoAccounts().Contains("root");
+    private static bool UsesSudoForRoot(PlannedStep step)
+    {
+        var command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, StepShellState.GetCommandWithState(step, isRollback: false));
+        return CommandAnalyzer.Analyze(command, isOnHosts: true).Commands.Any(call => call.BecomeUser == "root");
+    }
 
     private RuleHit? FindDenial(PlannedStep step, HostCommandEffects effects, PlannedHostChange change, bool hasList)
     {
-        var allowsLateStop = request.PredatesV1 && step.Rollback is not { Automatic: true };
+        var allowsLateStop = _request.PredatesV1 && step.Rollback is not { Automatic: true };
         var restoreProblem = FindRestoreProblem(step, effects, change.Items, allowsLateStop);
         if (step.Rollback is { Automatic: true } && (restoreProblem ?? (hasList ? null : effects.Problem)) is { } problem)
         {
             var advice = restoreProblem is null ? "List the files that it changes under 'files', write" : "Write";
             return new(
-                AutomaticRollbackRule.IrreversibleRule,
+                ChangeKind.IrreversibleRuleId,
                 $"'rollback: auto' cannot undo this step, because {problem}. {advice} a rollback command, or mark the step as irreversible.");
         }
 
@@ -215,11 +171,4 @@ internal sealed class HostChangePlanner(CompileRequest request, IReadOnlyDiction
 
     private static bool IsInvalidListedPath(HostChangeItem item) =>
         item.Action == HostChangeItem.Listed && (HostPaths.Normalize(item.Target) is null || item.Target.AsSpan().ContainsAny("*?"));
-
-    /// <summary>A check is repeated within another step's rollback, so it must need nothing but the logins to its hosts.</summary>
-    private bool IsRepeatableCheck(PlannedStep planned, RunbookStep step) =>
-        step is { IsPreview: false, Ask: null, Rollback: null, Cluster: null, Database: null, Credentials: [], Writable: [] }
-        && planned is { Template: null, Terminal: null or { Sources: [], Line: null or { ReceivesState: false } }, Files.IsDefaultOrEmpty: true }
-        && !StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts
-        && ReadOnlyStepAnalyzer.IsRollbackUnnecessary(planned, request.Profile, request.Policy);
 }

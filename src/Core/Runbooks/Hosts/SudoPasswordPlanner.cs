@@ -1,14 +1,16 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Gives a host's stored password to the steps that call sudo in their own text or in their inspection.</summary>
 internal static class SudoPasswordPlanner
 {
-    public static void AddPasswords(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
+    public static void AddPasswords(PlanningRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         for (var index = 0; request.HasTenthFormat && index < steps.Count; index++)
         {
@@ -17,14 +19,14 @@ internal static class SudoPasswordPlanner
         }
     }
 
-    public static PlannedStep AddPasswordForInspection(PlannedStep step, CompileRequest request)
+    public static PlannedStep AddPasswordForInspection(PlannedStep step, PlanningRequest request)
     {
         var inspection = step.Inspection!;
         var usesSudo = !inspection.Accounts.IsEmpty || step.Become is not null || TypedSudoScript.MentionsSudo(step.Command);
         return usesSudo && !inspection.IsForbidden ? AddPassword(step, request) : step;
     }
 
-    public static PlannedStep AddPassword(PlannedStep step, CompileRequest request)
+    public static PlannedStep AddPassword(PlannedStep step, PlanningRequest request)
     {
         if (step.Hosts.All(host => FindPassword(host, request) is null))
             return step;
@@ -38,7 +40,7 @@ internal static class SudoPasswordPlanner
         || new[] { step.Command, step.Rollback?.Command, step.Preview?.Command, step.HostChange?.Probe?.Command }.Any(TypedSudoScript.MentionsSudo);
 
     /// <summary>A missing password must not stop a command that sudo allows without one.</summary>
-    private static string? FindPassword(PlannedHost host, CompileRequest request)
+    private static string? FindPassword(PlannedHost host, PlanningRequest request)
     {
         if (host.User == "root" || request.Hosts[host.Name].BecomeCredential is not { } id)
             return null;

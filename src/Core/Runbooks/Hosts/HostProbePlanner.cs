@@ -1,12 +1,13 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Plans the automatic previews that list what a command matches, where no diff can be calculated.</summary>
 internal static class HostProbePlanner
@@ -15,7 +16,7 @@ internal static class HostProbePlanner
     public static bool PrefersList(HostCommandEffects effects, Runbook runbook) =>
         runbook.RunbookId == AdHocCommand.RunbookId ? !HostPreviewRules.HasStableDiff(effects) : effects.PreviewProblem is not null;
 
-    public static PlannedProbe? CreateProbe(PlannedStep step, HostCommandEffects effects, CompileRequest request)
+    public static PlannedProbe? CreateProbe(PlannedStep step, HostCommandEffects effects, PlanningRequest request)
     {
         if (!request.CanProbeHosts || !PrefersList(effects, request.Runbook) || !HostPreviewRules.CanProbe(step))
             return null;
@@ -25,7 +26,7 @@ internal static class HostProbePlanner
         // This preview only tells approvers that there is none, which takes no privileges.
         if (command.Calls.IsEmpty && !effects.IsExpandedOnHost)
             return new() { Command = step.Command };
-        return HostPreviewRules.CreateProbe(step, request.HasTenthFormat, RootLoginRule.AppliesTo(step, request.Profile, request.Policy));
+        return HostPreviewRules.CreateProbe(step, request.HasTenthFormat, request.ProtectsRootLogin(step));
     }
 
     /// <summary>Gives a preview step and its steps the same probe. A rolling update has one such step for each wave.</summary>

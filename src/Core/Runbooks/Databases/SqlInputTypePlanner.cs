@@ -2,15 +2,16 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Adds the declared types of inputs and answers to a step's SQL. MySQL would read the text <c>true</c> as false.</summary>
-internal sealed class SqlInputTypePlanner(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+internal sealed class SqlInputTypePlanner(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
 {
     public RunbookStep AddInputTypes(RunbookStep step)
     {

@@ -1,11 +1,11 @@
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>
 /// Gives an automatic preview and rollback to the row changes of commands and Markdown runbooks, if the database allows them. A step that has
@@ -13,7 +13,7 @@ namespace Cavra.Actors.Policy.Plans;
 /// </summary>
 internal static class RowChangeDefaults
 {
-    public static Runbook Apply(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+    public static Runbook Apply(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
     {
         if (!request.InfersRollbacks || request.IsReadOnly || !request.Runbook.Steps.Any(IsEligible))
             return request.Runbook;
@@ -27,16 +27,7 @@ internal static class RowChangeDefaults
             && CanPreview(request, step);
     }
 
-    /// <summary>Returns a hint to append to a missing-rollback error, with a leading space, or an empty string.</summary>
-    public static string AdviseOnMissingRollback(PlannedStep step) => step.Database switch
-    {
-        null => "",
-        { IsPostgres: true, AllowPreviews: false, Name: var name } when DatabaseChangeKind.IsRowChange(step.Command) =>
-            $" For automatic rollbacks, an admin can run `cavra db edit {name} --allow-previews`.",
-        _ => IrreversibleCommandRule.IsMistypedSql(step) ? " If you meant a query, check the SQL for typos and invisible characters." : "",
-    };
-
-    private static bool CanPreview(CompileRequest request, RunbookStep step)
+    private static bool CanPreview(PlanningRequest request, RunbookStep step)
     {
         var command = SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]);
         if (!DatabaseChangeKind.IsRowChange(command))
@@ -44,8 +35,8 @@ internal static class RowChangeDefaults
         if (!SqlRowScript.HasSettingsOrQueries(command))
             return true;
         // A stored runbook that can run as written keeps its steps.
-        var runsAsWritten = request.Runbook.RunbookId != AdHocCommand.RunbookId && step.Rollback is null
-            && !EnvironmentProfileCatalog.GetRules(request.Profile).RollbackMandatory;
+        var runsAsWritten = !request.IsAdHoc && step.Rollback is null
+            && !request.IsRollbackMandatory;
         return request.AllowsExtendedSql && !runsAsWritten;
     }
 

@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Joins the row changes at the start of a request into one transaction, so that one preview and one approval cover them.</summary>
 public static class RowChangeJoiner

@@ -1,9 +1,10 @@
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Puts a queue's changes to access under one guard, because only their joint result has to allow a login.</summary>
 internal static class GuardUnitPlanner
@@ -14,7 +15,7 @@ internal static class GuardUnitPlanner
     /// <summary>How long other commands can delay a unit's next step.</summary>
     private const int MaxInterruptionSeconds = 600;
 
-    public static void JoinGuards(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
+    public static void JoinGuards(PlanningRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         // A guard cannot wait for an approver.
         if (request is not { HasTenthFormat: true, ApproveOnce: true, Runbook.RunbookId: AdHocCommand.RunbookId })

@@ -1,28 +1,25 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Pins a step's database in the plan, and gives the step either the read or the write credential.</summary>
-internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDictionary<string, string> inputs)
+internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
 {
     private const int MaxListedDatabases = 10;
 
-    private readonly TargetEnvironment _environment = EnvironmentProfileCatalog.GetRules(request.Profile).Environment;
-    private readonly TargetProblems _problems = new(ApiError.DatabaseInvalid, "database");
+    private readonly TargetEnvironment _environment = request.Environment;
 
-    /// <summary>A refusal that lists each step that cannot use its database, or null if there is no such step.</summary>
-    public Refusal? Refusal => _problems.ToRefusal();
-
-    public PlannedStep AddDatabase(PlannedStep planned, RunbookStep step)
+    public PlannedStep AddDatabase(PlannedStep planned, RunbookStep step, TargetProblems problems)
     {
         if (planned.Omitted is not null)
             return planned;
@@ -36,7 +33,7 @@ internal sealed class DatabaseStepPlanner(CompileRequest request, IReadOnlyDicti
         }
 
         if (problem is not null)
-            _problems.Set(planned.Number, problem, cause);
+            problems.Set(planned.Number, problem, cause);
         return planned;
     }
 

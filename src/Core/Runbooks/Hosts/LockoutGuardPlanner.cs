@@ -1,12 +1,14 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Gives a lockout guard to automatic rollbacks of <see cref="AccessFiles"/>, and finds the guards that cannot work.</summary>
 internal static class LockoutGuardPlanner
@@ -28,11 +30,11 @@ internal static class LockoutGuardPlanner
     }
 
     /// <summary>Returns whether all servers and workers know the guard that the item may need.</summary>
-    public static bool IsKnownToCluster(HostChangeItem item, CompileRequest request) =>
+    public static bool IsKnownToCluster(HostChangeItem item, PlanningRequest request) =>
         AccessFiles.IsSocket(item) ? request.HasTenthFormat : request.CanGuard || !HostPaths.IsProtected(item);
 
     /// <summary>Replaces an undo's guard with a warning if it cannot work. A written rollback saves nothing that a host could put back.</summary>
-    public static PlannedStep CheckUndoGuard(PlannedStep step, CompileRequest request)
+    public static PlannedStep CheckUndoGuard(PlannedStep step, PlanningRequest request)
     {
         if (step is not { Guard: not null, Rollback: null } || (step.Undo is not null && request.HasTenthFormat))
             return step;
@@ -41,7 +43,7 @@ internal static class LockoutGuardPlanner
     }
 
     /// <summary>Completes a step whose host change is planned.</summary>
-    public static PlannedStep AddGuard(PlannedStep step, HostCommandEffects effects, CompileRequest request)
+    public static PlannedStep AddGuard(PlannedStep step, HostCommandEffects effects, PlanningRequest request)
     {
         if (step is not { Rollback.Automatic: true, HostChange: { } change })
             return step;
@@ -61,17 +63,17 @@ internal static class LockoutGuardPlanner
         };
     }
 
-    /// <summary>Denies a step whose guard cannot work, unless policy already denies it.</summary>
-    public static PolicyDecision ApplyToDecision(PolicyDecision decision, PlannedStep step, CompileRequest request)
+    public static void DenyUnsupportedGuards(IEnumerable<PlannedStep> steps, PlanningContext context)
     {
-        if (step.Guard is null || decision.Verdict == Verdict.Deny || FindProblem(step, request) is not { } problem)
-            return decision;
-        var hit = new RuleHit(Rule, $"The lockout guard cannot cover this step, because {problem}.");
-        return decision with { Verdict = Verdict.Deny, Rules = [hit], Reason = hit.Reason, TwoKey = false };
+        foreach (var step in steps.Where(step => step.Guard is not null))
+        {
+            if (FindProblem(step, context.Request) is { } problem)
+                context.Denials[step.Number] = new(Rule, $"The lockout guard cannot cover this step, because {problem}.");
+        }
     }
 
     /// <summary>Such a change needs neither systemd nor root, so a host that lacks them must not refuse it.</summary>
-    private static PlannedStep AddHomeGuard(PlannedStep step, CompileRequest request)
+    private static PlannedStep AddHomeGuard(PlannedStep step, PlanningRequest request)
     {
         var hosts = step.Hosts.Select(host => host with
         {
@@ -93,7 +95,7 @@ internal static class LockoutGuardPlanner
         step is { Connector: StepConnectorRegistry.DefaultWithHosts, Irreversible: false, Rollback: null or { Automatic: true } }
         && (step.Guard is not null || items.Any(AccessFiles.NeedsGuard));
 
-    private static string? FindProblem(PlannedStep step, CompileRequest request) => step switch
+    private static string? FindProblem(PlannedStep step, PlanningRequest request) => step switch
     {
         _ when !request.CanGuard || step.HostChange?.Items.All(item => IsKnownToCluster(item, request)) == false =>
             "not all servers and workers are upgraded",

@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.ReversibleChanges;
+
+/// <summary>What a <see cref="ChangeKind"/> knows about the run that is being planned, and what it can ask the policy.</summary>
+public abstract record PlanningRequest
+{
+    public required Runbook Runbook { get; init; }
+
+    /// <summary>Whether the runbook version was stored before release 1.0.0.</summary>
+    public bool PredatesV1 { get; init; }
+
+    internal bool IsAdHoc => Runbook.RunbookId == AdHocCommand.RunbookId;
+
+    /// <inheritdoc cref="AdHocCommand.DeclinesDiff"/>
+    public bool DeclinesDiff { get; init; }
+
+    /// <summary>Whether a single approval covers every step that is known before the run starts.</summary>
+    public bool ApproveOnce { get; init; }
+
+    /// <summary>Whether to omit steps that are mutating or that prompt a user.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>See <see cref="PlanRequest.SkippedHosts"/>. Plans that have any must not be cached.</summary>
+    public ImmutableArray<string> SkippedHosts { get; init; }
+
+    /// <summary>Whether every server knows lockout guards.</summary>
+    public bool CanGuard { get; init; } = true;
+
+    /// <summary>Whether steps without a rollback can get an automatic one.</summary>
+    public bool InfersRollbacks { get; init; }
+
+    /// <summary>Whether every server accepts <c>EXPLAIN</c> of a change as a read, and settings and queries in a preview of rows.</summary>
+    public bool AllowsExtendedSql { get; init; } = true;
+
+    /// <summary>Whether every server accepts previews that list a command's matches.</summary>
+    public bool CanProbeHosts { get; init; } = true;
+
+    /// <summary>Whether all servers can read plans that need <see cref="PlannedHostChange.TreeCapability"/>.</summary>
+    public bool AllowsTreeUndo { get; init; } = true;
+
+    /// <summary>Whether every server and worker can read the plans of format level 10.</summary>
+    public bool HasTenthFormat { get; init; } = true;
+
+    /// <summary>Whether every server and worker can read the plans of format level 11.</summary>
+    public bool HasEleventhFormat { get; init; } = true;
+
+    /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
+    public bool OmitsLateRowPreviews { get; init; }
+
+    /// <summary>How long automatic rollbacks keep their saved copies. Zero while a server of an earlier release may delete them.</summary>
+    public TimeSpan SavedCopyLifetime { get; init; } = PlannedUndo.DefaultLifetime;
+
+    /// <summary>The inventory hosts, by name.</summary>
+    public IReadOnlyDictionary<string, InventoryHost> Hosts { get; init; } = ImmutableDictionary<string, InventoryHost>.Empty;
+
+    /// <summary>The Kubernetes clusters in the inventory, by name.</summary>
+    public IReadOnlyDictionary<string, KubernetesCluster> KubeClusters { get; init; } = ImmutableDictionary<string, KubernetesCluster>.Empty;
+
+    public IReadOnlyDictionary<string, InventoryDatabase> Databases { get; init; } = ImmutableDictionary<string, InventoryDatabase>.Empty;
+
+    internal abstract TargetEnvironment Environment { get; }
+
+    internal abstract bool IsRollbackMandatory { get; }
+
+    /// <summary>Whether an ad hoc change can be approved without a rollback, and without a reason for having none.</summary>
+    internal abstract bool AcceptsMissingRollback { get; }
+
+    /// <summary>Whether an organization's own rules can depend on whether a step is irreversible.</summary>
+    internal abstract bool HasRulesOnUndo { get; }
+
+    internal abstract ImmutableArray<DeclaredTool> Tools { get; }
+
+    internal abstract IReadOnlySet<string> ShellBuiltins { get; }
+
+    /// <summary>Returns whether the credential has a value in the run's environment, as far as that is known here.</summary>
+    internal abstract bool HasCredential(string id);
+
+    /// <summary>Returns whether the step logs in as root, and the policy treats that as a privilege.</summary>
+    internal abstract bool ProtectsRootLogin(PlannedStep step);
+
+    internal abstract bool HasNoSideEffects(PlannedStep step);
+
+    internal abstract IEnumerable<CommandAnalysisResult> AnalyzeCommandAndRollback(PlannedStep step);
+}
