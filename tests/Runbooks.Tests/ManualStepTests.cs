@@ -110,7 +110,8 @@ public sealed class ManualStepTests
     [InlineData("{name: A, id: a, ask: Look}, {name: B, command: [echo, '{{steps.a.host}}']}", "Step a has no output host")]
     [InlineData("{name: A, ask: 'Look at {{steps.b.x}}'}", "No earlier step has the id b")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, ask: Look}]}", "Unknown field ask")]
-    [InlineData("{name: A, id: a, command: [df], outputs: [{name: x, type: integer}]}", "only allowed in the outputs")]
+    [InlineData("{name: A, id: a, command: [df], outputs: [{name: x, type: integer}]}", "can only have the type list")]
+    [InlineData("{name: A, id: a, command: [df], outputs: [{name: x, required: true}]}", "only allowed in the outputs")]
     [InlineData("{name: A, id: a, ask: Look, outputs: [{name: x, file: y}]}", "not allowed in the outputs")]
     [InlineData("{name: A, ask: Look, outputs: [{name: x}]}", "needs an id")]
     public void Load_InvalidManualStep_ReportsProblem(string steps, string message) =>

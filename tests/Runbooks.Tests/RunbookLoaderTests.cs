@@ -280,17 +280,6 @@ public sealed class RunbookLoaderTests
     public void Load_InsufficientlyRestrictedInputInCode_ReportsProblem(string input) =>
         GetSingleProblem(RunbookSamples.CreateYamlWithStep("", "[python3, -c, \"print({{inputs.path}})\"]", $"inputs: [{input}]")).Message.ShouldContain("as code");
 
-    [Theory]
-    [InlineData("irreversible: true")]
-    [InlineData("rollback: {command: [echo, back]}")]
-    public void Load_OnFailureFailOnChangeInProd_ReportsProblem(string change)
-    {
-        var problem = GetSingleProblem(
-            RunbookSamples.CreateYamlWithStep("on_failure: fail\n" + change, runbookFields: "environments: [dev, prod]"));
-        (problem.Line, problem.Path).ShouldBe((7, "steps[0].on_failure"));
-        problem.Message.ShouldContain("rollback is mandatory");
-    }
-
     [Fact]
     public void Load_TopLevelTargetsAndBudget_BecomeStepDefaults()
     {

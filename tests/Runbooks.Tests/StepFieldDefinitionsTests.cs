@@ -58,6 +58,8 @@ public sealed class StepFieldDefinitionsTests
         ["services"] = "services: [nginx], connector: host",
         ["id"] = "id: found",
         ["outputs"] = "outputs: [{name: a, file: b, json: /c, pattern: d}], id: found",
+        ["always"] = "always: true",
+        ["for_each"] = "for_each: [a, b]",
         ["keep"] = "keep: [dump.sql.gz]",
         ["ask"] = "ask: Look",
         ["answer_within"] = "\"ask\":\"Look\",\"answer_within\":\"30m\"",

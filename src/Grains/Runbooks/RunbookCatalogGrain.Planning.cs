@@ -1,4 +1,7 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.DependencyInjection;
@@ -47,7 +50,10 @@ internal sealed partial class RunbookCatalogGrain
         var (entry, invalid) = await threads.RunAsync(Tenant, () => (DraftRunbookLoader.LoadDraft(draft, id, usable, now, out var refusal), refusal));
         if (entry is null) return (null, invalid);
         var (resolved, folderRefusal) = await ResolveFoldersAsync(entry.Runbook, null);
-        if (folderRefusal is not null) return (null, folderRefusal);
+        if (folderRefusal is not null && folderRefusal.Code != ApiError.FolderMissing) return (null, folderRefusal);
+        // A draft is only previewed, and policy does not decide by a folder's content.
+        var empty = StepFolder.GetUnstoredPaths(resolved).ToDictionary(path => path, path => new StepFolder(path, 0, new('0', 64)));
+        resolved = StepFolder.AttachStoredFolders(resolved, empty);
         // Plan the draft as it would be once it is saved. Saving unchanged content keeps the stored version and its signature.
         var current = FindLatestDocument(resolved.RunbookId);
         var unchanged = current is not null && current.Digest == CanonicalRunbookSerializer.ComputeDigest(resolved) ? current : null;
@@ -56,8 +62,17 @@ internal sealed partial class RunbookCatalogGrain
             Origin = unchanged?.Origin,
             PredatesV1 = unchanged?.PredatesV1 == true,
             AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(resolved, current, RegistryStamp),
+            FollowsAuthor = await Planner.FollowsAuthorAsync(resolved, current, RegistryStamp),
         };
         return (new(document, DraftRunbookLoader.AddPlaceholders(resolved)), null);
+    }
+
+    /// <summary>Lists what the policy does not accept in a runbook that is valid.</summary>
+    private async Task<ImmutableArray<RunbookProblem>> ListRestrictionsAsync(RunbookLoadResult loaded)
+    {
+        if (loaded.Runbook is not { } runbook || AuthorDecisions.FindRestrictedFailure(runbook, loaded.StepLines) is not { } problem)
+            return [];
+        return await Planner.FollowsAuthorAsync(runbook, current: null, RegistryStamp) ? [] : [problem];
     }
 
     private CatalogEntry? FindStoredEntry(string? runbookId, string ticketId, out Refusal? refusal)

@@ -103,6 +103,7 @@ internal sealed partial class RunbookCatalogGrain
             {
                 Origin = new(command.Source, command.Commit, file.Path) { Signed = command.Signed, SignersDigest = command.SignersDigest },
                 AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(runbook, current, RegistryStamp),
+                FollowsAuthor = await Planner.FollowsAuthorAsync(runbook, current, RegistryStamp),
                 PredatesV1 = current?.Digest == digest && current.PredatesV1,
             },
             runbook));

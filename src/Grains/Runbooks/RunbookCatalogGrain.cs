@@ -77,11 +77,11 @@ internal sealed partial class RunbookCatalogGrain(
         Task.FromResult<ImmutableArray<RunbookProblem>>(
             [.. RunbookLoader.Load(text, RunbookLoader.GetFormatForContentType(contentType), Usable, RunbookIds.Unnamed).Problems]);
 
-    public Task<RunbookCheck> AnalyzeRunbookAsync(string text, string contentType)
+    public async Task<RunbookCheck> AnalyzeRunbookAsync(string text, string contentType)
     {
         var loaded = RunbookLoader.Load(text, RunbookLoader.GetFormatForContentType(contentType), Usable, RunbookIds.Unnamed);
         ImmutableArray<string> needs = loaded.Runbook is { } runbook ? [.. WorkerCapabilityResolver.GetRequiredCapabilities(runbook)] : [];
-        return Task.FromResult(new RunbookCheck([.. loaded.Problems], needs) { Lines = loaded.StepLines });
+        return new([.. loaded.Problems, .. await ListRestrictionsAsync(loaded)], needs) { Lines = loaded.StepLines };
     }
 
     public async Task<PutRunbookReply> SaveRunbookAsync(PutRunbook command)
@@ -113,6 +113,7 @@ internal sealed partial class RunbookCatalogGrain(
         if ((RefuseIfSynced(current) ?? NamingFileRules.CheckUpload(command, current)) is { } conflict) return CreateRefusedReply([], conflict);
         if (loaded.RequiredFormat.Level > format.Level)
             return CreateRefusedReply([], CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level));
+        if (await ListRestrictionsAsync(loaded) is [_, ..] restrictions) return CreateRefusedReply(restrictions, null);
         var endedGrants = (command.GrantedDigests.IsDefault ? [] : command.GrantedDigests)
             .Where(granted => granted.Value != digest && granted.Value != new RunbookBehavior(runbook).ComputeDigest());
         if (GrantCoverage.RefuseEdit([.. endedGrants.Select(granted => granted.Name)]) is { } warning) return CreateRefusedReply([], warning);
@@ -133,6 +134,7 @@ internal sealed partial class RunbookCatalogGrain(
             command.Actor.Subject)
         {
             AllowsStandardProfile = await Planner.AllowsStandardProfileAsync(runbook, current, RegistryStamp),
+            FollowsAuthor = await Planner.FollowsAuthorAsync(runbook, current, RegistryStamp),
             PredatesV1 = current?.Digest == digest && current.PredatesV1,
             NamingFile = NamingFileRules.SelectForNewVersion(command, current),
         };

@@ -37,7 +37,7 @@ namespace Cavra.Actors.Grains.Runbooks;
 /// Builds and caches one tenant's plans. An instance belongs to one grain and runs on its scheduler. The work that can take long runs on
 /// <see cref="IPlanThreads"/> and gets only immutable values, because other requests interleave meanwhile.
 /// </summary>
-internal sealed class SessionPlanner(
+internal sealed partial class SessionPlanner(
     TenantId tenant,
     IGrainFactory grains,
     PolicyDataProvider policy,
@@ -119,16 +119,6 @@ internal sealed class SessionPlanner(
             return new() { Problems = [forbidden] };
         if (request.Origin?.Window is { } window) reply = RunWindowValidator.Apply(reply, window, clock.Time.GetUtcNow());
         return quorums is null ? reply : await quorums.ApplyAsync(request.Actor, reply);
-    }
-
-    /// <summary>Returns <see cref="RunbookDocument.AllowsStandardProfile"/> for a runbook that is saved now.</summary>
-    /// <param name="current">The stored version. Saving the same content again does not change its profile.</param>
-    public async Task<bool> AllowsStandardProfileAsync(Runbook runbook, RunbookDocument? current, string registryStamp)
-    {
-        if (!ProfileSelector.IsProdOnly(runbook)) return false;
-        if (current?.Digest == CanonicalRunbookSerializer.ComputeDigest(runbook)) return current.AllowsStandardProfile;
-        await EnsureRegistriesCurrentAsync(registryStamp);
-        return policy.GetForTenant(tenant).Settings.IsCriticalProfileExplicit;
     }
 
     private async ValueTask<AdHocCommand> JoinRowChangesAsync(AdHocCommand command, string registryStamp)
@@ -286,6 +276,7 @@ internal sealed class SessionPlanner(
             Runbook = request.Shadow ? ShadowRunbookBuilder.CreateNoOpCopy(entry.Runbook) : entry.Runbook,
             Version = entry.Document.Version,
             PredatesV1 = entry.Document.PredatesV1,
+            WasSavedAsWritten = entry.Document.FollowsAuthor,
             Origin = GetPlanOrigin(entry.Document),
             RunbookDigest = entry.Document.Digest,
             Profile = request.EnvironmentProfile,

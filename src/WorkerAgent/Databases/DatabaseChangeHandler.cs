@@ -72,7 +72,8 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var started = time.GetTimestamp();
-        var results = new SqlResultWriter(step.SaveResultPage!);
+        var outputs = StepOutputExtractor.ShouldExtractOutputs(step) ? step.Planned!.Outputs : [];
+        var results = new SqlResultWriter(step.SaveResultPage!) { Columns = new(outputs.Select(output => output.Column).OfType<string>()) };
         StepExecutionResult result;
         try
         {

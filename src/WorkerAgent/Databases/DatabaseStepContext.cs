@@ -51,7 +51,7 @@ internal sealed record DatabaseStepContext(
     {
         var step = Invocation.Step;
         var shown = await Invocation.WriteOutputAsync(text);
-        var outputs = StepOutputExtractor.ExtractOutputs(step, () => shown, out var problem);
+        var outputs = StepOutputExtractor.ExtractOutputs(step, () => shown, out var problem, Results.Columns);
         if (step.Expect.StdoutMatches is { } pattern
             && !Regex.IsMatch(shown, pattern, RegexOptions.NonBacktracking | RegexOptions.Multiline, Regex.InfiniteMatchTimeout))
             problem = "the row counts do not match the expected pattern";

@@ -27,10 +27,13 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
     /// <inheritdoc cref="SqlResultPage.FailedStatement"/>
     internal int? FailedStatement { get; set; }
 
+    internal SqlColumnCollector Columns { get; init; } = new([]);
+
     internal void StartTable(string? title, IEnumerable<SqlResultColumn> columns, SqlRowChange? change = null, bool isSummary = false)
     {
         EndTable();
         _table = new(title, [.. columns], [], Continues: false, Truncated: false) { Change = change, IsSummary = isSummary };
+        Columns.StartTable(change is null && !isSummary ? _table.Columns : []);
     }
 
     /// <summary>Adds a row to the current table, and shortens it if it is longer than a page. Returns false if the result is full.</summary>
@@ -53,13 +56,18 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
         if (_pageRows == MaxPageRows || (_pageRows > 0 && _pageLength + length > MaxPageLength))
             await SavePageAsync(hasMore: true);
         _rows.Add(row);
+        Columns.AddRow(row);
         _pageRows++;
         _pageLength += length;
         _totalLength += length;
         return true;
     }
 
-    internal void MarkTruncated() => _table = _table! with { Truncated = true };
+    internal void MarkTruncated()
+    {
+        _table = _table! with { Truncated = true };
+        Columns.MarkTruncated();
+    }
 
     /// <summary>Adds a message. At the limit, the oldest ones are dropped, because an error comes last.</summary>
     internal void AddMessage(string text)

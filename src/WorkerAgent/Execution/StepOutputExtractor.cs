@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using System.ComponentModel;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Databases;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
@@ -23,43 +25,47 @@ internal static class StepOutputExtractor
     /// <param name="step">The step. All of its processes must have exited.</param>
     /// <param name="getStdout">Returns the redacted tail of standard output.</param>
     /// <param name="failureReason">The reason why extraction failed. It never contains a secret.</param>
-    internal static ImmutableArray<NamedValue> ExtractOutputs(StepExecution step, Func<string> getStdout, out string? failureReason)
+    /// <param name="columns">The cells that a SQL step's outputs name.</param>
+    internal static ImmutableArray<NamedValue> ExtractOutputs(
+        StepExecution step, Func<string> getStdout, out string? failureReason, SqlColumnCollector? columns = null)
     {
         failureReason = null;
         if (!ShouldExtractOutputs(step))
             return default;
+
         var outputs = ImmutableArray.CreateBuilder<NamedValue>();
         foreach (var rule in step.Planned!.Outputs)
         {
             var text = rule.File is { } file ? ReadOutputFile(step, file, out failureReason) : getStdout();
-            if (!rule.Ignore.IsDefault && text?.Length >= StepExpectationEvaluator.MaxSearchedChars - 1)
+            // Only the tail of the output is available, but an approval or a list must cover all of it.
+            if ((!rule.Ignore.IsDefault || rule.IsList) && text?.Length >= StepExpectationEvaluator.MaxSearchedChars - 1)
             {
-                // Only the tail of the output is available, but an approval must cover all of it.
-                failureReason = "the step printed more than 1 MiB of output, which is too large for a preview comparison";
+                var use = rule.IsList ? $"the list {rule.Name}" : "a preview comparison";
+                failureReason = $"the step printed more than 1 MiB of output, which is too large for {use}";
                 return default;
             }
 
-            if (text is not null && StepOutputReader.ExtractValue(rule, text, out failureReason) is { } value)
-            {
-                if (!step.Hosts.IsEmpty && value.Length > PerHostOutputResolver.MaxLength)
-                {
-                    failureReason =
-                        $"the output {rule.Name} has {value.Length} characters, but the limit for per-host outputs is {PerHostOutputResolver.MaxLength}";
-                    return default;
-                }
-
-                failureReason = DescribeWrittenMask(step, rule.Name, value);
-                if (failureReason is not null)
-                    return default;
-                outputs.Add(new NamedValue(rule.Name, value));
-                continue;
-            }
-
-            failureReason = $"the output {rule.Name} was not found: {failureReason}";
-            return default;
+            string? value = null;
+            if (rule.Column is not null && columns is not null)
+                value = columns.ExtractValue(rule, step.Redactor.MaskText, out failureReason);
+            else if (text is not null)
+                value = StepOutputReader.ExtractValue(rule, text, out failureReason);
+            failureReason = value is null ? $"the output {rule.Name} was not found: {failureReason}" : FindValueProblem(step, rule, value);
+            if (failureReason is not null)
+                return default;
+            outputs.Add(new(rule.Name, value!));
         }
 
         return outputs.DrainToImmutable();
+    }
+
+    private static string? FindValueProblem(StepExecution step, StepOutputRule rule, string value)
+    {
+        var limit = StepOutputReader.GetMaxLength(step.Planned!, rule);
+        if (value.Length <= limit)
+            return DescribeWrittenMask(step, rule.Name, value);
+        var kind = rule.IsList ? "this list" : "per-host outputs";
+        return $"the output {rule.Name} has {value.Length} characters, but the limit for {kind} is {limit}";
     }
 
     /// <summary>Only this step knows whether it masked anything, so it fails in place of the step that would write the mask.</summary>

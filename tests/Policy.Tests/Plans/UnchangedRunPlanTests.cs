@@ -69,8 +69,15 @@ public sealed class UnchangedRunPlanTests
     }
 
     [Fact]
-    public void Load_OnFailureFailAfterChangeInProd_NamesTheChange() =>
-        RunbookLoader.Load(CreateYaml(Change + FailingRead, "environments: [prod]")).Problems.ShouldHaveSingleItem().Message.ShouldContain("'Change'");
+    public void OnFailureFail_AfterChangeInProd_IsRestrictedAndNamesTheChange()
+    {
+        var loaded = RunbookLoader.Load(CreateYaml(Change + FailingRead, "environments: [prod]"));
+
+        var problem = AuthorDecisions.FindRestrictedFailure(loaded.Runbook!, loaded.StepLines).ShouldNotBeNull();
+
+        problem.Path.ShouldBe("steps[1].on_failure");
+        problem.Message.ShouldContain("'Change'");
+    }
 
     private static string CreateYaml(string steps, string header = "") => $"runbook_id: rb-test\ntitle: Test\n{header}\nsteps:\n{steps}";
 

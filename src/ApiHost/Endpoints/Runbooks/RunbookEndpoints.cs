@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.ApiHost.Endpoints.Approvals;
 using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
@@ -6,12 +7,14 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Telemetry.Logging;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
@@ -206,6 +209,9 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
+        var decisions = document.FollowsAuthor && !reply.Unchanged && RunbookLoader.LoadStored(document.CanonicalJson).Runbook is { } runbook
+            ? AuthorDecisions.Describe(runbook)
+            : [];
         if (reply.Created) context.Response.Headers.Location = $"/api/v1/runbooks/{document.RunbookId}";
         var saved = new SavedRunbook(
             document.RunbookId,
@@ -214,7 +220,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             reply.Unchanged,
             uses,
             reply.UsedBy.IsDefault ? [] : reply.UsedBy,
-            [.. FindWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem), .. warnings]);
+            [.. FindWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem), .. warnings, .. decisions]);
         return new() { Body = saved, Status = reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK };
     }
 

@@ -124,7 +124,7 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
         .AddTextWithoutNul("host", h => h.Host, 1, MaxIdLength, isRequired: true)
         .AddTextWithoutNul("detail", h => h.Detail, 0, MaxTextLength)
         .AddTextWithoutNul("undo_obstacle", h => h.UndoObstacle, 0, MaxTextLength)
-        .AddObjectList("outputs", h => h.Outputs, PerHostOutputResolver.MaxOutputs, BuildNamedValueConstraints(PerHostOutputResolver.MaxLength))
+        .AddObjectList("outputs", h => h.Outputs, PerHostOutputResolver.MaxOutputs, BuildNamedValueConstraints(MaxTailLength))
         .AddObjectList("kept_files", h => h.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints())
         .AddObject("reused_login", h => h.ReusedLogin, new MemberConstraints<ReusedLogin>()
             .AddNumber("session_id", l => l.SessionId.Value, 1).AddNumber("age_ms", l => l.AgeMs, 0));

@@ -130,6 +130,7 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "execution.step.retrying" when payload.Reason == "cancelled" && _lastDirective != "retry" => null,
             "execution.step.retrying" =>
                 $"{name}: retrying{(payload.NextTryAt.ToLocalTimeText() is { Length: 19 } next ? $" at {next[11..]}" : "")}",
+            "execution.cleanup.started" => payload.Detail,
             "execution.rollback.started" => name.Length > 0 ? $"{name}: rollback started" : "rollback started",
             "execution.rollback.completed" =>
                 $"{(name.Length > 0 ? name + ": " : "")}rollback {(payload.Outcome is { Length: > 0 } outcome ? outcome : "completed")}",

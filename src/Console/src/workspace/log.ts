@@ -224,6 +224,8 @@ function markOf(event: SessionEvent, attempt: number): string | null {
       return `Skipped: ${String(payload['detail'] ?? 'its condition is false')}`
     case 'execution.step.filled':
       return 'Received values from earlier steps'
+    case 'execution.cleanup.started':
+      return 'Cleanup started'
     case 'execution.rollback.started':
       return 'Rollback started'
     case 'execution.rollback.completed':

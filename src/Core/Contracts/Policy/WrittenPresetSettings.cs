@@ -9,6 +9,9 @@ public static class WrittenPresetSettings
     /// <summary>The only written setting that tightens the preset.</summary>
     public const string RootLogins = "root_logins";
 
+    /// <summary>The only written setting that needs format level 11.</summary>
+    public const string RunbookFailures = "runbook_failures";
+
     /// <summary>Each setting with the value that is written.</summary>
     public static ImmutableArray<(string Name, string Value)> All { get; } =
     [
@@ -19,6 +22,7 @@ public static class WrittenPresetSettings
         (RootLogins, "privileged"),
         ("read_grant_scope", "ticket"),
         ("source_and_socat", "one_approval"),
+        (RunbookFailures, "as_written"),
     ];
 
     /// <summary>The policy that choosing <c>team</c> gives a new tenant.</summary>

@@ -54,6 +54,9 @@ public sealed record RunbookDocument(
     /// </summary>
     [Id(30), JsonIgnore] public bool AllowsStandardProfile { get; init; }
 
+    /// <summary>Whether this version was saved under <c>runbook_failures: as_written</c>. Other versions keep prod's restrictions.</summary>
+    [Id(700), JsonIgnore] public bool FollowsAuthor { get; init; }
+
     /// <summary>Whether this version was stored before release 1.0.0.</summary>
     [Id(530), JsonIgnore] public bool PredatesV1 { get; init; }
 

@@ -34,6 +34,7 @@ public static class EventTypes
     public const string StepFailed = "execution.step.failed";
     public const string StepRetrying = "execution.step.retrying";
     public const string RollbackStarted = "execution.rollback.started";
+    public const string CleanupStarted = "execution.cleanup.started";
     public const string RollbackCompleted = "execution.rollback.completed";
     public const string WorkerLost = "worker.lost";
     public const string WorkerRecovered = "worker.recovered";

@@ -294,6 +294,12 @@ public sealed record PlannedStep
     /// <summary>Whether a failure that leaves nothing to roll back ends the run, because nobody is watching it. Default: false.</summary>
     [Id(560), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsUnattended { get; init; }
 
+    /// <summary>Whether the step also runs when a failure or a cancellation stops the run after a change. Default: false.</summary>
+    [Id(700), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsCleanup { get; init; }
+
+    /// <summary>Whether the author wants a person to look at a failure before any cleanup runs. Default: false.</summary>
+    [Id(701), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool PausesBeforeCleanup { get; init; }
+
     /// <summary>Whether the step can make changes without locking its targets. Default: false.</summary>
     [Id(561), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool SkipsLocks { get; init; }
 

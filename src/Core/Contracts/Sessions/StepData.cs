@@ -29,6 +29,12 @@ public sealed record StepOutputRule(
     /// </summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Ignore { get; init; }
+
+    /// <summary>Whether the value is a list, which is stored as a JSON array of strings. Default: false.</summary>
+    [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsList { get; init; }
+
+    /// <summary>The column of a SQL step's result that has the value, or null.</summary>
+    [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Column { get; init; }
 }
 
 /// <summary>The output values from one host.</summary>
@@ -68,6 +74,15 @@ public sealed record StepTemplate
     /// <summary>The step's name template, if it refers to outputs of earlier steps. Otherwise null. Digests use this unexpanded form.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Name { get; init; }
 
+    /// <summary>The outputs among <see cref="Needs"/> that are lists. Default: none.</summary>
+    [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> Lists { get; init; }
+
+    /// <summary>The templates of the items for which the command is repeated. Default: none.</summary>
+    [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> ForEach { get; init; }
+
+    /// <summary>Whether the values decide what an automatic rollback saves. Default: false.</summary>
+    [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool FillsHostChange { get; init; }
+
     /// <summary>
     /// Whether the step itself depends on earlier steps. If false, only its rollback is deferred, because it uses the step's own outputs.
     /// </summary>
@@ -78,4 +93,7 @@ public sealed record StepTemplate
 
     /// <summary>The capability of a worker that supports <see cref="Arguments"/>.</summary>
     public const string ArgumentsCapability = "step-arguments";
+
+    /// <summary>The capability of a worker that supports lists, loops and columns as outputs, and saves the files that outputs name.</summary>
+    public const string ListsCapability = "output-lists";
 }

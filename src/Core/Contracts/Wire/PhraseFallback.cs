@@ -61,6 +61,12 @@ public static partial class PhraseFallback
     /// <summary>Runbooks cannot use the prefix, which stored plans and their digests contain.</summary>
     public static bool IsPreviewStepName(string name) => name.StartsWith(PlannedPreview.StepNamePrefix, StringComparison.Ordinal);
 
+    /// <summary>Replaces the step number at the start of a rule's reason. Plans keep the number, because their digests contain the reason.</summary>
+    public static string ReplaceStepSubject(string reason, Func<int, string> getSubject) =>
+        reason.Split(' ', 3) is ["Step", var number, var rest] && int.TryParse(number, CultureInfo.InvariantCulture, out var step)
+            ? $"{getSubject(step)} {rest}"
+            : reason;
+
     public static bool IsLockWait(string runDetail) => runDetail.StartsWith(LockWait, StringComparison.Ordinal);
 
     public static bool NamesLockHolder(string? decisionDetail) => Has(decisionDetail ?? "", " is locked by run ");

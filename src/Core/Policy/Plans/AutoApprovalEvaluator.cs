@@ -10,22 +10,20 @@ namespace Cavra.Actors.Policy.Plans;
 /// at most medium, and the environment must be dev or staging. Critical steps and steps that need two approvals never qualify. A step that
 /// is proven read-only has full confidence unless its author specifies a quorum. Client input never affects the decision.
 /// </summary>
-internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyData policy, StepSubject subject)
+internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyData policy)
 {
     /// <summary>The rule ID recorded for an auto-approved gate.</summary>
     public const string RuleId = "auto.confidence";
 
     private readonly TargetEnvironment _environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
 
-    public StepSubject Subject => subject;
-
     /// <summary>Returns the rule that requires manual approval of the step, or null if the step can be auto-approved.</summary>
     public RuleHit? FindBlockingRule(PlannedStep planned, RunbookStep step)
     {
         if (planned.Decision.TwoKey)
-            return new RuleHit("gate.two-key", $"{subject.Format(planned)} needs two approvals: {planned.Decision.Reason}");
+            return new RuleHit("gate.two-key", $"Step {planned.Number} needs two approvals: {planned.Decision.Reason}");
         if (planned.Critical)
-            return new RuleHit("gate.critical", $"{subject.Format(planned)} is critical and always requires approval.");
+            return new RuleHit("gate.critical", $"Step {planned.Number} is critical and always requires approval.");
         if (ReviewedPreviewRule.FindRuleHit(planned.Decision) is not null || RowPreviewRule.CanAutoApprove(planned, profile, policy))
             return null;
         if (planned.Decision.Verdict == Verdict.RequireApproval)
@@ -33,15 +31,15 @@ internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyDa
         if (_environment == TargetEnvironment.Prod)
             return policy.ShouldAutoApproveReads(profile) && IsApprovableAsReadOnly(planned, step) ? null
                 : !policy.GetApprovalSettings(profile).ShouldAutoApproveReads ? new RuleHit("gate.prod", "Auto-approval is disabled in prod.")
-                : ExplainUnprovenRead(planned)
+                : UnprovenReadDetector.ExplainUnprovenRead(planned, profile, policy)
                     ?? new RuleHit("gate.prod-change", "In prod, a step needs approval unless it is proven to be read-only.");
         if (planned.BlastRadius > BlastRadius.Medium)
-            return new RuleHit("gate.high-blast", $"{subject.Format(planned)} has a high blast radius.");
+            return new RuleHit("gate.high-blast", $"Step {planned.Number} has a high blast radius.");
         if (MeetsConfidenceThreshold(step))
-            return UnprovenReadDetector.FindBlockingRule(planned, profile, policy, subject.Format(planned));
+            return UnprovenReadDetector.FindBlockingRule(planned, profile, policy);
         return IsApprovableAsReadOnly(planned, step)
             ? null
-            : ExplainUnprovenRead(planned) ?? new RuleHit("gate.below-confidence", ExplainApproval(planned, step));
+            : UnprovenReadDetector.ExplainUnprovenRead(planned, profile, policy) ?? new RuleHit("gate.below-confidence", ExplainApproval(planned, step));
     }
 
     /// <summary>Returns the rule that approves the step as a read, or null if it is not one or needs approval anyway.</summary>
@@ -69,16 +67,13 @@ internal sealed class AutoApprovalEvaluator(EnvironmentProfile profile, PolicyDa
         );
     }
 
-    private RuleHit? ExplainUnprovenRead(PlannedStep planned) =>
-        UnprovenReadDetector.ExplainUnprovenRead(planned, profile, policy, subject.Format(planned));
-
     // A score means nothing to someone whose runbook sets none.
-    private string ExplainApproval(PlannedStep planned, RunbookStep step) => step switch
+    private static string ExplainApproval(PlannedStep planned, RunbookStep step) => step switch
     {
-        { ConfidenceScore: > 0 } => $"{subject.Format(planned)} requires approval: confidence {FormatScore(step.ConfidenceScore)} "
-            + $"is below the threshold {FormatScore(step.AutoApproveThreshold)} for auto-approval.",
-        { Quorum: not null } => $"{subject.Format(planned)} requires approval, because the runbook names its approvers.",
-        _ => $"{subject.Format(planned)} requires approval, because it may make changes.",
+        { ConfidenceScore: > 0 } => $"Step {planned.Number} requires approval: confidence {FormatScore(step.ConfidenceScore)} is below the threshold "
+            + $"{FormatScore(step.AutoApproveThreshold)} for auto-approval.",
+        { Quorum: not null } => $"Step {planned.Number} requires approval, because the runbook names its approvers.",
+        _ => $"Step {planned.Number} requires approval, because it may make changes.",
     };
 
     private static bool MeetsConfidenceThreshold(RunbookStep step) => step.ConfidenceScore >= step.AutoApproveThreshold;

@@ -36,6 +36,12 @@ public sealed record CompileRequest : PlanningRequest
     /// <summary>The repository that the runbook was synced from, or null if a user saved it directly.</summary>
     public RunbookOrigin? Origin { get; init; }
 
+    /// <inheritdoc cref="RunbookDocument.FollowsAuthor"/>
+    public bool WasSavedAsWritten { get; init; }
+
+    /// <summary>Whether <c>on_failure</c> applies as written, and a missing rollback counts as irreversible.</summary>
+    internal bool FollowsAuthor => WasSavedAsWritten && Policy.Settings.FollowsAuthors && Profile == EnvironmentProfile.ProdStandard;
+
     /// <summary>Whether the changes that people approve are inspected first.</summary>
     public bool InspectsChanges { get; init; }
 
@@ -154,7 +160,7 @@ public sealed record CompileRequest : PlanningRequest
         digest.WriteBoolean(AllowsTreeUndo).WriteBoolean(HasTenthFormat).WriteBoolean(HasEleventhFormat).WriteBoolean(PredatesV1);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard).WriteBoolean(IsUnattended).WriteBoolean(InspectsChanges);
-        return digest.WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
+        return digest.WriteBoolean(WasSavedAsWritten).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }
 

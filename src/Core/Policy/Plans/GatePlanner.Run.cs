@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
@@ -9,6 +8,10 @@ namespace Cavra.Actors.Policy.Plans;
 internal sealed partial class GatePlanner
 {
     private readonly Dictionary<int, RuleHit> _listedReads = [];
+    private readonly Dictionary<string, int> _numbersById = allSteps.Where(step => step.StepId is not null)
+        .ToDictionary(step => step.StepId!, step => step.Number, StringComparer.Ordinal);
+
+    private bool _joinsKnownValues;
 
     /// <summary>
     /// The reads that a manual gate lists only so that approvers see the whole run, each with the rule that approves it when it is on its
@@ -49,10 +52,9 @@ internal sealed partial class GatePlanner
     private PlannedGate CreateRunGate(List<(PlannedStep Planned, RunbookStep Step)> covered, bool isFirst)
     {
         var beforeStep = covered[0].Planned.Number;
-        var subject = autoApproval.Subject.Format(covered[0].Planned);
         var rule = isFirst
             ? new RuleHit("gate.once", "One approval covers all steps whose commands and previews are known.")
-            : new RuleHit("gate.late", $"{subject} needs its own approval, because its command or preview depends on earlier steps.");
+            : new RuleHit("gate.late", $"Step {beforeStep} needs its own approval, because its command or preview depends on earlier steps.");
         var gate = CreateGate(covered, [.. covered.Select(s => s.Planned.Number)], beforeStep, rule);
         foreach (var (planned, step) in covered)
         {
@@ -73,8 +75,11 @@ internal sealed partial class GatePlanner
             return step.Number;
         if (step.Template is not { Needs.IsDefaultOrEmpty: false })
             return 0;
-        return StepOutputSubstitution.DependsOnlyOnPreview(step)
-            ? steps.FirstOrDefault(s => s.Planned.StepId == step.Preview!.PreviewStepId).Planned?.Number ?? step.Number
-            : step.Number;
+        if (StepOutputSubstitution.DependsOnlyOnTimestamp(step))
+            return 0;
+        if (!_joinsKnownValues && !StepOutputSubstitution.DependsOnlyOnPreview(step))
+            return step.Number;
+        var producers = step.Template.Needs.Where(name => name != StepOutputSubstitution.Timestamp);
+        return producers.Max(name => _numbersById.GetValueOrDefault(name.Split('.')[1], step.Number));
     }
 }

@@ -12,11 +12,11 @@ namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Determines where a session waits for approval.</summary>
 /// <param name="steps">The steps that may run.</param>
-/// <param name="totalStepCount">The total number of steps in the plan.</param>
+/// <param name="allSteps">Also the omitted and manual steps.</param>
 /// <param name="isModeExplicit">Whether the approval mode was requested explicitly.</param>
 /// <param name="emergency">The grant that opens gates without approval, or null for normal approval.</param>
 internal sealed partial class GatePlanner(
-    IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps, int totalStepCount, AutoApprovalEvaluator autoApproval, bool isModeExplicit,
+    List<(PlannedStep Planned, RunbookStep Step)> steps, IReadOnlyList<PlannedStep> allSteps, AutoApprovalEvaluator autoApproval, bool isModeExplicit,
     EmergencyGrant? emergency = null)
 {
     private const int MaxWarnings = 10;
@@ -34,8 +34,15 @@ internal sealed partial class GatePlanner(
     public bool HasTooManyQuorums { get; private set; }
 
     // An emergency rule covers single steps, which must not wait for the approval of the others.
-    public ImmutableArray<PlannedGate> PlanGates(CompileRequest request, ValidationMode mode) =>
-        request.UsesRunApproval && emergency is null ? PlanRunApproval() : request.ApproveOnce ? PlanSingleApproval() : PlanGatesForMode(mode);
+    public ImmutableArray<PlannedGate> PlanGates(CompileRequest request, ValidationMode mode)
+    {
+        // An external engine decides on each final command just before its step.
+        _joinsKnownValues = request is { HasEleventhFormat: true, HasExternalPolicy: false };
+        SetCleanupsAside();
+        if (request.UsesRunApproval && emergency is null)
+            return PlanRunApproval();
+        return request.ApproveOnce ? PlanSingleApproval() : PlanGatesForMode(mode);
+    }
 
     private ImmutableArray<PlannedGate> PlanGatesForMode(ValidationMode mode) => mode switch
     {
@@ -98,8 +105,9 @@ internal sealed partial class GatePlanner(
         if (steps.Count == 0)
             return [];
         var modeRule = new RuleHit("gate.final-only", "The run requires approval only after the last step (approval mode: final_only).");
-        var finalGate = CreateGate(steps, [steps[^1].Planned.Number], totalStepCount + 1, modeRule, isModeExplicit);
-        return [.. GetApprovalUnits().Where(u => u.Exists(s => RequiresPriorApproval(s.Planned))).Select(u => CreateUnitGate(u, null)), finalGate];
+        var finalGate = CreateGate(steps, [steps[^1].Planned.Number], allSteps.Count + 1, modeRule, isModeExplicit);
+        var risky = GetApprovalUnits().Where(u => u.Concat(ListCleanups(u, u[0].Planned.Number)).Any(s => RequiresPriorApproval(s.Planned)));
+        return [.. risky.Select(u => CreateUnitGate(u, null)), finalGate];
     }
 
     /// <summary>
@@ -151,6 +159,12 @@ internal sealed partial class GatePlanner(
         IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> covered, ImmutableArray<int> stepNumbers, int beforeStep, RuleHit? modeRule,
         bool forceManual = false)
     {
+        if (ListCleanups(covered, beforeStep) is [_, ..] cleanups)
+        {
+            covered = [.. covered.Concat(cleanups).OrderBy(s => s.Planned.Number)];
+            stepNumbers = [.. stepNumbers.Union(cleanups.Select(s => s.Planned.Number)).Order()];
+        }
+
         var blockingRules = covered.Select(s => autoApproval.FindBlockingRule(s.Planned, s.Step)).OfType<RuleHit>().Distinct().ToList();
         // For a gate over many steps, list each rule only once. Each step still reports its own reasons.
         if (covered.Count > 10 || covered is [{ Step.Wave: not null }, _, ..])
@@ -208,7 +222,7 @@ internal sealed partial class GatePlanner(
     /// </summary>
     private static bool IsLateBound((PlannedStep Planned, RunbookStep Step) step) =>
         step.Planned.Terminal is { Sources.IsEmpty: false }
-        || (step.Planned.Template is { DependsOnEarlierSteps: true }
+        || (step.Planned.Template is { DependsOnEarlierSteps: true } and not { When: null, Needs: [StepOutputSubstitution.Timestamp] }
             && !(step.Step.Wave is not null && StepOutputSubstitution.DependsOnlyOnPreview(step.Planned)));
 
     private bool IsInPreviewedGroup((PlannedStep Planned, RunbookStep Step) step) =>

@@ -7,21 +7,22 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// Submits an ad hoc change without a rollback as irreversible, under <c>changes_without_rollback: one_approval</c>. It then needs the same
-/// approvals as if its author had declined the rollback.
+/// Treats a change without a rollback as irreversible: a command under <c>changes_without_rollback: one_approval</c>, and a runbook's step under
+/// <c>runbook_failures: as_written</c>. It then needs the same approvals as if its author had declined the rollback.
 /// </summary>
 internal static class IrreversibleCommandRule
 {
     /// <param name="step">A step that lacks a mandatory rollback.</param>
     public static bool Applies(PlannedStep step, CompileRequest request)
     {
-        if (!request.IsAdHoc || !request.Policy.GetApprovalSettings(request.Profile).CanApproveIrreversibleAlone)
+        var isAccepted = request.IsAdHoc ? request.AcceptsMissingRollback : request.FollowsAuthor && step.Ask is null;
+        if (!isAccepted)
             return false;
         if (ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, request.Profile, request.Policy) && !IsDestructiveByRule(step, request))
             return false;
         if (ChangeKindRegistry.FindForStep(step) is not { } kind)
             return true;
-        return !kind.IsMistyped(step) && (request.IsReadOnly || !kind.CanInferRollback(step, request));
+        return !kind.IsMistyped(step) && (request.IsReadOnly || !request.IsAdHoc || !kind.CanInferRollback(step, request));
     }
 
     private static bool IsDestructiveByRule(PlannedStep step, CompileRequest request)

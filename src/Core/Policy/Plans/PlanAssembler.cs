@@ -89,6 +89,7 @@ internal static class PlanAssembler
             [
                 .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
                     .Concat(forLongPlan).Concat(forWorkerAccounts).Concat(forFolders).Concat(forReads)
+                    .Concat(steps.Exists(s => NeedsListsCapability(s.Planned)) ? [StepTemplate.ListsCapability] : [])
                     .Concat(steps.Exists(s => s.Planned.HostChange is not null) ? [PlannedHostChange.Capability] : [])
                     .Concat(steps.Exists(s => PrivacyPlanner.NeedsCapability(s.Planned)) ? [PlannedPrivacy.Capability] : [])
                     .Concat(WorkerPresetRules.GetRequiredCapabilities(request.Policy, request.Profile))
@@ -96,6 +97,10 @@ internal static class PlanAssembler
             ],
         };
     }
+
+    private static bool NeedsListsCapability(PlannedStep step) =>
+        step.Template is { Lists.IsDefault: false } or { ForEach.IsDefault: false } or { FillsHostChange: true }
+        || (!step.Outputs.IsDefault && step.Outputs.Any(output => output.IsList || output.Column is not null));
 
     /// <summary>
     /// Merges the covering gates into the step's decision. A manual gate changes the verdict to <c>require_approval</c> and puts the gate's

@@ -132,9 +132,13 @@ public sealed class PlanCompiler
     private (GatePlanner Planner, ImmutableArray<PlannedGate> Gates) PlanGates()
     {
         var commands = _steps.FindAll(s => s.Planned is { Omitted: null, Ask: null });
-        var autoApproval = new AutoApprovalEvaluator(_request.Profile, _request.Policy, new(_request));
-        var planner = new GatePlanner(commands, _steps.Count, autoApproval, _request.Mode is not null, _request.Emergency);
+        var autoApproval = new AutoApprovalEvaluator(_request.Profile, _request.Policy);
+        var all = _steps.ConvertAll(s => s.Planned);
+        var planner = new GatePlanner(commands, all, autoApproval, _request.Mode is not null, _request.Emergency);
         var gates = planner.PlanGates(_request, _mode);
+        if (planner.LateCleanup is { } cleanup)
+            _problems.Add(Refusal.Create(ApiError.InputsInvalid,
+                $"The cleanup '{cleanup.Name}' is approved with the first change, so it can use only the outputs of steps that run before that."));
         if (planner.HasTooManyQuorums)
             _problems.Add(Refusal.Create(ApiError.QuorumUnsatisfiable,
                 "The approval rules of these steps are too complex to combine into one approval request. Use the per_step approval mode."));
@@ -158,6 +162,7 @@ public sealed class PlanCompiler
         FollowRule.Apply(_request, _steps);
         ServiceHealthRule.Apply(_request, _steps);
         AttendedTimeoutRule.Apply(_steps);
+        StepFlowRules.Apply(_request, _steps);
     }
 
     private void PlanPrivacy()
@@ -172,5 +177,6 @@ public sealed class PlanCompiler
         .. RollbackAdvisor.ListWarnings(plan, _request),
         .. UnsafeRollbackRule.ListNotices(plan),
         .. MissingSudoAdvisor.ListWarnings(plan),
+        .. StepFlowRules.ListWarnings(plan),
     ];
 }

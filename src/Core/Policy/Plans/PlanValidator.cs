@@ -15,8 +15,7 @@ namespace Cavra.Actors.Policy.Plans;
 /// <summary>Finds the problems that prevent a plan from starting, in the order in which they are reported.</summary>
 internal static class PlanValidator
 {
-    /// <summary>The kernel's size limit for one argument: MAX_ARG_STRLEN minus the terminating NUL.</summary>
-    private const int MaxArgumentBytes = 131_071;
+    private const int MaxArgumentBytes = StepLoop.MaxScriptBytes;
 
     public static Refusal CreateEnvironmentRefusal(Runbook runbook, ProfileRules profile) =>
         Refusal.Create(

@@ -107,7 +107,7 @@ internal sealed class PreviewHoister(IReadOnlyDictionary<string, string> inputs)
     private static bool IsRead(AnalyzedCommand command) => command.AppearsReadOnly || command.Origin == CommandOrigin.StepShell;
 
     private CommandAnalysisResult? Analyze(RunbookStep step) =>
-        step.Ask is null && !StepOutputSubstitution.GetReferencedOutputs(step.Command).Any()
+        step is { Ask: null, ForEach: [] } && !StepOutputSubstitution.GetReferencedOutputs(step.Command).Any()
         && StepConnectorRegistry.FindByName(step.Connector) is { } connector && connector.ValidateInputValues(step.Command, inputs) is null
         && CommandAnalyzer.Analyze(connector.ToPolicyCommand(connector.SubstituteInputs(step.Command, inputs)), isOnHosts: false)
             is { Opaque.Count: 0 } facts

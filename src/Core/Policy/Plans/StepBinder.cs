@@ -45,15 +45,13 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
     {
         var (omitted, template) = _dataPlanner.PlanStepData(number, step);
         // Resolve values even for an omitted step, because its command is still displayed.
+        var names = InputTemplateParser.GetReferencedNames(ListCommandAndRollback(step).SelectMany(command => command.Argv).Concat(step.ForEach));
         var values = StepOutputSubstitution.AddOutputPlaceholders(
-            _inputs,
-            StepOutputSubstitution.GetReferencedOutputs(step.Command).Union(step.Rollback is { } stepRollback
-                ? StepOutputSubstitution.GetReferencedOutputs(stepRollback.Command)
-                : [], StringComparer.Ordinal)
-        );
+            _inputs, names.Where(name => StepOutputSubstitution.IsStepOutputReference(name) || name == StepLoop.Item));
         var connector = StepConnectorRegistry.FindByName(step.Connector) ?? throw new NotSupportedException(
             $"this version does not support the connector {step.Connector}");
-        var valueProblem = ListCommandAndRollback(step).Select(c => connector.ValidateInputValues(c, values)).FirstOrDefault(p => p is not null);
+        var valueProblem = ListCommandAndRollback(step).Select(c => StepLoop.Validate(connector, c, values, step.ForEach))
+            .FirstOrDefault(p => p is not null);
         if (valueProblem is not null)
             ValueProblems[number] = valueProblem;
         var planned = CreatePlannedStep(number, phase, step, connector, values);
@@ -63,6 +61,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
                 ? template with { Name = planned.Name }
                 : template,
             Omitted = omitted,
+            IsCleanup = step.IsCleanup,
             OnFailure = ResolveFailureAction(phase, step, rollsBackEarlier),
             IsUnattended = request.IsUnattended && step is { OnFailure: not OnFailure.Pause, Ask: null },
         };
@@ -109,7 +108,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
             Number = number,
             Name = StepNameFormatter.SubstituteInputs(step.Name, checkedInputs),
             Phase = phase,
-            Command = step.RollbackOf is null ? connector.SubstituteInputs(step.Command, values) : step.Command,
+            Command = step.RollbackOf is null ? StepLoop.Substitute(connector, step.Command, values, step.ForEach) : step.Command,
             TimeoutSeconds = ToWholeSeconds(step.Timeout),
             WorkingDirectory = step.Cwd,
             BlastRadius = step.BlastRadius,
@@ -117,7 +116,9 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
             Destructive = step.Destructive,
             Idempotent = step.Idempotent,
             Irreversible = step.Irreversible,
-            Rollback = step.Rollback is { } rollback ? PlanRollback(rollback, connector.SubstituteInputs(rollback.Command, values)) : null,
+            Rollback = step.Rollback is { } rollback
+                ? PlanRollback(rollback, StepLoop.Substitute(connector, rollback.Command, values, step.ForEach))
+                : null,
             RetryBackoffSeconds = ToWholeSeconds(step.RetryBackoff),
             Credentials = [.. step.Credentials.Select(c => new CredentialUse(c.Id, c.Env, ToWholeSeconds(c.Ttl)) { PathEnv = c.PathEnv })],
             Expect = step.Expect,
@@ -159,6 +160,8 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
 
     private OnFailure ResolveFailureAction(StepPhase phase, RunbookStep step, bool rollsBackEarlier)
     {
+        if (request.FollowsAuthor && step is { OnFailure: OnFailure.Fail or OnFailure.Continue, RequiresRollback: false })
+            return step.OnFailure.Value;
         var resolved = StepFailureRules.ResolveFailureAction(step, phase, rollsBackEarlier, _profile);
         // A failed ad hoc command ends instead of pausing, because the user sees the result and issues the next command.
         return resolved == OnFailure.Pause && request.IsAdHoc ? OnFailure.Fail : resolved;

@@ -38,7 +38,7 @@ internal sealed class StepPlanner
         if (written.IsPreview)
             return (PlanAccess(planned, written), written);
 
-        var step = _defaults.Apply(written, planned);
+        var step = _defaults.Apply(PlainWordsRule.Apply(written, planned, _request), planned);
         // A rollback can need credentials and shell variables of its own.
         if (!ReferenceEquals(step, written))
             planned = Binder.Bind(number, phase, step, _rollsBackEarlier);

@@ -77,10 +77,12 @@ public static class WrittenSettingsEditor
 
     private static IReadOnlyList<RawField> GetSettings(RawMap root) => root[Section] is RawMap settings ? settings.Fields : [];
 
-    private static bool IsReadable(string name, int formatLevel) =>
-        name is WrittenPresetSettings.RootLogins or "read_grant_scope" or "source_and_socat" or "slack_approvals"
-            ? formatLevel >= FormatLevel.Tenth
-            : formatLevel >= FormatLevel.Ninth || !WrittenPresetSettings.All.Any(setting => setting.Name == name);
+    private static bool IsReadable(string name, int formatLevel) => name switch
+    {
+        WrittenPresetSettings.RunbookFailures => formatLevel >= FormatLevel.Eleventh,
+        WrittenPresetSettings.RootLogins or "read_grant_scope" or "source_and_socat" or "slack_approvals" => formatLevel >= FormatLevel.Tenth,
+        _ => formatLevel >= FormatLevel.Ninth || !WrittenPresetSettings.All.Any(setting => setting.Name == name),
+    };
 
     private static bool IsWritten(RawField field) => WrittenPresetSettings.All.Any(setting => setting.Name == field.Name);
 }

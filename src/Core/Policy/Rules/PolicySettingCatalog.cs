@@ -38,6 +38,9 @@ public static class PolicySettingCatalog
             s => s.ShouldGenerateTickets, (s, value) => s with { ShouldGenerateTickets = value }),
         new("prod_only_runbooks", "prod-critical", "prod-standard", "The default profile of a runbook that can run only in prod.",
             s => s.IsCriticalProfileExplicit, (s, value) => s with { IsCriticalProfileExplicit = value }),
+        new(WrittenPresetSettings.RunbookFailures, "restricted", "as_written",
+            "Whether newly saved runbooks keep their on_failure in prod, and a missing rollback counts as irreversible.",
+            s => s.FollowsAuthors, (s, value) => s with { FollowsAuthors = value }),
     ];
 
     internal static ObjectShape Shape { get; } = new("Overrides single settings of the preset. Requires a preset.",

@@ -48,6 +48,9 @@ public sealed record PolicySettings
     /// <summary>Whether a prod-only runbook uses <c>prod-standard</c> unless the runbook or the policy names <c>prod-critical</c>.</summary>
     public bool IsCriticalProfileExplicit { get; init; }
 
+    /// <summary>Whether runbooks that are saved now decide what a failure means in <c>prod-standard</c>. Only servers apply this setting.</summary>
+    public bool FollowsAuthors { get; init; }
+
     /// <summary>Whether approvers can vote in Slack. Only servers apply this setting.</summary>
     public bool AllowsSlackApprovals { get; init; }
 }

@@ -16,26 +16,19 @@ internal static class UnprovenReadDetector
     private const string PodReason = "it runs in a pod, where it can print secrets and Cavra cannot prevent changes";
 
     /// <summary>Returns the reason why the step or its rollback needs manual approval, or null if neither does.</summary>
-    /// <param name="subject">How the reason names the step, by default with its number.</param>
-    public static RuleHit? FindBlockingRule(PlannedStep step, EnvironmentProfile profile, PolicyData data, string? subject = null)
-    {
-        if (!EnvironmentProfileCatalog.GetRules(profile).AllowListOnly)
-            return null;
-
-        subject ??= $"Step {step.Number}";
-        if (FindUnprovenReason(PolicyQuestion.ForStep(step, profile), data) is { } reason)
-            return CreateRuleHit(subject, reason);
-        if (PolicyQuestion.ForRollback(step, profile) is { } rollback && FindUnprovenReason(rollback, data) is { } rollbackReason)
-            return CreateRuleHit($"The rollback of {char.ToLowerInvariant(subject[0])}{subject[1..]}", rollbackReason);
-        return null;
-    }
+    public static RuleHit? FindBlockingRule(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        !EnvironmentProfileCatalog.GetRules(profile).AllowListOnly ? null
+        : FindUnprovenReason(PolicyQuestion.ForStep(step, profile), data) is { } reason ? CreateRuleHit($"Step {step.Number}", reason)
+        : PolicyQuestion.ForRollback(step, profile) is { } rollback && FindUnprovenReason(rollback, data) is { } rollbackReason
+            ? CreateRuleHit($"The rollback of step {step.Number}", rollbackReason)
+        : null;
 
     /// <summary>Explains why a step that looks like a read is not proven to be one. Returns null for other steps.</summary>
-    public static RuleHit? ExplainUnprovenRead(PlannedStep step, EnvironmentProfile profile, PolicyData data, string subject) =>
+    public static RuleHit? ExplainUnprovenRead(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, profile, data) && PolicyQuestion.ForStep(step, profile) is var question
         && ReadOnlyCommandVerifier.VerifyCommand(question.Command, question.Credentials, data.Tools).FailureReason is { } reason
         && !question.RunsAsAnotherUser
-            ? CreateRuleHit(subject, question.AnalyzeCommand(data).Commands.Any(c => c.StartsPodRead) ? PodReason : reason)
+            ? CreateRuleHit($"Step {step.Number}", question.AnalyzeCommand(data).Commands.Any(c => c.StartsPodRead) ? PodReason : reason)
             : null;
 
     private static RuleHit CreateRuleHit(string subject, string reason) => new(RuleId, $"{subject} is not proven to be read-only: {reason}.");

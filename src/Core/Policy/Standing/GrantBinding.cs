@@ -79,7 +79,10 @@ public static class GrantBinding
         if (!request.HasTenthFormat || request.Policy.Preset is null || request.Runbook.RunbookId is AdHocCommand.RunbookId or PlannedUndo.RunbookId)
             return null;
         var behavior = new RunbookBehavior(request.Runbook);
-        return new(behavior.ComputeDigest(), ComputeInputsDigest(inputs, behavior.HostOnlyInputs), behavior.IsRollout);
+        // A grant must not carry over to a version whose failures mean something else.
+        var differs = request.FollowsAuthor && AuthorDecisions.ListWrittenActions(request.Runbook).Any();
+        var digest = differs ? ComputeDigest($"as_written {behavior.ComputeDigest()}") : behavior.ComputeDigest();
+        return new(digest, ComputeInputsDigest(inputs, behavior.HostOnlyInputs), behavior.IsRollout);
     }
 
     internal static string ComputeInputsDigest(InputValidationResult inputs, params IReadOnlyList<string> ignored)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Policy.Plans;
@@ -5,6 +6,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -68,7 +70,7 @@ public sealed class GrantRequestPlanner(IReadOnlyList<(GivenInputs Inputs, PlanR
 
     /// <summary>Describes a step that needs approval and whose command or rollback is known only during the run, or returns null.</summary>
     internal static string? FindOpenCommand(SessionPlan plan) => GrantBinding.ListCommandSteps(plan)
-        .Where(step => step.Decision.Verdict != Verdict.Allow)
+        .Where(step => step.Decision.Verdict != Verdict.Allow && !(step.Terminal is null && StepOutputSubstitution.DependsOnlyOnTimestamp(step)))
         .Where(step => step is { Template.Command: not null } or { Template.Rollback: not null } or { Terminal.Sources.IsEmpty: false })
         .Select(step => $"Step {step.Number} ({step.Name}) is built from a step's output or variables. Use a fixed value, or an input with allowed values.")
         .FirstOrDefault();

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Standing;
@@ -72,7 +74,8 @@ public static class GrantedHosts
     {
         using var digest = new DigestWriter("cavra.grant-step.v1");
         // A check that uses an earlier output needs no approval, and its placeholder names the wave.
-        digest.WriteStrings(step.Template?.Command is null ? step.Command.Argv : []).WriteBoolean(step.Hosts.IsDefaultOrEmpty);
+        var isFixed = step.Template?.Command is null || StepOutputSubstitution.DependsOnlyOnTimestamp(step);
+        digest.WriteStrings(isFixed ? step.Command.Argv : []).WriteBoolean(step.Hosts.IsDefaultOrEmpty);
         digest.WriteStrings(step.Rollback?.Command.Argv ?? []).WriteStrings(step.Preview?.Command.Argv ?? []);
         digest.WriteString(step.Become).WriteString(step.Rollback?.Become).WriteString(step.WorkingDirectory);
         digest.WriteStrings(step.Network).WriteStrings(step.Writable).WriteString(step.Database?.Name).WriteString(step.Cluster?.Name);

@@ -18,6 +18,7 @@ public static class WorkerCapabilityResolver
         new(ExtendedReadDetector.ChecksCapability),
         new(Rollout.StopCapability),
         new(StepTemplate.ArgumentsCapability),
+        new(StepTemplate.ListsCapability),
         new(StepTemplate.OwnOutputsCapability),
         new(SessionPlan.LongPlanCapability),
         new(SessionPlan.CompressedPlanCapability),

@@ -20,7 +20,7 @@ public static class WorkerPresetRules
 
     /// <summary>Returns whether the policy has any of the approval settings of <c>team</c>, whichever preset it names.</summary>
     public static bool IsConsentRequired(PolicyData policy) =>
-        policy.Settings with { ShouldGenerateTickets = false, IsCriticalProfileExplicit = false, ProtectsRootLogins = false }
+        policy.Settings with { ShouldGenerateTickets = false, IsCriticalProfileExplicit = false, ProtectsRootLogins = false, FollowsAuthors = false }
             != PolicySettings.Strict;
 
     /// <summary>Returns the capabilities that a run needs because of the preset, which changes no approvals in dev and prod-critical.</summary>

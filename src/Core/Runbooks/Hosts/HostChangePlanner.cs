@@ -58,6 +58,8 @@ internal sealed class HostChangePlanner(PlanningContext context)
             return planned with { HostChange = new() { Account = planned.Become } };
 
         var effects = AnalyzeForChange(planned, step);
+        if (_request.HasEleventhFormat && planned is { Template.Command: not null, Guard: null } && step is { Files: [], Preview: null })
+            (planned, effects) = DeferToOutputs(planned, step, effects);
         var change = CreateChange(planned, step, effects) with
         {
             IsDiffOptional = step.Preview is not null && _request.IsAdHoc,
@@ -80,6 +82,22 @@ internal sealed class HostChangePlanner(PlanningContext context)
         var effects = HostPreviewRules.AnalyzeForUndo(step, request.Tools);
         var isTooNew = !request.AllowsTreeUndo || (!request.HasTenthFormat && effects.Operations.Any(operation => operation.IsContainer));
         return isTooNew ? HostPreviewRules.Analyze(step, request.Tools) : effects;
+    }
+
+    /// <summary>Leaves the items to <see cref="HostChangeFiller"/> if they depend on the outputs of earlier steps.</summary>
+    private (PlannedStep Step, HostCommandEffects Effects) DeferToOutputs(PlannedStep planned, RunbookStep step, HostCommandEffects effects)
+    {
+        var assumed = effects.Problem is null ? effects : AnalyzeForChange(HostChangeFiller.AssumeAbsolutePaths(planned), step);
+        var items = CreateChange(planned, step, assumed).Items;
+        if (assumed.Problem is not null || items.Any(HostPaths.IsProtected) || FindUsedOutput(planned, items) is null)
+            return (planned, effects);
+        return (planned with { Template = planned.Template! with { FillsHostChange = true } }, assumed);
+    }
+
+    private static string? FindUsedOutput(PlannedStep step, ImmutableArray<HostChangeItem> items)
+    {
+        var used = items.Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service).Select(HostChangeItems.FormatItem).ToList();
+        return step.Template?.Needs.FirstOrDefault(name => used.Exists(text => text.Contains(name, StringComparison.Ordinal)));
     }
 
     private HostCommandEffects AnalyzeForChange(PlannedStep planned, RunbookStep step)
@@ -124,7 +142,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
             : null;
     }
 
-    private static string? FindRestoreProblem(
+    public static string? FindRestoreProblem(
         PlannedStep step, HostCommandEffects effects, ImmutableArray<HostChangeItem> items, bool allowsLateStop = false)
     {
         if (items.Count(item => item.IsChangedPath || item.Action == HostChangeItem.Service) > HostPaths.MaxItems
@@ -134,8 +152,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
             return $"{vital.Target} {HostPaths.ProtectedReason}";
         if (items.FirstOrDefault(IsInvalidListedPath) is { } invalid)
             return $"{invalid.Target} under 'files' is not a plain absolute path";
-        var used = items.Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service).Select(HostChangeItems.FormatItem).ToList();
-        if (step.Template?.Needs.FirstOrDefault(name => used.Exists(text => text.Contains(name, StringComparison.Ordinal))) is { } output)
+        if (step.Template is { FillsHostChange: false } && FindUsedOutput(step, items) is { } output)
             return $"a path or service depends on {output}, which is known only at run time";
         if (!allowsLateStop && FindLateStop(effects) is { } lateStop)
             return lateStop;

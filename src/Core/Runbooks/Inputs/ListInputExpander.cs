@@ -145,7 +145,7 @@ internal static class ListInputExpander
         return values;
     }
 
-    private static bool IsSingleTemplate(string text) => InputTemplateParser.Parse(text) is [TemplatePart.InputReference];
+    public static bool IsSingleTemplate(string text) => InputTemplateParser.Parse(text) is [TemplatePart.InputReference];
 
     private static bool IsWholeShellWord(string script, TemplatePart.InputReference part)
     {

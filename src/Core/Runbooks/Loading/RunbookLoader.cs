@@ -109,6 +109,7 @@ public static partial class RunbookLoader
         var formats = connectorFormats.Prepend(fieldFormat)
             .Append(StepFolder.GetRequiredFormat(runbook))
             .Append(HostChangeKind.GetRequiredFormat(runbook))
+            .Append(RunbookValidator.GetRequiredFormatForValues(runbook))
             .Append(HereDocumentTemplates.GetRequiredFormat(runbook));
         return new RunbookLoadResult(runbook, []) { RequiredFormat = formats.MaxBy(format => format.Level) };
     }

@@ -45,12 +45,6 @@ internal sealed partial class RunbookValidator
         {
             if (ValidateReference(name, allowBuiltInOutputs: true) is { } referenceError)
                 AddError(path + ".when", referenceError);
-            else if (name.Split('.') is ["steps", var id, var output] && _hostStepIds.Contains(id)
-                && !StepCondition.ReservedOutputNames.Contains(output))
-                AddError(
-                    path + ".when",
-                    $"Step {id} produces {output} separately for each host, so a condition cannot use it. Use steps.{id}.state instead."
-                );
         }
     }
 
@@ -171,13 +165,14 @@ internal sealed partial class RunbookValidator
     /// <summary>Validates a step's outputs and registers them so that later steps can refer to them.</summary>
     private void ValidateStepOutputs(string path, RunbookStep step)
     {
-        var disallowedFields = step.Ask is null ? StepFieldSchemas.ManualOutputFields : StepFieldSchemas.CommandOutputFields;
+        var disallowedFields = step.Ask is null ? StepOutputFields.ManualOutputFields : StepOutputFields.CommandOutputFields;
         for (var i = 0; FindNode($"{path}.outputs[{i}]") is RawMap output; i++)
         {
             if (Array.Find(disallowedFields, f => output[f.Name] is not null) is { } disallowed)
                 AddError($"{path}.outputs[{i}].{disallowed.Name}", step.Ask is null ? "This field is only allowed in the outputs of a manual step."
                     : "This field is not allowed in "
                     + "the outputs of a manual step.");
+            ValidateOutputType($"{path}.outputs[{i}]", output, step);
             if (step.Ask is not null && output["name"] is RawScalar { Text: StepQuestion.AnswerOutputName })
                 AddError($"{path}.outputs[{i}].name", "The output name 'answer' is reserved in manual steps. Choose another name.");
         }
@@ -210,25 +205,24 @@ internal sealed partial class RunbookValidator
                 AddError(outputPath + ".name", $"The output name {output.Name} is reserved. Choose another name.");
             if (!names.Add(output.Name))
                 AddError(outputPath + ".name", $"The output {output.Name} is declared twice.");
+            if (output.IsList)
+                _listInputs = _listInputs.Add($"steps.{id}.{output.Name}");
             if (ValidateRegex(outputPath + ".pattern", output.Pattern) && SafeInputClassifier.IsInjectionSafe(output))
                 _safeValueNames = _safeValueNames.Add($"steps.{id}.{output.Name}");
         }
     }
 
-    /// <summary>
-    /// Validates references to per-host outputs. Only a later step on the same hosts can use them, and each host receives its own value.
-    /// </summary>
+    /// <summary>A process that serves several hosts can pass their own values only as variables. The plan checks the other uses.</summary>
     private void ValidatePerHostOutputUse(string path, RunbookStep step)
     {
+        if (StepConnectorRegistry.FindByName(step.Connector) is not { RequiresHosts: true } connector)
+            return;
         var commands = new[] { step.Command, step.Rollback?.Command }.OfType<StepCommand>();
-        var hostConnector = StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true } connector ? connector : null;
-        var references = InputTemplateParser.GetReferencedNames(commands.SelectMany(c => hostConnector?.GetHostIndependentArguments(c) ?? c.Argv))
+        var references = InputTemplateParser.GetReferencedNames(commands.SelectMany(c => connector.GetHostIndependentArguments(c)))
             .SelectMany(ExpandArgumentDependencies);
         if (references.Where(StepOutputSubstitution.IsStepOutputReference).FirstOrDefault(n => _hostStepIds.Contains(n.Split('.')[1])) is { } name)
-            AddError(path + ".command", hostConnector is null
-                ? $"{name} has a separate value for each host, so only a step on the same hosts can use it."
-                : $"{name} has a separate value for each host, so this step can only pass it as a variable, such as -e "
-                    + $"{name.Split('.')[2]}={{{{{name}}}}}.");
+            AddError(path + ".command", $"{name} has a separate value for each host, so this step can only pass it as a variable, such as -e "
+                + $"{name.Split('.')[2]}={{{{{name}}}}}.");
     }
 
     /// <summary>
@@ -237,6 +231,8 @@ internal sealed partial class RunbookValidator
     /// </summary>
     private string? ValidateReference(string name, bool allowBuiltInOutputs)
     {
+        if (name == StepOutputSubstitution.Timestamp)
+            return null;
         if (name.Split('.') is ["inputs", var input])
             return _inputNames.Contains(input) ? null : FormatUnknownInputError(input);
         if (name.Split('.') is not ["steps", var id, var output])

@@ -28,7 +28,7 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
     {
         _inputNames = [.. runbook.Inputs.Select(i => i.Name)];
         _fileInputs = [.. runbook.Inputs.Where(i => i.Type == InputType.File).Select(i => i.Name)];
-        _safeValueNames = SafeInputClassifier.GetSafeInputNames(runbook.GetAllInputDeclarations());
+        _safeValueNames = SafeInputClassifier.GetSafeInputNames(runbook.GetAllInputDeclarations()).Add(StepOutputSubstitution.Timestamp);
         _listInputs = [.. runbook.GetAllInputDeclarations().Where(i => i.Type == InputType.List).Select(i => i.Name)];
         if (runbook.Match is { TicketPrefix: null, Service: null })
             AddError("match", "The match section must specify ticket_prefix or service.");
@@ -94,6 +94,8 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
                 AddError(path + ".name", $"Step names that start with '{PlannedPreview.StepNamePrefix.TrimEnd()}' are reserved for previews.");
 
             var connector = StepConnectorRegistry.FindByName(step.Connector);
+            ValidateLoop(path, step, connector);
+            ValidateCleanup(path, step);
             ValidateCommand(path, step.Command, connector);
             ValidateRegex(path + ".expect.stdout_matches", step.Expect.StdoutMatches);
             ValidateFailureHandling(path, step, runbook);
@@ -132,17 +134,6 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
                 .Any(s => s.Step is { Rollback: not null } or { Use: not null })
         )
             AddError(path + ".on_failure", "on_failure: rollback requires a rollback on this step or an earlier one.");
-        // Reject this only if the author listed prod explicitly and declared a change. Otherwise the plan decides (see UnchangedRunRule).
-        // Canonical JSON always lists the environments, so skip it.
-        if (!isStored && step.OnFailure == OnFailure.Fail && FindNode("environments") is not null
-            && runbook.Environments.Contains(TargetEnvironment.Prod)
-            && runbook.EnumerateAllSteps().Select(s => s.Step).TakeWhile(s => !ReferenceEquals(s, step)).Append(step)
-                .FirstOrDefault(s => s is { Rollback: not null } or { Irreversible: true } or { Destructive: true } or { Ask: not null })
-                is { } change)
-            AddError(
-                path + ".on_failure",
-                $"on_failure: fail is not allowed in prod at or after a step that can make changes ('{change.Name}'), because rollback is mandatory. Use 'pause' or 'rollback', or remove prod from 'environments'."
-            );
     }
 
     private void ValidateResourceAccess(string path, RunbookStep step)
@@ -219,7 +210,8 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
 
     private void ValidateOutputReference(string path, string itemPath, string name)
     {
-        var problem = path.EndsWith("command", StringComparison.Ordinal) ? ValidateReference(name, allowBuiltInOutputs: false)
+        var isData = path.EndsWith("command", StringComparison.Ordinal) || path.EndsWith(StepLoop.Field, StringComparison.Ordinal);
+        var problem = isData ? ValidateReference(name, allowBuiltInOutputs: false)
             : "Step outputs can only be used in commands. The value of this field must be known before the run starts.";
         if (problem is not null)
             AddError(itemPath, problem);

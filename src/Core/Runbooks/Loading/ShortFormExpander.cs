@@ -1,6 +1,8 @@
+using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 
 namespace Cavra.Actors.Runbooks.Loading;
 
@@ -8,9 +10,11 @@ namespace Cavra.Actors.Runbooks.Loading;
 /// Adds the fields that an author can omit: the ID and its prefix, the title, step names and <c>shell</c>. It runs before validation, so a
 /// short runbook has the same canonical JSON as its long form, and earlier releases can read it. Malformed values are left for validation.
 /// </summary>
-internal static class ShortFormExpander
+internal static partial class ShortFormExpander
 {
     private const int MaxNameLength = 80;
+    private const string TimestampTemplate = "{{" + StepOutputSubstitution.Timestamp + "}}";
+    private const string ItemTemplate = "{{" + StepLoop.Item + "}}";
 
     /// <param name="defaultId">The ID of a document that declares none, or null.</param>
     public static RawMap ExpandRunbook(RawMap root, string? defaultId)
@@ -34,8 +38,30 @@ internal static class ShortFormExpander
             _ => field.Value,
         });
         step = runsScripts ? AddShell(step) : step;
-        return step["name"] is null ? AddText(step, "name", FormatStepName(step)) : step;
+        step = step["name"] is null ? AddText(step, "name", FormatStepName(step)) : step;
+        var isLoop = step[StepLoop.Field] is not null;
+        return Rewrite(step, field => field.Name switch
+        {
+            "name" => ReplaceValues(field.Value, "TIMESTAMP", isLoop ? "ITEM" : null),
+            "command" or "sql" or "rollback" => ReplaceValues(field.Value, TimestampTemplate, isLoop ? ItemTemplate : null),
+            _ => field.Value,
+        });
     }
+
+    /// <summary>Gives the values that Cavra provides their stored names. In typed commands, the short ones belong to other tools.</summary>
+    private static RawNode ReplaceValues(RawNode node, string timestamp, string? item) => node switch
+    {
+        RawScalar scalar when scalar.Text.Contains("{{", StringComparison.Ordinal) => scalar with
+        {
+            Text = ProvidedValueRegex().Replace(scalar.Text, match => match.Groups["item"].Success ? item ?? match.Value : timestamp),
+        },
+        RawList list => list with { Items = [.. list.Items.Select(each => ReplaceValues(each, timestamp, item))] },
+        RawMap map => Rewrite(map, field => ReplaceValues(field.Value, timestamp, item)),
+        _ => node,
+    };
+
+    [GeneratedRegex(@"\{\{ *((?<item>item)|run\.timestamp) *\}\}", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ProvidedValueRegex();
 
     private static RawMap AddShell(RawMap map) =>
         map["command"] is RawScalar command && map["shell"] is null && map["ask"] is null && map["use"] is null && map[StepWave.Field] is null

@@ -93,6 +93,12 @@ public sealed record RunbookStep
     /// <summary>The step's path in the source document, or null if the path matches its position in the step list.</summary>
     internal string? SourcePath { get; set; }
 
+    /// <inheritdoc cref="PlannedStep.IsCleanup"/>
+    public bool IsCleanup { get; internal set; }
+
+    /// <summary>The items for which the command is repeated. A template of a list stands for all of its items.</summary>
+    public ImmutableArray<string> ForEach { get; internal set; } = [];
+
     /// <summary>Whether this is a preview step, added during planning to show what the next step would do.</summary>
     internal bool IsPreview { get; init; }
 

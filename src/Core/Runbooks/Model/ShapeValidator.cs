@@ -171,7 +171,7 @@ internal sealed class ShapeValidator(RunbookProblemCollector problems)
             CountOrPercentShape when scalar.Scalar is ScalarKind.Integer or ScalarKind.Text => GetHostCountError(scalar.Text),
             DurationShape range when scalar.Scalar == ScalarKind.Text => GetDurationError(scalar.Text, range),
             DurationShape when scalar.Scalar is ScalarKind.Integer or ScalarKind.Number =>
-                $"A duration needs a unit: write {QuoteForMessage(scalar.Text)}s for seconds.",
+                $"A duration needs a unit: write {QuoteForMessage(scalar.Text + "s")} for seconds.",
             _ => $"Must be {DescribeExpectedType(shape)}, not {scalar.KindDescription}.",
         };
 

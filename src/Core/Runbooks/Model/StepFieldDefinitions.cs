@@ -88,8 +88,8 @@ internal static class StepFieldDefinitions
         new("expect", StepFieldSchemas.ExpectShape, StepFieldSchemas.ReadExpectation,
             StepFieldSchemas.WriteExpectation) { GetDisplayValues = StepFieldSchemas.FormatExpectation },
         new("on_failure", new ChoiceShape(
-            "The action to take if the step fails. In prod, choose `rollback` or `pause`, "
-                + "or `fail` before the run's first change.", "rollback", "pause", "fail", "continue"),
+            "The action to take if the step fails. After a change, prod accepts `fail` and `continue` only under the policy setting "
+                + "`runbook_failures: as_written`.", "rollback", "pause", "fail", "continue"),
             (s, read) => s.OnFailure = read.GetEnum<OnFailure>("on_failure"),
             (json, s) => json.WriteString("on_failure", s.OnFailure?.ToWireName())),
         new("approval", StepFieldSchemas.ApprovalShape, (s, read) => s.Quorum = read.GetMap("approval")?.GetString("quorum"),
@@ -202,8 +202,8 @@ internal static class StepFieldDefinitions
             MinFormatLevel = FormatLevel.Third,
         },
         new("outputs", new ListShape(
-            "Values from the step's output or answer, available to later steps as {{steps.ID.NAME}}.", StepFieldSchemas.OutputShape, 1, 32),
-            StepFieldSchemas.ReadOutputs, StepFieldSchemas.WriteOutputs),
+            "Values from the step's output or answer, available to later steps as {{steps.ID.NAME}}.", StepOutputFields.OutputShape, 1, 32),
+            StepOutputFields.ReadOutputs, StepOutputFields.WriteOutputs),
         StepField.CreateStringListField("keep", StepFieldSchemas.KeepShape, s => s.Keep, (s, v) => s.Keep = v)
             .WithPlanMapping((s, v) => s with { Keep = v }, s => s.Keep.IsDefault ? [] : s.Keep) with
         {
@@ -214,6 +214,13 @@ internal static class StepFieldDefinitions
         StepField.CreateStringField("when", new TextShape(
             "Run the step only if this condition is true, such as inputs.mode == 'full' or int(steps.find.count) > 0.",
             StepCondition.MaxLength), s => s.When, (s, v) => s.When = v),
+        StepField.CreateBooleanField("always", "Whether the step is a cleanup, which also runs if a failure or cancellation follows a change.",
+            s => s.IsCleanup, (s, v) => s.IsCleanup = v) with
+        {
+            MinFormatLevel = FormatLevel.Eleventh,
+            GetDisplayValues = s => s.IsCleanup ? ["also runs after a failure or a cancellation"] : [],
+        },
+        StepLoop.Definition,
         StepField.CreateStringField("terminal", StepFieldSchemas.CreateIdentifierShape(
             "The name of the step's terminal. Steps that use the same terminal share shell variables and the working directory."), s => s.Terminal, (s, v) => s.Terminal = v) with
         {

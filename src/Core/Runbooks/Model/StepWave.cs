@@ -79,6 +79,7 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
             Hosts = wave.Hosts,
             Rollout = RolloutRule.Default with { AtOnce = new HostCountOrPercent(100, true) },
             Lock = group.GetBoolean("lock", defaultValue: true),
+            Become = group.GetString("become") ?? defaults.Become,
         };
         foreach (var (map, i) in group.GetList(Field).Select((node, i) => (node as RawMap, i)))
         {

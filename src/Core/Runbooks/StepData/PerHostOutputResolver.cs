@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -24,43 +25,51 @@ public static class PerHostOutputResolver
         if (step.HostValues.IsDefault || (isRollback ? step.Template!.Rollback : step.Template!.Command) is not { } template)
             return sharedCommand;
         var hostValues = step.HostValues.First(v => v.Host == host).Values;
-        var values = step
-            .Template.Inputs.Concat(step.Values.IsDefault ? [] : step.Values)
-            .Concat(hostValues)
-            .ToDictionary(v => v.Name, v => v.Value, StringComparer.Ordinal);
-        DeferredArgumentResolver.AddResolvedArguments(step.Template, values);
-        return StepConnectorRegistry.GetForStep(step).SubstituteInputs(template, values);
+        var values = StepOutputSubstitution.BuildTemplateValues(step.Template, step.Values, hostValues);
+        return StepLoop.Substitute(StepConnectorRegistry.GetForStep(step), template, values, step.Template.ForEach);
     }
 
     /// <summary>Returns one copy of the step for each distinct per-host command, so that policy can evaluate every variant.</summary>
     public static IEnumerable<PlannedStep> GetDistinctCommandVariants(PlannedStep step) =>
         SplitByHostValues(step).SelectMany(StepShellState.SplitByState);
 
-    private static IEnumerable<PlannedStep> SplitByHostValues(PlannedStep step) => step.HostValues.IsDefault ? [step]
+    internal static IEnumerable<PlannedStep> SplitByHostValues(PlannedStep step) => step.HostValues.IsDefault ? [step]
         : step.HostValues.Select(v => v.Host).Select(host => step with
         {
             Command = GetCommandForHost(step, host, isRollback: false),
             Rollback = step.Rollback is null ? null : step.Rollback with { Command = GetCommandForHost(step, host, isRollback: true) },
         }).DistinctBy(s => (s.Command, s.Rollback?.Command));
 
-    /// <summary>Returns an error for each step that uses a per-host output on a host where the producing step does not run.</summary>
+    /// <summary>Returns whether each of the step's hosts has its own value of the producer's outputs.</summary>
+    public static bool HasOwnValues(PlannedStep step, PlannedStep producer) =>
+        !step.AllHosts.IsEmpty && !step.HostNames.Except(producer.HostNames, StringComparer.Ordinal).Any();
+
+    /// <summary>Lists the outputs and exit codes that the step's condition reads. A step's state is the same for all hosts.</summary>
+    public static IEnumerable<string> ListConditionValues(PlannedStep step)
+    {
+        var names = step.Template?.When is { } when ? StepCondition.Parse(when, out _, out _)?.ReferencedNames : null;
+        return (names ?? []).Where(name => name.Split('.') is ["steps", _, not "state"]);
+    }
+
+    /// <summary>Returns an error for each step that uses an output of several hosts somewhere else.</summary>
     internal static IEnumerable<(int Step, string Problem)> ValidateHostCoverage(IReadOnlyList<PlannedStep> steps)
     {
-        foreach (var step in steps.Where(s => s.Template is { Needs.IsDefaultOrEmpty: false } && !s.Hosts.IsDefaultOrEmpty))
+        foreach (var step in steps.Where(s => s.Template is not null))
         {
-            foreach (
-                var producer in step.Template!.Needs.Select(n => steps.First(s => s.StepId == n.Split('.')[1]))
-                    .Where(f => !f.Hosts.IsDefaultOrEmpty)
-                    .Distinct()
-            )
+            var outputs = ListConditionValues(step).Where(name => !name.EndsWith(".exit_code", StringComparison.Ordinal));
+            foreach (var name in step.Template!.Needs.Concat(outputs))
             {
-                var producerHosts = producer.Hosts.Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
-                if (step.Hosts.FirstOrDefault(h => !producerHosts.Contains(h.Name)) is { } uncoveredHost)
-                    yield return (
-                        step.Number,
-                        $"{uncoveredHost.Name} is not one of the hosts of step {producer.StepId}, so that step has no output for it."
-                    );
+                if (StepOutputSubstitution.FindProducer(steps, name) is not { AllHosts.Length: > 1 } producer || HasOwnValues(step, producer))
+                    continue;
+                yield return (step.Number, DescribeMissingValue(step, producer, name));
             }
         }
+    }
+
+    private static string DescribeMissingValue(PlannedStep step, PlannedStep producer, string name)
+    {
+        if (step.HostNames.Except(producer.HostNames, StringComparer.Ordinal).FirstOrDefault() is { } host)
+            return $"{host} is not one of the hosts of step {producer.StepId}, so that step has no output for it.";
+        return $"{name} has a separate value for each of {producer.Hosts.Length} hosts. Run step {producer.StepId} on one host, or this on the same.";
     }
 }

@@ -11,6 +11,8 @@ namespace Cavra.Actors.Runbooks.StepData;
 /// </summary>
 internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<string, string> inputs)
 {
+    public const string EmptyListReason = "its list is empty";
+
     private static readonly Dictionary<string, IReadOnlyDictionary<string, object>> NoStepOutputs = [];
     private readonly Dictionary<int, string> _problems = [];
     private readonly HashSet<int> _tooCostlySteps = [];
@@ -26,6 +28,12 @@ internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<strin
         runbook.Arguments);
 
     private readonly ImmutableArray<InputDeclaration> _declarations = runbook.GetAllInputDeclarations();
+
+    private HashSet<string> ListOutputs => field ??=
+    [
+        .. runbook.EnumerateAllSteps()
+            .SelectMany(entry => entry.Step.Outputs.Where(output => output.IsList).Select(output => $"steps.{entry.Step.StepId}.{output.Name}")),
+    ];
 
     /// <summary>The errors for conditions that could not be evaluated, by step number.</summary>
     public IReadOnlyDictionary<int, string> Problems => _problems;
@@ -47,37 +55,48 @@ internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<strin
             && IsOmittedByCondition(stepNumber, step, condition, usesDeferredArgs))
             return ($"its condition is false: {step.When}", null);
 
+        var itemOutputs = GetRequiredOutputs(new() { Argv = step.ForEach }).ToList();
+        if (!step.ForEach.IsEmpty && itemOutputs.Count == 0 && InputSubstitution.SubstituteInputs(step.ForEach, inputs).IsEmpty)
+            return (EmptyListReason, null);
+        return (null, CreateTemplate(step, condition, usesDeferredArgs, itemOutputs));
+    }
+
+    private StepTemplate? CreateTemplate(RunbookStep step, StepCondition? condition, bool usesDeferredArgs, List<string> itemOutputs)
+    {
         var isDeferred = usesDeferredArgs || condition is { DependsOnSteps: true };
-        var commandOutputs = GetRequiredOutputs(step.Command).ToList();
+        var commandOutputs = GetRequiredOutputs(step.Command).Union(itemOutputs).ToList();
         var rollbackOutputs = step.Rollback is { } rollback ? GetRequiredOutputs(rollback.Command).ToList() : [];
+        if (step.Rollback is { } repeated && StepLoop.UsesItem(repeated.Command))
+            rollbackOutputs.AddRange(itemOutputs);
         // The preview result is approved together with the step, and is not known until the preview step has run.
         ImmutableArray<string> previewOutputs = step.Preview?.EffectReference is { } previewEffect ? [previewEffect] : [];
         var usesOutputs = commandOutputs.Count + rollbackOutputs.Count + previewOutputs.Length > 0;
         if (!usesOutputs && !isDeferred)
-            return (null, null);
+            return null;
+
         var arguments = GetDeferredArguments(step, usesDeferredArgs ? condition!.ReferencedNames : []);
-        return (
-            null,
-            new StepTemplate
-            {
-                Command = commandOutputs.Count > 0 ? step.Command : null,
-                Rollback = rollbackOutputs.Count > 0 ? step.Rollback!.Command : null,
-                When = isDeferred ? step.When : null,
-                Inputs = GetReferencedInputValues(usesOutputs ? step : null, arguments),
-                WhenInputs = isDeferred
-                    ?
-                    [
-                        .. _declarations
-                            .Where(i => condition!.ReferencedNames.Contains("inputs." + i.Name) && !_deferredArguments.ContainsKey(i.Name))
-                            .Select(i => new NamedValue(i.Name, JsonSerializer.Serialize(GetTypedInputValue(i)))),
-                    ]
-                    : default,
-                Needs = [.. commandOutputs.Union(rollbackOutputs, StringComparer.Ordinal)
-                    .Except(GetOwnOutputsUsedByRollback(step), StringComparer.Ordinal).Union(previewOutputs)],
-                Arguments = arguments.IsEmpty ? default : arguments,
-            }
-        );
+        var needs = commandOutputs.Union(rollbackOutputs, StringComparer.Ordinal)
+            .Except(GetOwnOutputsUsedByRollback(step), StringComparer.Ordinal).Union(previewOutputs).ToImmutableArray();
+        var lists = needs.RemoveAll(name => !ListOutputs.Contains(name));
+        return new()
+        {
+            Command = commandOutputs.Count > 0 ? step.Command : null,
+            Rollback = rollbackOutputs.Count > 0 ? step.Rollback!.Command : null,
+            When = isDeferred ? step.When : null,
+            Inputs = GetReferencedInputValues(usesOutputs ? step : null, arguments),
+            WhenInputs = isDeferred ? ListConditionInputs(condition!) : default,
+            Needs = needs,
+            Arguments = arguments.IsEmpty ? default : arguments,
+            Lists = lists.IsEmpty ? default : lists,
+            ForEach = usesOutputs && !step.ForEach.IsEmpty ? step.ForEach : default,
+        };
     }
+
+    private ImmutableArray<NamedValue> ListConditionInputs(StepCondition condition) =>
+    [
+        .. _declarations.Where(input => condition.ReferencedNames.Contains("inputs." + input.Name) && !_deferredArguments.ContainsKey(input.Name))
+            .Select(input => new NamedValue(input.Name, JsonSerializer.Serialize(GetTypedInputValue(input)))),
+    ];
 
     /// <summary>Returns true if the condition is already false or cannot be evaluated. An evaluation error is recorded as a problem.</summary>
     private bool IsOmittedByCondition(int stepNumber, RunbookStep step, StepCondition condition, bool usesDeferredArgs)
@@ -139,7 +158,8 @@ internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<strin
         ];
     }
 
-    private static IEnumerable<string> GetCommandArguments(RunbookStep step) => step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []);
+    private static IEnumerable<string> GetCommandArguments(RunbookStep step) =>
+        step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []).Concat(step.ForEach);
 
     private static string GetInputName(string reference) =>
         reference.StartsWith("inputs.", StringComparison.Ordinal) ? reference["inputs.".Length..] : "";

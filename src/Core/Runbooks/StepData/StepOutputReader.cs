@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
 
@@ -11,7 +13,85 @@ public static class StepOutputReader
     /// <summary>The maximum length of an output value, in characters.</summary>
     public const int MaxLength = 4096;
 
+    private const int MaxListLength = 60 * 1024;
+    private const RegexOptions PatternOptions = RegexOptions.NonBacktracking | RegexOptions.Multiline | RegexOptions.CultureInvariant;
+
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns how long each output of a step may be. Lists share what one result of a worker can hold.</summary>
+    public static int GetMaxLength(PlannedStep step, StepOutputRule rule)
+    {
+        var single = step.AllHosts.IsEmpty ? MaxLength : PerHostOutputResolver.MaxLength;
+        if (!rule.IsList)
+            return single;
+        return Math.Max(single, MaxListLength / step.Outputs.Count(output => output.IsList) / Math.Max(1, step.AllHosts.Length));
+    }
+
+    /// <summary>Returns whether a reported value has its output's type and is within its limits.</summary>
+    public static bool IsValid(PlannedStep step, NamedValue output)
+    {
+        if (step.Outputs.IsDefault || step.Outputs.FirstOrDefault(rule => rule.Name == output.Name) is not { } rule)
+            return false;
+        if (output.Value.Length > GetMaxLength(step, rule))
+            return false;
+        return rule.IsList ? ParseList(output.Value) is { } items && ValidateItems(items) is null : ValidateValue(output.Value) is null;
+    }
+
+    /// <summary>Returns the items of a list output, or null if the value is not a JSON array of simple values.</summary>
+    public static IReadOnlyList<string>? ParseList(string value)
+    {
+        try
+        {
+            return value.StartsWith('[') ? ListInputExpander.ParseItems(value) : null;
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns the value of an output from the cells of its column, or null and the reason.</summary>
+    public static string? ExtractCells(StepOutputRule rule, IReadOnlyList<string?> cells, out string? problem)
+    {
+        problem = cells.Contains(null) ? "the column has a NULL. Use COALESCE, or leave the row out" : null;
+        if (problem is null && !rule.IsList && cells.Count != 1)
+            problem = cells.Count == 0 ? "the query returned no rows" : "the query returned several rows. For all of them, set `type: list`";
+        if (problem is not null)
+            return null;
+        return rule.IsList ? ToList([.. cells.OfType<string>()], out problem) : ExtractValue(rule, cells[0]!, out problem);
+    }
+
+    private static string? ExtractList(StepOutputRule rule, string text, out string? problem)
+    {
+        if (rule.Json is not null)
+        {
+            problem = "its JSON value is not an array of strings or numbers";
+            if (ParseList(text) is not { } elements)
+                return null;
+            return ToList(rule.Pattern is null ? elements : [.. elements.SelectMany(item => ListMatches(rule, item))], out problem);
+        }
+
+        var items = rule.Pattern is null ? text.Split('\n').Select(line => line.TrimEnd('\r')) : ListMatches(rule, text);
+        return ToList([.. items.Where(item => item.Length > 0).Take(ListInputExpander.MaxItems + 1)], out problem);
+    }
+
+    private static IEnumerable<string> ListMatches(StepOutputRule rule, string text) =>
+        Regex.Matches(text, rule.Pattern!, PatternOptions, RegexTimeout).Select(GetMatchedText);
+
+    private static string GetMatchedText(Match match) => match.Groups.Count > 1 ? match.Groups[1].Value : match.Value;
+
+    private static string? ToList(IReadOnlyList<string> items, out string? problem)
+    {
+        problem = ValidateItems(items);
+        return problem is null ? ListInputExpander.SerializeItems(items) : null;
+    }
+
+    private static string? ValidateItems(IReadOnlyList<string> items)
+    {
+        if (items.Count > ListInputExpander.MaxItems)
+            return $"it has more than {ListInputExpander.MaxItems} items";
+        return items.Select(ValidateValue).OfType<string>().Select(problem => $"an item is invalid: {problem}").FirstOrDefault();
+    }
 
     /// <summary>Extracts an output value from text using the rule. On failure, returns null and sets the reason.</summary>
     public static string? ExtractValue(StepOutputRule rule, string text, out string? problem)
@@ -26,17 +106,18 @@ public static class StepOutputReader
             text = jsonValue;
         }
 
+        if (rule.IsList)
+            return ExtractList(rule, text, out problem);
         if (rule.Pattern is { } pattern)
         {
-            var match = Regex.Match(
-                text, pattern, RegexOptions.NonBacktracking | RegexOptions.Multiline | RegexOptions.CultureInvariant, RegexTimeout);
+            var match = Regex.Match(text, pattern, PatternOptions, RegexTimeout);
             if (!match.Success)
             {
                 problem = "its pattern did not match";
                 return null;
             }
 
-            text = match.Groups.Count > 1 ? match.Groups[1].Value : match.Value;
+            text = GetMatchedText(match);
         }
 
         text = text.TrimEnd('\r', '\n');

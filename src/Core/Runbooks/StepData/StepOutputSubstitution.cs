@@ -1,5 +1,8 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -11,6 +14,9 @@ namespace Cavra.Actors.Runbooks.StepData;
 /// </summary>
 public static class StepOutputSubstitution
 {
+    /// <summary>The stored name of <c>{{run.timestamp}}</c>. It is substituted like an output, and no step can have this ID.</summary>
+    public const string Timestamp = "steps.0.timestamp";
+
     private const string Prefix = "steps.";
 
     /// <summary>Returns the distinct step outputs that a command's templates refer to.</summary>
@@ -23,7 +29,7 @@ public static class StepOutputSubstitution
             .Distinct(StringComparer.Ordinal);
 
     /// <summary>Returns whether a template name refers to a step output.</summary>
-    public static bool IsStepOutputReference(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
+    public static bool IsStepOutputReference(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name != StepLoop.Item;
 
     /// <summary>Returns the step's own outputs that its rollback refers to.</summary>
     public static IEnumerable<string> GetOwnOutputReferences(string? stepId, StepCommand rollback) =>
@@ -35,6 +41,21 @@ public static class StepOutputSubstitution
     /// </summary>
     public static bool DependsOnlyOnPreview(PlannedStep step) =>
         step is { Preview.Found: var found, Template: { When: null, Needs: [var only] } } && only == found;
+
+    /// <summary>Returns whether all that the step's commands lack is the run's timestamp.</summary>
+    public static bool DependsOnlyOnTimestamp(PlannedStep step) => step.Template is { Needs: [Timestamp] };
+
+    /// <summary>Returns the step that provides an output, or null for the timestamp.</summary>
+    public static PlannedStep? FindProducer(IEnumerable<PlannedStep> plan, string name)
+    {
+        var id = name.Split('.')[1];
+        return plan.FirstOrDefault(step => step.StepId == id);
+    }
+
+    /// <summary>Returns whether the step repeats its command over a list that has no items.</summary>
+    public static bool HasNoItems(StepTemplate template, ImmutableArray<NamedValue> values, IEnumerable<NamedValue> hostValues) =>
+        !template.ForEach.IsDefault
+        && InputSubstitution.SubstituteInputs(template.ForEach, BuildTemplateValues(template, values, hostValues)).IsEmpty;
 
     /// <summary>
     /// Returns the inputs plus a placeholder for each output that is not known yet. Each placeholder's value is its own name.
@@ -55,25 +76,30 @@ public static class StepOutputSubstitution
     {
         if (step.Template is not { } template || (template.Needs.IsDefaultOrEmpty && values.IsDefaultOrEmpty))
             return step;
+        var substituted = HostChangeFiller.Fill(SubstituteCommands(step, template, values, hosts), out _);
+        return substituted with
+        {
+            Digest = StepDigest.ComputeForStep(substituted, origin),
+            RollbackDigest = StepDigest.ComputeForRollback(substituted, origin),
+        };
+    }
+
+    private static PlannedStep SubstituteCommands(
+        PlannedStep step, StepTemplate template, ImmutableArray<NamedValue> values, ImmutableArray<HostValues> hosts)
+    {
         var templateValues = BuildTemplateValues(template, values, hosts.IsDefaultOrEmpty
             ? []
             : hosts[0].Values.Select(v => new NamedValue(v.Name, v.Name)));
         var connector = StepConnectorRegistry.GetForStep(step);
-        var substituted = step with
+        return step with
         {
             Name = template.Name is null ? step.Name : StepNameFormatter.SubstituteStepOutputs(template.Name, values),
-            Command = template.Command is { } command ? connector.SubstituteInputs(command, templateValues) : step.Command,
+            Command = template.Command is { } command ? StepLoop.Substitute(connector, command, templateValues, template.ForEach) : step.Command,
             HostValues = hosts,
             Values = hosts.IsDefault && step.Preview is null ? default : values,
             Rollback = template.Rollback is { } rollback
-                ? step.Rollback! with { Command = connector.SubstituteInputs(rollback, templateValues) }
+                ? step.Rollback! with { Command = StepLoop.Substitute(connector, rollback, templateValues, template.ForEach) }
                 : step.Rollback,
-        };
-        return substituted with
-        {
-            Digest = StepDigest.ComputeForStep(substituted, origin),
-            RollbackDigest = StepDigest.ComputeForRollback(
-            substituted, origin)
         };
     }
 
@@ -89,19 +115,25 @@ public static class StepOutputSubstitution
             return null;
         var connector = StepConnectorRegistry.GetForStep(step);
         var commands = new[] { template.Command, template.Rollback }.OfType<StepCommand>().ToList();
-        return (hosts.IsDefaultOrEmpty ? [[]] : hosts.Select(h => h.Values))
+        var problem = (hosts.IsDefaultOrEmpty ? [[]] : hosts.Select(h => h.Values))
             .Select(hostValues => BuildTemplateValues(template, values, hostValues))
-            .SelectMany(templateValues => commands.Select(c => connector.ValidateInputValues(c, templateValues)))
+            .SelectMany(templateValues => commands.Select(c => StepLoop.Validate(connector, c, templateValues, template.ForEach)))
             .FirstOrDefault(p => p is not null);
+        if (problem is null && template.FillsHostChange)
+            HostChangeFiller.Fill(SubstituteCommands(step, template, values, hosts), out problem);
+        return problem;
     }
 
     /// <summary>Builds the value for each name in a template. A missing output is treated as empty.</summary>
-    private static Dictionary<string, string> BuildTemplateValues(
+    internal static Dictionary<string, string> BuildTemplateValues(
         StepTemplate template, ImmutableArray<NamedValue> values, IEnumerable<NamedValue> hostValues)
     {
         var result = template.Needs.ToDictionary(n => n, _ => "", StringComparer.Ordinal);
         foreach (var value in hostValues.Concat(template.Inputs).Concat(values.IsDefault ? [] : values))
             result[value.Name] = value.Value;
+        // A placeholder stays one word.
+        foreach (var list in template.Lists.IsDefault ? [] : template.Lists.Where(name => StepOutputReader.ParseList(result[name]) is not null))
+            ListInputExpander.AddListToValues(result, list, result[list]);
         DeferredArgumentResolver.AddResolvedArguments(template, result);
         // The step's own outputs remain placeholders in its rollback until the step has run.
         foreach (var outputName in template.Rollback is { } rollback ? GetReferencedOutputs(rollback) : [])

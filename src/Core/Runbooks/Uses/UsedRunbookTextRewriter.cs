@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
@@ -27,9 +29,10 @@ internal sealed class UsedRunbookTextRewriter(UsedRunbookInputBinder inputs, str
         StepCondition.RenameReferences(condition, inputs.GetExpandedName, (id, output) => (prefix + id, output));
 
     private string RewriteTemplates(string text, Func<string, string?> findConstant) =>
-        InputTemplateParser.ReplaceTemplates(text, name => StepOutputSubstitution.IsStepOutputReference(name)
+        InputTemplateParser.ReplaceTemplates(text, name => StepOutputSubstitution.IsStepOutputReference(name) || name == StepLoop.Item
             ? InputTemplateParser.FormatTemplate(PrefixStepReference(name))
             : findConstant(name) ?? InputTemplateParser.FormatTemplate(inputs.GetExpandedName(name)));
 
-    private string PrefixStepReference(string name) => name.Split('.') is [var steps, var id, var output] ? $"{steps}.{prefix}{id}.{output}" : name;
+    private string PrefixStepReference(string name) =>
+        name.Split('.') is [var steps, not "0" and var id, var output] ? $"{steps}.{prefix}{id}.{output}" : name;
 }

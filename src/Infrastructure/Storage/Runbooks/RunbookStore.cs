@@ -17,7 +17,7 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 {
     private const string SelectVersionsSql = """
         SELECT v.runbook_id, v.version, v.digest, v.source, v.content_type, v.canonical, v.created_at, v.created_by, v.origin::text,
-            v.allows_standard_profile, v.naming_file,
+            v.allows_standard_profile, v.naming_file, v.follows_author,
             -- A source stores the same content again when its signature changes.
             (SELECT e.digest = v.digest FROM runbook_versions e
              WHERE e.tenant_id = v.tenant_id AND e.runbook_id = v.runbook_id AND e.version <= v.version AND (e.predates_v1 OR e.digest <> v.digest)
@@ -37,8 +37,9 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
     // The runbook's row is the fence, which keeps version numbers consecutive.
     private const string InsertVersionSql = """
         INSERT INTO runbook_versions (
-            tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, allows_standard_profile, naming_file)
-        SELECT h.tenant_id, h.runbook_id, $3, $4, $5, $6, $7::json, $8, $9, $11, $12::text FROM head h
+            tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, allows_standard_profile, naming_file,
+            follows_author)
+        SELECT h.tenant_id, h.runbook_id, $3, $4, $5, $6, $7::json, $8, $9, $11, $12::text, $13 FROM head h
         RETURNING 1
         """;
 
@@ -63,8 +64,8 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 
     private const string ApplySyncCtes = """
         , given AS (
-            SELECT * FROM unnest($2::text[], $3::int[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::text[], $15::boolean[])
-                AS g (id, version, digest, source, content_type, canonical, origin, folders, allows_standard_profile)
+            SELECT * FROM unnest($2::text[], $3::int[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::text[], $15::boolean[],
+                $16::boolean[]) AS g (id, version, digest, source, content_type, canonical, origin, folders, allows_standard_profile, follows_author)
             WHERE EXISTS (SELECT FROM won)
         ), head AS (
             INSERT INTO runbooks AS r (tenant_id, runbook_id, newest_version, folders)
@@ -75,8 +76,10 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
                 retired_reason = CASE WHEN r.runbook_id = ANY ($13) THEN NULL ELSE r.retired_reason END
         ), added AS (
             INSERT INTO runbook_versions (
-                tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, origin, allows_standard_profile)
-            SELECT $1, g.id, g.version, g.digest, g.source, g.content_type, g.canonical::json, $10, $11, g.origin::jsonb, g.allows_standard_profile
+                tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by, origin, allows_standard_profile,
+                follows_author)
+            SELECT $1, g.id, g.version, g.digest, g.source, g.content_type, g.canonical::json, $10, $11, g.origin::jsonb, g.allows_standard_profile,
+                g.follows_author
             FROM given g
         ), gone AS (
             UPDATE runbooks SET retired_by = $11, retired_at = $10, retired_reason = $14
@@ -158,7 +161,8 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
             document.CreatedBy,
             RunbookLoader.GetFolderDigests(document.CanonicalJson).ToArray(),
             document.AllowsStandardProfile,
-            document.NamingFile
+            document.NamingFile,
+            document.FollowsAuthor
         );
         var nextParameter = command.Parameters.Count + 1;
         var (lockCte, acceptCte) = ProposalAcceptanceSqlBuilder.BuildAcceptanceCtes(acceptance, document, command.Parameters, ref nextParameter);
@@ -196,6 +200,7 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
                 SelectColumn(d => JsonSerializer.Serialize(RunbookLoader.GetFolderDigests(d.CanonicalJson), WireJson.Options)),
                 retirement.At.UtcDateTime, retirement.By, retiredIds.ToArray(), restoredIds.ToArray(), retirement.Reason,
                 SelectColumn(d => d.AllowsStandardProfile),
+                SelectColumn(d => d.FollowsAuthor),
             ],
             audit,
             extraCtes: ApplySyncCtes);
@@ -208,6 +213,7 @@ internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
         Origin = row.GetStringOrNull(8) is { } origin ? JsonSerializer.Deserialize<RunbookOrigin>(origin, WireJson.Options) : null,
         AllowsStandardProfile = row.GetBoolean(9),
         NamingFile = row.GetStringOrNull(10),
-        PredatesV1 = row.GetBoolean(11),
+        FollowsAuthor = row.GetBoolean(11),
+        PredatesV1 = row.GetBoolean(12),
     };
 }

@@ -45,6 +45,7 @@ internal static class SessionEventSerializer
         (EventTypes.StepCompleted, typeof(StepCompleted)),
         (EventTypes.StepFailed, typeof(StepFailed)),
         (EventTypes.StepRetrying, typeof(StepRetrying)),
+        (EventTypes.CleanupStarted, typeof(CleanupStarted)),
         (EventTypes.RollbackStarted, typeof(RollbackStarted)),
         (EventTypes.RollbackCompleted, typeof(RollbackCompleted)),
         (EventTypes.WorkerLost, typeof(WorkerLost)),
@@ -179,6 +180,7 @@ internal static class SessionEventSerializer
 [JsonSerializable(typeof(StepCompleted))]
 [JsonSerializable(typeof(StepFailed))]
 [JsonSerializable(typeof(StepRetrying))]
+[JsonSerializable(typeof(CleanupStarted))]
 [JsonSerializable(typeof(RollbackStarted))]
 [JsonSerializable(typeof(RollbackCompleted))]
 [JsonSerializable(typeof(WorkerLost))]

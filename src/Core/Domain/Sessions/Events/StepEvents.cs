@@ -233,6 +233,10 @@ internal sealed record StepRetrying : SessionEvent
     /// <summary>True if the runbook's retry setting triggered the retry, false if an operator did.</summary>
     public required bool Automatic { get; init; }
     public DateTimeOffset? NextTryAt { get; init; }
+
+    /// <summary>Whether the step also runs again where it had succeeded, because a cleanup has reversed it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RepeatsHosts { get; init; }
 }
 
 /// <summary>Base type of credential lease events. They contain only IDs and times; events from earlier versions contain only the IDs.</summary>

@@ -59,6 +59,17 @@ internal static class ApprovalGateEvaluator
         }
     }
 
+    /// <summary>Leaves out the later steps that still lack a value, because nobody can approve a placeholder. They ask in their turn.</summary>
+    public static PlannedGate RemoveIncompleteSteps(Session session, PlannedGate gate, int nextStep)
+    {
+        var steps = gate.StepNumbers.RemoveAll(number => number > nextStep
+            && session.Steps[number - 1] is { IsAhead: true, IsFilled: false }
+            && session.Plan.Steps[number - 1].Template is { Command: not null, Needs.IsEmpty: false });
+        if (steps.Length == gate.StepNumbers.Length)
+            return gate;
+        return gate with { StepNumbers = steps, Digest = StepDigest.ComputeForGate([.. steps.Select(number => session.Plan.Steps[number - 1])]) };
+    }
+
     /// <summary>Creates a manual approval gate for a single step, outside the plan.</summary>
     public static PlannedGate CreateSingleStepGate(PlannedStep step, ImmutableArray<RuleHit> rules) => new()
     {

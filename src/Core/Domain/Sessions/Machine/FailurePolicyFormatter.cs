@@ -32,6 +32,8 @@ internal static class FailurePolicyFormatter
             sentences.Add("If only the final read fails, the changes stay.");
         if (reversible <= last)
             sentences.AddRange(DescribeHealth(session, steps));
+        if (approved.Any(step => step.IsCleanup))
+            sentences.Add("After a known failure or a cancellation, the cleanup runs first.");
         return string.Join(' ', sentences);
     }
 

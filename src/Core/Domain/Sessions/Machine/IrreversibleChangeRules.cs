@@ -13,7 +13,7 @@ internal static class IrreversibleChangeRules
         var step = session.Plan.Steps[number - 1];
         var progress = session.Steps[number - 1];
         var hasActed = step.Ask is null ? progress.MayHaveActed : progress.State == StepState.Succeeded;
-        return (hasActed || progress.MayHaveRunUnrecorded) && WouldBeIrreversible(session, step);
+        return (hasActed || progress.MayHaveRunUnrecorded) && !progress.IsEarlyCleanup && WouldBeIrreversible(session, step);
     }
 
     /// <summary>Returns whether the step is such a change once it has run.</summary>

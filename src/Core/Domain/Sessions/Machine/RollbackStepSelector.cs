@@ -17,6 +17,7 @@ internal static class RollbackStepSelector
     /// <summary>Returns the steps to roll back after a step has lost its worker.</summary>
     public static ImmutableArray<int> SelectStepsAfterLoss(Session session, int lostStep) => session.Plan.Steps[lostStep - 1] switch
     {
+        _ when session.Cleanup is not null => [],
         // In prod, a step with a rollback pauses only if its author asked for that.
         { OnFailure: OnFailure.Pause, Guard: null } when session.Plan.Environment == TargetEnvironment.Prod => [],
         { Rollback: not null } or { OnFailure: OnFailure.Rollback } => SelectStepsAfterFailure(session, lostStep),
@@ -25,6 +26,7 @@ internal static class RollbackStepSelector
 
     public static bool CanRollBack(Session session, int step) => session.Plan.Steps[step - 1].Rollback is { } rollback
         && !session.HasFinishedChanges
+        && !session.Steps[step - 1].IsEarlyCleanup
         && !RefusedUndoRules.HasRunUnsaved(session, session.Plan.Steps[step - 1])
         && (rollback.Ask is null ? session.Steps[step - 1].MayHaveActed : session.Steps[step - 1].State == StepState.Succeeded);
 

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
@@ -20,6 +22,23 @@ internal static class RuleValueFormatter
         }
 
         return rules;
+    }
+
+    /// <summary>Names steps as approvers see them, without quoting a command.</summary>
+    public static ImmutableArray<RuleHit> NameSteps(Session session, ImmutableArray<RuleHit> rules)
+    {
+        var labels = session.Labels;
+        if (labels.IsNumbered)
+            return rules;
+        return [.. rules.Select(rule => rule with { Reason = PhraseFallback.ReplaceStepSubject(rule.Reason, FormatSubject) })];
+
+        string FormatSubject(int number)
+        {
+            if (number < 1 || number > session.Steps.Length)
+                return $"Step {number}";
+            var subject = labels.IsOnlyCommand(number) ? labels.Mention(number) : labels.MentionByPosition([number]);
+            return char.ToUpperInvariant(subject[0]) + subject[1..];
+        }
     }
 
     private static IEnumerable<NamedValue> ListValues(Session session, int number)

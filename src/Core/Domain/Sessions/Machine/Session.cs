@@ -105,6 +105,9 @@ internal sealed record Session
     public ImmutableArray<Approval> Approvals { get; init; } = [];
     public RollbackProgress? Rollback { get; init; }
 
+    /// <summary>The cleanups that are running ahead of their turn, or null.</summary>
+    public CleanupProgress? Cleanup { get; init; }
+
     /// <summary>
     /// Credential leases that have not been confirmed as ended. The size is bounded by the plan's credentials and the number of retries.
     /// </summary>

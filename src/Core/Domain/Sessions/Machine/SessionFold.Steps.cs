@@ -35,6 +35,7 @@ internal static partial class SessionFold
                 {
                     State = StepState.Running,
                     Dispatched = true,
+                    IsEarlyCleanup = s.IsEarlyCleanup && session.Cleanup is not null,
                     WorkerRelease = session.Placement.Release,
                     RetryAt = null,
                     StartedAt = null,
@@ -160,7 +161,7 @@ internal static partial class SessionFold
                     RollbackConflictId = null,
                     Unsettled = null,
                     KeptFiles = FetchedFileFold.KeepForRetry(session.Plan.Steps[s.Number - 1], s),
-                    Hosts = StepHostFold.ResetHostsForRetry(session.Plan.Steps[s.Number - 1], s),
+                    Hosts = e.RepeatsHosts ? StepHostFold.EmptyProgress : StepHostFold.ResetHostsForRetry(session.Plan.Steps[s.Number - 1], s),
                 }
             ) with
         {

@@ -36,14 +36,60 @@ internal static partial class SessionMachine
             return SkipStep(turn, number, $"an earlier step failed on {string.Join(", ", step.Wave!.Hosts.Take(3))}");
         if (step.Terminal?.Line is not null)
             return PrepareLine(turn, step);
+        if (step.IsCleanup && SkipHosts(turn, step, CleanupRules.CreateUnreachedTest(session, step), "no change had started") is { } unreached)
+            return unreached;
         var needsShellState = step.Terminal is { Sources.IsEmpty: false };
         if ((step.Template ?? (needsShellState ? new StepTemplate() : null)) is not { } template)
             return StepReadiness.Ready;
-        if (StepDataFold.EvaluateCondition(session, template, turn.Budget, out var error) is not { } shouldRun)
-            return FailStepForMissingValue(turn, number, $"its condition cannot be evaluated: {error}");
-        if (!shouldRun)
-            return SkipStep(turn, number, $"its condition is false: {template.When}");
+        if (template.When is not null && ApplyCondition(turn, step) is { } decided)
+            return decided;
         return template.Needs.IsEmpty && !needsShellState ? StepReadiness.Ready : FillStep(turn, step, template);
+    }
+
+    /// <summary>Returns null if the step runs on all of its remaining hosts.</summary>
+    private static StepReadiness? ApplyCondition(SessionTurn turn, PlannedStep step)
+    {
+        var evaluator = new StepConditionEvaluator(turn.Session, step, turn.Budget);
+        var reason = $"its condition is false: {step.Template!.When}";
+        if (!evaluator.IsPerHost)
+        {
+            if (evaluator.Evaluate(host: null, out var error) is not { } shouldRun)
+                return FailStepForMissingValue(turn, step.Number, $"its condition cannot be evaluated: {error}");
+            return shouldRun ? null : SkipStep(turn, step.Number, reason);
+        }
+
+        var skipped = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var host in StepHostFold.SelectHostsForCommand(turn.Session, step, isRollback: false))
+        {
+            if (evaluator.Evaluate(host, out var error) is not { } shouldRun)
+                return FailStepForMissingValue(turn, step.Number, $"its condition cannot be evaluated for {host}: {error}");
+            if (!shouldRun)
+                skipped.Add(host);
+        }
+
+        return SkipHosts(turn, step, skipped.Contains, reason);
+    }
+
+    /// <summary>Takes hosts out of the step, and skips it if none is left. Returns null if all stay.</summary>
+    private static StepReadiness? SkipHosts(SessionTurn turn, PlannedStep step, Func<string, bool> shouldSkip, string reason)
+    {
+        if (StepHostFold.SelectHostsForCommand(turn.Session, step, isRollback: false) is not { IsDefault: false } remaining)
+            return null;
+        var skipped = remaining.Where(shouldSkip).ToList();
+        if (skipped.Count == 0)
+            return null;
+        if (skipped.Count == remaining.Length)
+            return SkipStep(turn, step.Number, reason);
+
+        var template = new HostProgress { Host = "", State = StepState.Skipped, Outcome = StepOutcome.NotRun, Detail = reason };
+        turn.EmitEvent(new StepHosts
+        {
+            Step = step.Number,
+            StreamSeq = 0,
+            Attempt = turn.Session.Steps[step.Number - 1].Attempt,
+            Hosts = [.. skipped.Select(host => template with { Host = host })],
+        });
+        return StepReadiness.Changed;
     }
 
     private static StepReadiness PrepareLine(SessionTurn turn, PlannedStep step)
@@ -64,56 +110,47 @@ internal static partial class SessionMachine
     private static StepReadiness FillStep(SessionTurn turn, PlannedStep step, StepTemplate template)
     {
         var (session, number) = (turn.Session, step.Number);
-        var progress = session.Steps[number - 1];
         var withState = ShellStateFold.BindState(session, step);
         if (ShellStateFold.ValidateState(withState) is { } stateError)
             return FailStepForMissingValue(turn, number, stateError);
-        var values = StepDataFold.ResolveValues(session, template);
-        var hostValues = StepDataFold.ResolveHostValues(session, step, out var hostError);
-        if (hostError is not null)
-            return FailStepForMissingValue(turn, number, hostError);
-        if (
-            template
-                .Needs.Except(values.Concat(hostValues.IsDefaultOrEmpty ? [] : hostValues[0].Values).Select(v => v.Name), StringComparer.Ordinal)
-                .FirstOrDefault() is
-            { } missing
-        )
-            return FailStepForMissingValue(turn, number, $"{missing} is not available: the step that provides it did not run or did not succeed");
-        if (StepOutputSubstitution.ValidateOutputValues(step, values, hostValues) is { } valueError)
+        var values = new StepValues(session, step, template);
+        if (values.FindMissing() is { } missing)
+            return FailStepForMissingValue(turn, number, missing);
+        if (values.HasNoItems)
+            return SkipStep(turn, number, StepDataPlanner.EmptyListReason);
+        if (values.ListHostsWithoutItems() is { Count: > 0 } empty
+            && SkipHosts(turn, step, empty.Contains, StepDataPlanner.EmptyListReason) is { } some)
+            return some;
+        if (values.Validate() is { } valueError)
             return FailStepForMissingValue(turn, number, valueError);
-        if (progress.IsFilled && progress.Values.SequenceEqual(values) && StepDataFold.AreHostValuesCurrent(step.HostValues, hostValues)
-            && (step.Terminal is null || step.Terminal.State.AsSpan().SequenceEqual(withState.Terminal!.State.AsSpan())))
+        if (values.AreSubstituted && (step.Terminal is null || step.Terminal.State.AsSpan().SequenceEqual(withState.Terminal!.State.AsSpan())))
             return StepReadiness.Ready;
-        turn.EmitEvent(
-            new StepFilled
-            {
-                Step = number,
-                Attempt = progress.Attempt + (progress.IsFilled ? 1 : 0),
-                Values = values,
-                AwaitsOpinion = turn.DecisionContext.HasExternalPolicy,
-            }
-        );
+
+        var awaitsOpinion = turn.DecisionContext.HasExternalPolicy && !StepOutputSubstitution.DependsOnlyOnTimestamp(step);
+        turn.EmitEvent(values.ToEvent() with { AwaitsOpinion = awaitsOpinion });
         return StepReadiness.Changed;
     }
 
     /// <summary>
-    /// Substitutes preview results into all steps that a gate covers, so that one approval for all hosts covers exactly those results. The
-    /// commands stay as the external policy engine evaluated them.
+    /// Substitutes the values that are known into the later steps of a gate, so that one approval covers exactly those commands and previews.
+    /// A value that is missing or invalid is reported when its step is prepared.
     /// </summary>
-    private static bool FillPreviewValues(SessionTurn turn, ImmutableArray<int> steps)
+    private static bool FillKnownValues(SessionTurn turn, ImmutableArray<int> steps, int next)
     {
         var anyFilled = false;
-        foreach (var number in steps)
+        foreach (var number in steps.Where(number => number != next && turn.Session.Steps[number - 1].IsAhead))
         {
-            var (step, progress) = (turn.Session.Plan.Steps[number - 1], turn.Session.Steps[number - 1]);
-            if (!progress.IsAhead || !StepOutputSubstitution.DependsOnlyOnPreview(step)) continue;
-            var values = StepDataFold.ResolveValues(turn.Session, step.Template!);
-            var hostValues = StepDataFold.ResolveHostValues(turn.Session, step, out _);
-            // Missing values are reported later, when the step is prepared.
-            if (values.IsEmpty && hostValues.IsDefaultOrEmpty) continue;
-            if (progress.IsFilled && progress.Values.SequenceEqual(values) && StepDataFold.AreHostValuesCurrent(step.HostValues, hostValues))
+            var step = turn.Session.Plan.Steps[number - 1];
+            if (step is not { Template: { Needs.IsEmpty: false } template, Terminal: null or { Sources.IsEmpty: true } })
                 continue;
-            turn.EmitEvent(new StepFilled { Step = number, Attempt = progress.Attempt + (progress.IsFilled ? 1 : 0), Values = values });
+            // An external engine decides on each final command just before its step.
+            var isFixed = StepOutputSubstitution.DependsOnlyOnPreview(step) || StepOutputSubstitution.DependsOnlyOnTimestamp(step);
+            if (turn.DecisionContext.HasExternalPolicy && !isFixed)
+                continue;
+            var values = new StepValues(turn.Session, step, template);
+            if (values.AreSubstituted || values.FindMissing() is not null || values.HasNoItems || values.Validate() is not null)
+                continue;
+            turn.EmitEvent(values.ToEvent());
             anyFilled = true;
         }
 

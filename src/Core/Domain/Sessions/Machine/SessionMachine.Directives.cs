@@ -60,6 +60,8 @@ internal static partial class SessionMachine
     private static DirectiveView CreateResumeDirective(Session session, string prefix, ImmutableArray<int> retrySteps)
     {
         var next = GetNextStepNumber(session with { Cursor = GetResumeCursor(session) });
+        if (CleanupRules.ListReversed(session).Any())
+            prefix += "without the preparation that the cleanup reversed, ";
         var skippedSteps = retrySteps.RemoveAll(number => number >= next || session.Steps[number - 1].State == StepState.Succeeded);
         var action = next > session.Steps.Length
             ? "finish the run"
@@ -85,7 +87,7 @@ internal static partial class SessionMachine
     private static string FormatRemainingHosts(Session session, int number)
     {
         var (step, hosts) = (session.Plan.Steps[number - 1], session.Steps[number - 1].Hosts);
-        var remaining = step.HostNames.Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded }).ToList();
+        var remaining = step.HostNames.Where(name => !StepHostFold.IsDone(hosts.GetValueOrDefault(name))).ToList();
         return remaining.Count == 0 || remaining.Count == step.Hosts.Length ? "" : $" on {PauseMessages.FormatNameList(remaining)}";
     }
 
@@ -111,6 +113,7 @@ internal static partial class SessionMachine
         // Include steps that continued without some failed hosts, so that they run on those hosts too.
         retrySteps.UnionWith(WaveRules.GetIncompleteSteps(session, last));
 
+        retrySteps.UnionWith(CleanupRules.ListReversed(session));
         // Run previews again: the changes that approvers saw may be partly applied or out of date.
         retrySteps.UnionWith(retrySteps.Select(number => FindPreviewStepNumber(session, number)).OfType<int>().ToList());
         return [.. retrySteps];

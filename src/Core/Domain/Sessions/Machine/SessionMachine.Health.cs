@@ -11,14 +11,14 @@ internal static partial class SessionMachine
         var detail = $"the health check of {turn.Session.Labels.Mention(step.Number)} failed";
         if (HealthRules.NeedsDecision(turn.Session, step.Number))
         {
-            turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = detail });
+            StopAfterCleanup(turn, SessionState.Paused, reason, detail);
             return true;
         }
 
         if (HealthRules.ExplainKeptRun(turn.Session.Steps[step.Number - 1]) is not { } explanation)
             return false;
         detail = RunOutage.AddToDetail(turn.Session, detail + explanation);
-        turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
+        StopAfterCleanup(turn, SessionState.Failed, reason, detail);
         return true;
     }
 
@@ -35,8 +35,8 @@ internal static partial class SessionMachine
 
         var detail = RunOutage.AddToDetail(turn.Session, RollbackSummaryFormatter.FormatFailure(turn.Session) + HealthRules.FormatKept(kept));
         if (then == AfterRollback.Fail && !UnattendedRunRules.HasUnknownOutcome(turn.Session))
-            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = cause, Detail = detail });
+            StopAfterCleanup(turn, SessionState.Failed, cause, detail);
         else
-            turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = cause, Detail = detail });
+            StopAfterCleanup(turn, SessionState.Paused, cause, detail);
     }
 }

@@ -22,6 +22,8 @@ internal static partial class SessionMachine
             return CancelFollow(turn, cancel);
         if (cancel.OnlyBeforeChanges && RunControlRules.HasStartedChange(turn.Session))
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run has already started a change");
+        if (TryCancelAfterCleanup(turn, cancel))
+            return turn.ToAcceptedDecision();
         VoidOpenApproval(turn);
         AbandonInspection(turn);
         if (turn.Session.Run is { } execution)
@@ -82,6 +84,7 @@ internal static partial class SessionMachine
                     "resuming would skip a rejected step: retry the step to request approval again, or skip it explicitly");
             default:
                 turn.EmitEvent(new SessionDirective { Directive = "resume", Reason = command.Reason, Owner = command.Actor.Owner });
+                ResetEarlyCleanups(turn);
                 ResumeAtStep(turn, GetResumeCursor(session), command.Reason);
                 return turn.ToAcceptedDecision();
         }
@@ -100,6 +103,8 @@ internal static partial class SessionMachine
             return SessionTurn.CreateRefusal(ApiError.NothingToRetry,
                 "there is no failed, rejected or rolled-back step to retry; resume the run to continue");
         turn.EmitEvent(new SessionDirective { Directive = "retry", Reason = command.Reason, Owner = command.Actor.Owner });
+        var reversed = CleanupRules.ListReversed(turn.Session).ToHashSet();
+        ResetEarlyCleanups(turn);
         foreach (var number in retrySteps.Reverse())
         {
             var progress = turn.Session.Steps[number - 1];
@@ -111,6 +116,7 @@ internal static partial class SessionMachine
                 Reason = progress.Reason,
                 Approval = isCheck ? RetryGate.None : GetRetryGate(turn.Session.Plan.Steps[number - 1], progress),
                 Automatic = false,
+                RepeatsHosts = reversed.Contains(number),
             });
         }
 
@@ -182,6 +188,12 @@ internal static partial class SessionMachine
     private static void StartRequestedRollback(SessionTurn turn, int? onlyStep, bool workerLost, string? acceptedConflictId = null)
     {
         var session = turn.Session;
+        if (session.Cleanup is not null)
+        {
+            ContinueCleanupAfterStop(turn, workerLost);
+            return;
+        }
+
         var rollbackSteps = onlyStep is { } number
             ? RollbackStepSelector.CanRollBack(session, number) ? [number] : []
             : RollbackStepSelector.SelectAllSteps(session);

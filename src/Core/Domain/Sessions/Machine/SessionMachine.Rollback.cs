@@ -35,21 +35,7 @@ internal static partial class SessionMachine
     {
         if (progress.Remaining.IsEmpty)
         {
-            if (progress.Then == AfterRollback.Fail)
-                turn.EmitEvent(
-                    new SessionFailed
-                    {
-                        To = SessionState.Failed,
-                        Reason = SessionReason.RolledBack,
-                        Detail = RollbackSummaryFormatter.FormatSummary(turn),
-                    });
-            else
-                turn.EmitEvent(new SessionPaused
-                {
-                    To = SessionState.Paused,
-                    Reason = progress.Cause,
-                    Detail = RollbackSummaryFormatter.FormatPause(turn),
-                });
+            EndRollback(turn, progress);
             return;
         }
 
@@ -72,6 +58,17 @@ internal static partial class SessionMachine
         if (question is not null) PauseForManualRollback(turn, number, question);
         else if (!ready) QueueForWorker(turn);
         else if (!allowed) DenyRollback(turn, number);
+    }
+
+    /// <summary>Of the rollbacks that pause, a cleanup follows only the one that has reached an irreversible change.</summary>
+    private static void EndRollback(SessionTurn turn, RollbackProgress progress)
+    {
+        if (progress.Then == AfterRollback.Fail)
+            StopAfterCleanup(turn, SessionState.Failed, SessionReason.RolledBack, RollbackSummaryFormatter.FormatSummary(turn));
+        else if (progress.Cause != SessionReason.WorkerLost && RollbackBarrier.Find(turn.Session) is { IsReached: true })
+            StopAfterCleanup(turn, SessionState.Paused, progress.Cause, RollbackSummaryFormatter.FormatPause(turn));
+        else
+            turn.EmitEvent(CreateStopEvent(SessionState.Paused, progress.Cause, RollbackSummaryFormatter.FormatPause(turn)));
     }
 
     /// <summary>

@@ -58,7 +58,7 @@ internal static partial class SessionMachine
         // The step's own detail has its shell values hidden.
         var detail = $"{turn.Session.Labels.MentionWithName(number)} was not started. {turn.Session.Steps[number - 1].Detail}";
         if (step.OnFailure == OnFailure.Fail && !StepChecker.HasChangedAnything(StepCheckRequestFactory.Create(turn.Session, turn.DecisionContext)!))
-            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = SessionReason.PolicyDenied, Detail = detail });
+            StopAfterCleanup(turn, SessionState.Failed, SessionReason.PolicyDenied, detail);
         else
             PauseUnlessUnattended(turn, number, SessionReason.PolicyDenied, detail);
     }

@@ -72,7 +72,8 @@ internal static partial class SessionMachine
         var canBeGranted = !gate.Gate.Automatic && check is not StepCheckResult.NeedsApproval;
         var grant = canBeGranted ? GrantRules.FindGrant(turn.Session, next, turn.DecisionContext) : null;
         if (TryStartInspection(turn, gate.Gate, grant is null ? null : next)) return false;
-        if (FillPreviewValues(turn, gate.Gate.StepNumbers)) return true;
+        if (FillKnownValues(turn, gate.Gate.StepNumbers, next)) return true;
+        gate.Gate = ApprovalGateEvaluator.RemoveIncompleteSteps(turn.Session, gate.Gate, next);
         if (grant is not null && GrantRules.HasPassedSearches(turn.Session, next))
             return TryPassGate(turn, (gate.At, GrantRules.CreateGate(turn.Session.Plan.Steps[next - 1], grant)), grant);
         if (!gate.Gate.Automatic && turn.Session.Plan.GrantMatch is not null) return TryPassGateUnderGrant(turn, gate, check);
@@ -83,6 +84,13 @@ internal static partial class SessionMachine
     /// <summary>Handles a request for a grant, a failure in a finished wave group or batch of reads, or a pause. Returns true to halt.</summary>
     private static bool TryHaltBeforeStep(SessionTurn turn, Session session, int next)
     {
+        if (session.Cleanup is { } cleanup)
+        {
+            if (next > session.Steps.Length)
+                FinishCleanup(turn, cleanup.Started);
+            return next > session.Steps.Length;
+        }
+
         if (session.Plan.RequestedGrant is not null)
         {
             AdvanceGrantRequest(turn);
@@ -154,6 +162,8 @@ internal static partial class SessionMachine
     /// <summary>Returns the first pending step at or after the cursor, or the last step number plus one if none remains.</summary>
     private static int GetNextStepNumber(Session session)
     {
+        if (session.Cleanup is { } cleanup)
+            return cleanup.Started.StepNumbers.FirstOrDefault(number => session.Steps[number - 1].IsAhead, session.Steps.Length + 1);
         for (var number = session.Cursor; number <= session.Steps.Length; number++)
             if (session.Steps[number - 1].IsAhead) return number;
         return session.Steps.Length + 1;
@@ -255,12 +265,18 @@ internal static partial class SessionMachine
     private static void ApplyFailurePolicy(SessionTurn turn, PlannedStep step, SessionReason reason)
     {
         var (session, number) = (turn.Session, step.Number);
+        if (session.Cleanup is not null)
+        {
+            AdvanceSession(turn);
+            return;
+        }
+
         var hasLinesToDecide = step.OnFailure == OnFailure.Pause && number < session.Steps.Length;
         if (!hasLinesToDecide && HostChangeRules.HasOnlyFailedRead(step, session.Steps[number - 1]))
         {
             var ending = session.Steps[number - 1].ExitCode is { } code ? $"exited with code {code}" : "timed out";
             var kept = $"only the read at the end of {turn.Session.Labels.Mention(number)} {ending}, so the changes stay";
-            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = kept });
+            StopAfterCleanup(turn, SessionState.Failed, reason, kept);
             return;
         }
 
@@ -271,16 +287,18 @@ internal static partial class SessionMachine
         var detail = $"{session.Labels.MentionWithName(number)} failed{RollbackSummaryFormatter.FormatSkippedRollbacks(session)}";
         if (!rollbackSteps.IsEmpty) StartUnaskedRollback(turn, number, rollbackSteps, AfterRollback.Fail, reason);
         else if (step.OnFailure == OnFailure.Fail || (step.OnFailure == OnFailure.Rollback && EndsWithoutRollback(session, step)))
-            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
+            StopAfterCleanup(turn, SessionState.Failed, reason, detail);
         else PauseUnlessUnattended(turn, number, reason, detail);
     }
 
     private static void PauseUnlessUnattended(SessionTurn turn, int number, SessionReason reason, string detail, string advice = "")
     {
         if (UnattendedRunRules.CanEnd(turn.Session, number))
-            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
+            StopAfterCleanup(turn, SessionState.Failed, reason, detail);
+        else if (turn.Session.Cleanup is null && turn.Session.Plan.Steps[number - 1].PausesBeforeCleanup)
+            turn.EmitEvent(CreateStopEvent(SessionState.Paused, reason, detail + advice));
         else
-            turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = detail + advice });
+            StopAfterCleanup(turn, SessionState.Paused, reason, detail + advice);
     }
 
     /// <summary>Returns whether a queue has failed before it started, or at its end with nothing to undo.</summary>

@@ -64,7 +64,7 @@ internal static partial class SessionMachine
         var readiness = PrepareStep(turn, next);
         if (readiness != StepReadiness.Ready || !IsHeldForWindow(turn.Session.Plan, next)) return readiness;
         var previewed = turn.Session.Steps.Where(step => step.IsFilled).Select(step => step.Number);
-        if (!FillPreviewValues(turn, [.. previewed])) return StepReadiness.Ready;
+        if (!FillKnownValues(turn, [.. previewed], next)) return StepReadiness.Ready;
 
         // The preview of a later step differs. Ask before the first change, so that the run does not stop halfway.
         var first = turn.Session.Steps[next - 1];

@@ -51,6 +51,8 @@ internal static partial class SessionMachine
         (Completed or Failed or Cancelled, CommandReceived) =>
             SessionTurn.CreateRefusal(ApiError.AlreadyEnded, $"the run has already ended (state: {session.State.ToWireName()})"),
 
+        (_, CommandReceived(PauseSession or RollBackSession)) when session.Cleanup is not null =>
+            SessionTurn.CreateRefusal(ApiError.RollbackRunning, "the cleanup is running; wait for it, or cancel the run to stop it"),
         (Queued or AssigningWorker or WaitingForApproval or Executing, CommandReceived(PauseSession pause)) => HandlePause(turn, pause),
         (Paused, CommandReceived(PauseSession)) => SessionTurn.CreateNoOp("already_paused"),
         (SessionState.Rollback, CommandReceived(PauseSession)) =>

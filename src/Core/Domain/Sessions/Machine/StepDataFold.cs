@@ -67,7 +67,7 @@ internal static class StepDataFold
     {
         var number = e.Step!.Value;
         var step = session.Plan.Steps[number - 1];
-        ImmutableArray<NamedValue> known = step.Template is { } template ? ResolveValues(session, template) : [];
+        var known = ResolveValues(session, step);
         var shown = known.IsEmpty ? step : StepOutputSubstitution.SubstituteOutputs(
             step, [.. step.Template!.Needs.Select(n => known.FirstOrDefault(k => k.Name == n) ?? new NamedValue(n, n))],
             StepOrigin.FromPlan(session.Plan));
@@ -91,23 +91,40 @@ internal static class StepDataFold
         };
 
     /// <summary>Returns the outputs of earlier steps that the template references, omitting those that are not available.</summary>
-    public static ImmutableArray<NamedValue> ResolveValues(Session session, StepTemplate template) => ResolveValues(session, template.Needs);
+    public static ImmutableArray<NamedValue> ResolveValues(Session session, PlannedStep step) =>
+        ResolveValues(session, step, step.Template?.Needs ?? []);
 
-    private static ImmutableArray<NamedValue> ResolveValues(Session session, IEnumerable<string> references)
+    /// <inheritdoc cref="ResolveValues(Session, PlannedStep)"/>
+    public static ImmutableArray<NamedValue> ResolveValues(Session session, PlannedStep step, IEnumerable<string> references)
     {
         var found = ImmutableArray.CreateBuilder<NamedValue>();
         foreach (var name in references)
         {
-            var segments = name.Split('.');
-            var value = session
-                .Plan.Steps.Where(s => s.StepId == segments[1] && s.Hosts.IsDefaultOrEmpty)
-                .SelectMany(s => session.Steps[s.Number - 1].Outputs)
-                .FirstOrDefault(o => o.Name == segments[2]);
-            if (value is not null)
-                found.Add(new(name, value.Value));
+            if (FindSharedValue(session, step, name) is { } value)
+                found.Add(new(name, value));
         }
 
         return found.DrainToImmutable();
+    }
+
+    /// <summary>The output of a single host is shared, unless the step runs on that host only.</summary>
+    private static string? FindSharedValue(Session session, PlannedStep step, string name)
+    {
+        if (name == StepOutputSubstitution.Timestamp)
+            return session.CreatedAt.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
+        if (StepOutputSubstitution.FindProducer(session.Plan.Steps, name) is not { } producer || PerHostOutputResolver.HasOwnValues(step, producer))
+            return null;
+        if (producer.AllHosts is [var only])
+            return FindHostValue(session, producer, only.Name, name);
+        return session.Steps[producer.Number - 1].Outputs.FirstOrDefault(output => output.Name == name.Split('.')[2])?.Value;
+    }
+
+    private static string? FindHostValue(Session session, PlannedStep producer, string host, string name)
+    {
+        if (session.Steps[producer.Number - 1].Hosts.GetValueOrDefault(host) is not { State: StepState.Succeeded, Outputs.IsDefault: false } progress)
+            return null;
+        var value = progress.Outputs.FirstOrDefault(output => output.Name == name.Split('.')[2]);
+        return value is not null && StepOutputReader.IsValid(producer, value) ? value.Value : null;
     }
 
     /// <summary>
@@ -117,35 +134,26 @@ internal static class StepDataFold
     public static ImmutableArray<HostValues> ResolveHostValues(Session session, PlannedStep step, out string? error)
     {
         error = null;
-        if (step.Template is not { } template || step.Hosts.IsDefaultOrEmpty)
-            return default;
-        var references = template
-            .Needs.Select(n => (Name: n, Words: n.Split('.')))
-            .Select(n => (n.Name, Output: n.Words[2], Finder: session.Plan.Steps.First(s => s.StepId == n.Words[1])))
-            .Where(n => !n.Finder.Hosts.IsDefaultOrEmpty)
+        var references = (step.Template?.Needs ?? []).Select(name => (name, producer: StepOutputSubstitution.FindProducer(session.Plan.Steps, name)))
+            .Where(reference => reference.producer is { } producer && PerHostOutputResolver.HasOwnValues(step, producer))
             .ToList();
         if (references.Count == 0)
             return default;
         var found = ImmutableArray.CreateBuilder<HostValues>(step.Hosts.Length);
         var failedHosts = WaveRules.GetFailedHosts(session, step);
-        foreach (var host in step.Hosts.Where(h => !failedHosts.Contains(h.Name)))
+        var progress = session.Steps[step.Number - 1].Hosts;
+        foreach (var host in step.Hosts.Where(h => !failedHosts.Contains(h.Name) && progress.GetValueOrDefault(h.Name)?.State != StepState.Skipped))
         {
             var values = ImmutableArray.CreateBuilder<NamedValue>(references.Count);
-            foreach (var (name, output, producer) in references)
+            foreach (var (name, producer) in references)
             {
-                var hostProgress = session.Steps[producer.Number - 1].Hosts.GetValueOrDefault(host.Name);
-                if (
-                    hostProgress is { State: StepState.Succeeded, Outputs.IsDefault: false }
-                    && hostProgress.Outputs.FirstOrDefault(o => o.Name == output) is { } value
-                    && StepOutputReader.ValidateValue(value.Value) is null
-                )
+                if (FindHostValue(session, producer!, host.Name, name) is not { } value)
                 {
-                    values.Add(new(name, value.Value));
-                    continue;
+                    error = $"{name} is not available for {host.Name}: the step that provides it did not run or did not succeed on that host";
+                    return default;
                 }
 
-                error = $"{name} is not available for {host.Name}: the step that provides it did not run or did not succeed on that host";
-                return default;
+                values.Add(new(name, value));
             }
 
             found.Add(new(host.Name, values.MoveToImmutable()));
@@ -163,50 +171,5 @@ internal static class StepDataFold
         if (substituted.IsDefault || current.IsDefault) return substituted.IsDefault == current.IsDefault;
         var known = substituted.ToDictionary(v => v.Host, v => v.Values, StringComparer.Ordinal);
         return current.All(v => known.TryGetValue(v.Host, out var values) && values.SequenceEqual(v.Values));
-    }
-
-    /// <summary>
-    /// Returns whether the step's condition is true. If it cannot be evaluated, returns null and sets <paramref name="error"/>.
-    /// </summary>
-    public static bool? EvaluateCondition(Session session, StepTemplate template, EvaluationBudget budget, out string? error)
-    {
-        error = null;
-        if (template.When is not { } when)
-            return true;
-        var inputs = (template.WhenInputs.IsDefault ? [] : template.WhenInputs).Select(i => KeyValuePair.Create(i.Name, ParseTypedValue(i.Value)));
-        var arguments = DeferredArgumentResolver.GetConditionInputs(
-            template, ResolveValues(session, DeferredArgumentResolver.GetRequiredOutputs(template)), out var argumentError);
-        var steps = session
-            .Plan.Steps.Where(s => s.StepId is not null)
-            .ToDictionary(
-                s => s.StepId!, s => (IReadOnlyDictionary<string, object>)GetConditionVariables(session.Steps[s.Number - 1]), StringComparer.Ordinal);
-        var variables = inputs.Concat(arguments).ToDictionary(StringComparer.Ordinal);
-        var result = StepCondition.Parse(when, out error, out _)?.Evaluate(variables, steps, out error, budget);
-        error = argumentError ?? error;
-        // An invalid input value prevents a true result, even if the condition did not need that value.
-        return argumentError is not null && result == true ? null : result;
-    }
-
-    private static Dictionary<string, object> GetConditionVariables(StepProgress step)
-    {
-        var facts = step.Outputs.ToDictionary(o => o.Name, o => (object)o.Value, StringComparer.Ordinal);
-        facts["state"] = step.State.ToWireName();
-        if (step.ExitCode is { } code) facts["exit_code"] = (long)code;
-        return facts;
-    }
-
-    private static object ParseTypedValue(string json)
-    {
-        using var document = JsonDocument.Parse(json);
-        var value = document.RootElement;
-        return value.ValueKind switch
-        {
-            JsonValueKind.True => true,
-            JsonValueKind.False => false,
-            JsonValueKind.Number when value.TryGetInt64(out var integer) => integer,
-            JsonValueKind.Number => value.GetDouble(),
-            JsonValueKind.Array => value.EnumerateArray().Select(v => v.GetString()!).ToArray(),
-            _ => value.GetString()!,
-        };
     }
 }

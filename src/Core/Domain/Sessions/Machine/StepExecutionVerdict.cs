@@ -54,7 +54,7 @@ internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Rea
         var reported = frame.Outputs.IsDefault ? [] : frame.Outputs;
         var expected = step.Outputs.IsDefault ? [] : step.Outputs.Select(o => o.Name);
         return reported.Select(o => o.Name).SequenceEqual(expected, StringComparer.Ordinal)
-            && reported.All(o => StepOutputReader.ValidateValue(o.Value) is null);
+            && reported.All(o => StepOutputReader.IsValid(step, o));
     }
 
     /// <summary>Returns whether every artifact that the step names was stored. A pattern may match nothing.</summary>

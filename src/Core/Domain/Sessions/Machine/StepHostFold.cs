@@ -12,14 +12,17 @@ internal static class StepHostFold
     public static ImmutableSortedDictionary<string, HostProgress> EmptyProgress { get; } =
         ImmutableSortedDictionary.Create<string, HostProgress>(StringComparer.Ordinal);
 
-    /// <summary>Applies the host progress that a worker reported.</summary>
+    /// <summary>Applies the host progress that a worker reported, or the hosts that the step skips.</summary>
     public static Session ApplyHostProgress(Session session, StepHosts e) => session.WithStep(e.Step!.Value, s => s with
     {
         Hosts = s.Hosts.SetItems(
             e.Hosts.Select(reported => KeyValuePair.Create(reported.Host, e.IsRollback ? MergeRollbackProgress(s.Hosts, reported) : reported))),
         KeptFiles = e.IsRollback ? FetchedFileFold.AddRollbackFiles(s, e.Hosts) : s.KeptFiles,
     }) with
-    { Run = session.Run! with { LastStreamSeq = e.StreamSeq } };
+    { Run = session.Run is { } run ? run with { LastStreamSeq = e.StreamSeq } : null };
+
+    /// <summary>Returns whether the step has nothing left to do on the host.</summary>
+    public static bool IsDone(HostProgress? host) => host is { State: StepState.Succeeded or StepState.Skipped };
 
     /// <summary>
     /// Returns the host progress for a retry, which skips the hosts that succeeded. If all hosts succeeded, as for a repeated preview or a
@@ -28,7 +31,7 @@ internal static class StepHostFold
     public static ImmutableSortedDictionary<string, HostProgress> ResetHostsForRetry(PlannedStep step, StepProgress progress)
     {
         var succeeded = progress.Hosts.Values.Where(h => h.State == StepState.Succeeded).Select(h => h.Host).ToHashSet(StringComparer.Ordinal);
-        var allSucceeded = step.HostNames.All(succeeded.Contains);
+        var allSucceeded = step.HostNames.All(name => IsDone(progress.Hosts.GetValueOrDefault(name)));
         return allSucceeded ? EmptyProgress : progress.Hosts.RemoveRange(progress.Hosts.Keys.Where(name => !succeeded.Contains(name)));
     }
 
@@ -107,8 +110,7 @@ internal static class StepHostFold
 
         var hosts = session.Steps[step.Number - 1].Hosts;
         var failedHosts = WaveRules.GetFailedHosts(session, step);
-        return [.. step.Hosts.Select(h => h.Name)
-            .Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded } && !failedHosts.Contains(name))];
+        return [.. step.HostNames.Where(name => !IsDone(hosts.GetValueOrDefault(name)) && !failedHosts.Contains(name))];
     }
 
     /// <summary>Lists the hosts that any attempt may have changed and that were not rolled back.</summary>
@@ -147,7 +149,7 @@ internal static class StepHostFold
     {
         var freeSlots = rollout.AtOnce - hosts.Values.Count(h => h.State == StepState.Running);
         var canariesPassed = hosts.Values.Count(h => h.State == StepState.Succeeded) >= rollout.Canary;
-        return canariesPassed ? freeSlots : Math.Min(freeSlots, rollout.Canary - hosts.Count);
+        return canariesPassed ? freeSlots : Math.Min(freeSlots, rollout.Canary - hosts.Values.Count(h => h.State != StepState.Skipped));
     }
 
     /// <summary>

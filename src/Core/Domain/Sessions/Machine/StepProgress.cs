@@ -89,6 +89,9 @@ internal sealed record StepProgress
     /// <summary>Whether an earlier attempt may have made changes that were not rolled back.</summary>
     public bool ActedBefore { get; init; }
 
+    /// <summary>Whether the step is a cleanup whose last turn came early. No rollback reverses it, or stops at it.</summary>
+    public bool IsEarlyCleanup { get; init; }
+
     /// <summary>Whether the step may have run in commits that the database lost.</summary>
     public bool MayHaveRunUnrecorded { get; init; }
 

@@ -18,6 +18,6 @@ internal static class UnattendedRunRules
 
     public static bool HasUnknownOutcome(Session session) => session.Steps.Any(HasUnknownOutcome);
 
-    private static bool HasUnknownOutcome(StepProgress step) =>
+    public static bool HasUnknownOutcome(StepProgress step) =>
         step.Outcome == StepOutcome.Unknown || step.Hosts.Values.Any(host => host.Outcome == StepOutcome.Unknown);
 }

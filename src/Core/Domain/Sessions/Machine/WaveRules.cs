@@ -10,10 +10,10 @@ internal static class WaveRules
 {
     private static readonly ImmutableHashSet<string> NoHosts = ImmutableHashSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>Returns the hosts that have failed any step in this step's group.</summary>
+    /// <summary>Returns the hosts that have failed any step in this step's group, and that it therefore leaves out.</summary>
     public static ImmutableHashSet<string> GetFailedHosts(Session session, PlannedStep step)
     {
-        if (step.Wave is not { } wave)
+        if (step is not { Wave: { } wave, IsCleanup: false })
             return NoHosts;
         var failedHosts = NoHosts;
         foreach (var planned in GetGroupSteps(session, wave.Group))
@@ -70,7 +70,7 @@ internal static class WaveRules
 
     private static bool IsPartlyDone(PlannedStep step, StepProgress progress) =>
         progress.State == StepState.Succeeded && RunsOnWaveHosts(step)
-        && step.Hosts.Any(h => progress.Hosts.GetValueOrDefault(h.Name) is not { State: StepState.Succeeded });
+        && step.Hosts.Any(h => !StepHostFold.IsDone(progress.Hosts.GetValueOrDefault(h.Name)));
 
     /// <summary>
     /// Returns the hosts on which the step failed. If the step acts elsewhere, such as on a load balancer, or failed as a whole, returns
@@ -80,7 +80,7 @@ internal static class WaveRules
     {
         var all = step.Wave!.Hosts;
         if (!RunsOnWaveHosts(step)) return all;
-        var failed = all.RemoveAll(h => progress.Hosts.GetValueOrDefault(h) is { State: StepState.Succeeded });
+        var failed = all.RemoveAll(h => StepHostFold.IsDone(progress.Hosts.GetValueOrDefault(h)));
         return failed.IsEmpty ? all : failed;
     }
 

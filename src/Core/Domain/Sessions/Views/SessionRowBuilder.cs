@@ -50,7 +50,7 @@ internal static class SessionRowBuilder
             var (previousHosts, step) = (before.Steps[index].Hosts, after.Steps[index]);
             if (ReferenceEquals(previousHosts, step.Hosts)) continue;
             var isRead = !after.Plan.Steps[index].IsChange;
-            foreach (var (name, host) in step.Hosts.Where(h => h.Value.State != StepState.Pending))
+            foreach (var (name, host) in step.Hosts.Where(h => h.Value.State is not (StepState.Pending or StepState.Skipped)))
                 if (!ReferenceEquals(previousHosts.GetValueOrDefault(name), host)) rows.Add(new(step.Number, step.Attempt, now, host, isRead));
         }
 
