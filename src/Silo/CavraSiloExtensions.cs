@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.SampleData;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Application.SinglePerson;
@@ -104,7 +105,7 @@ public static class CavraSiloExtensions
         services.AddGrains(settings);
         services.AddNotifications(settings.Notifications).AddAssurance(settings);
         services.AddServiceAccounts(settings).AddSchedules(settings).AddHooks(settings).AddRetention(settings).AddRunbookSources(settings);
-        services.AddStandingApprovals(settings).AddTransient<SessionStarter>();
+        services.AddStandingApprovals(settings).AddSingleton<StoredScriptReader>().AddTransient<SessionStarter>();
         // A cluster client leaves recovery, host imports and notifications to the silos.
         if (settings.Cluster.Role == ClusterRole.Client) return services;
         services.AddHostedService<StartupRecoveryService>();

@@ -1,4 +1,3 @@
-
 namespace Cavra.Actors.Simulation;
 
 public class SeedSweepTests(ITestOutputHelper output)
@@ -52,6 +51,20 @@ public class SeedSweepTests(ITestOutputHelper output)
         sweep.RunSeeds(SeedCount + 1, 50, null);
 
         sweep.Failures.ShouldBeEmpty();
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public void Sweep_CleanupsAndLoops_HoldsInvariantsWithLostWorkers()
+    {
+        var sweep = new ParallelSeedRunner(SimulationScope.Full with { HasFlowSteps = true }, Environment.ProcessorCount);
+        sweep.RunSeeds(1, 200, null);
+
+        using var text = new StringWriter();
+        foreach (var failed in sweep.Failures.Take(3))
+            SimulationReportPrinter.PrintShrunkFailure(text, failed, new((seed, scope) => SimulatedCluster.RunSeed(seed, scope), 100));
+        sweep.FailureCount.ShouldBe(0, text.ToString());
+        FlowChecker.Situations.Except(sweep.Situations.Counts.Keys).ShouldBeEmpty();
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks;
@@ -8,6 +9,9 @@ namespace Cavra.Actors.Application.Approvals;
 /// <param name="Mismatch">Why it fits on no host, or null.</param>
 internal sealed record GrantCandidate(Grant Grant, string? Mismatch)
 {
+    /// <summary>For a grant with open inputs, the run's plan with their placeholders. Otherwise null.</summary>
+    public PlanReply? General { get; init; }
+
     /// <summary>The targets that it was not approved for.</summary>
     public ImmutableArray<string> Unapproved { get; init; } = [];
 
@@ -27,6 +31,6 @@ internal sealed record GrantCandidate(Grant Grant, string? Mismatch)
     public GrantMatch ToMatch(PlanReply planned) => new(Grant.GrantId, Problem)
     {
         DefinitionDigest = Grant.Scope.Runs!.Bounds is null ? null : planned.Definition?.Digest,
-        Additions = StricterPolicy is null && !Unapproved.IsEmpty ? GrantedHosts.ListCommands(planned) : default,
+        Additions = StricterPolicy is null && !Unapproved.IsEmpty ? GrantedHosts.ListCommands(General ?? planned) : default,
     };
 }

@@ -54,6 +54,8 @@ public sealed class GrantRequestService(
             TriggerDigest = holder.TriggerDigest,
             Schedule = holder.Schedule,
             Hook = holder.Hook,
+            OpenInputs = planned.AcceptedInputs,
+            SurvivesFailures = holder.Schedule is not null && format.Level >= FormatLevel.Eleventh,
         };
         var plan = new GrantRequestPlanner(planned.Items).CreatePlan(terms);
         var approvers = await access.FilterApproversAsync(actor.Tenant, subjects.GetSubjects(actor.Tenant), plan);

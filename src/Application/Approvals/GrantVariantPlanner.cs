@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;
@@ -21,6 +22,9 @@ public sealed record PlannedVariants(ImmutableArray<(GivenInputs Inputs, PlanRep
 {
     /// <summary>The inputs that need a list of allowed values.</summary>
     public ImmutableArray<string> OpenInputs { get; init; } = [];
+
+    /// <summary>The SQL parameters that can have any value.</summary>
+    public ImmutableArray<string> AcceptedInputs { get; init; } = [];
 }
 
 /// <summary>Plans each run that a standing approval would cover, as its holder would start it.</summary>
@@ -41,10 +45,12 @@ public sealed class GrantVariantPlanner(
 
         var templates = run.InputsJson.Keys.Where(name => holder.Hook is not null && Trigger.HasPlaceholder(run.InputsJson[name])).ToImmutableArray();
         var behavior = new RunbookBehavior(runbook);
+        var sqlOnlyInputs = format.Level >= FormatLevel.Eleventh ? behavior.SqlOnlyInputs : [];
         var expander = new GrantInputExpander(
             runbook.Inputs, run.InputsJson.RemoveRange(templates), templates, AddSelectedHosts(request, run, runbook, behavior))
         {
             HostOnlyInputs = format.Level >= FormatLevel.Tenth ? behavior.HostOnlyInputs : [],
+            SqlOnlyInputs = sqlOnlyInputs,
         };
         if (expander.FindRefusal() is { } unbounded) return new([], unbounded) { OpenInputs = expander.OpenInputs };
         List<(GivenInputs Inputs, PlanReply Reply)> variants = [];
@@ -58,7 +64,11 @@ public sealed class GrantVariantPlanner(
             variants.Add((inputs, reply));
         }
 
-        return new([.. variants.DistinctBy(variant => variant.Reply.InputsDigest)], new GrantRequestPlanner(variants).FindRefusal());
+        var open = variants[0].Inputs.Json.Where(input => OpenSqlInputs.IsPlaceholder(input.Value)).Select(input => input.Key);
+        return new([.. variants.DistinctBy(variant => variant.Reply.InputsDigest)], new GrantRequestPlanner(variants).FindRefusal())
+        {
+            AcceptedInputs = [.. open.Intersect(sqlOnlyInputs, StringComparer.Ordinal)],
+        };
     }
 
     private static EditResult<PlanRequest> CreateRunRequest(GrantRequest request, GrantHolder holder)

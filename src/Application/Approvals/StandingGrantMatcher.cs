@@ -40,6 +40,7 @@ public sealed class StandingGrantMatcher(
         if (found.Mismatch is not null)
             await reviewer.ReviewAsync(start.Request.Actor.Tenant, found.Grant, GrantedRuns.MaxVariants, cancellationToken);
         var match = found.ToMatch(planned) with { DeferredHosts = found.IsCovering ? start.Request.SkippedHosts : default };
+        if (found.General?.Plan is { } general) plan = OpenSqlInputs.LimitRows(plan, general);
         plan = plan with { Digest = "", GrantMatch = match };
         return planned with { Plan = plan with { Digest = PlanJson.ComputeDigest(plan) } };
     }
@@ -82,31 +83,41 @@ public sealed class StandingGrantMatcher(
         var holder = await FindHolderAsync(start, cancellationToken);
         var schedule = start.Origin is { Source: SessionSource.Schedule } origin ? GrantCoverage.SchedulePrefix + origin.Name : null;
         var access = await maps.GetMapAsync(actor.Tenant);
-        var candidates = all
+        var grants = all
             .Where(grant => grant.Scope.Environment == planned.Plan.Environment)
             .Where(grant => GrantCoverage.IsHolder(grant.Scope, actor) || grant.Scope.Holder == schedule)
             .Where(grant => !all.Any(other => GrantCoverage.IsReplacedBy(grant, other)))
-            .Select(Compare)
             .ToList();
+        List<GrantCandidate> candidates = [];
+        foreach (var grant in grants) candidates.Add(Compare(grant, await GeneralizeAsync(start, planned, grant)));
         if (candidates.Count == 0) return null;
         return candidates.OrderBy(candidate => candidate.Mismatch is not null)
             .ThenBy(candidate => IsOver(candidate.Grant))
             .ThenBy(candidate => candidate.Problem is not null)
             .First();
 
-        GrantCandidate Compare(Grant grant)
+        GrantCandidate Compare(Grant grant, PlanReply? general)
         {
-            var mismatch = GrantCoverage.FindProblem(grant, actor, holder.IsWithin(grant.Scope.Runs!, start.Rule), planned)
+            var mismatch = GrantCoverage.FindProblem(grant, actor, holder.IsWithin(grant.Scope.Runs!, start.Rule), general ?? planned)
                 ?? FindTokenCreator(grant, actor)
                 ?? FindInviter(grant, actor)
                 ?? reviewer.FindEndedTeam(actor.Tenant, grant);
             return mismatch is not null ? new(grant, mismatch) : new GrantCandidate(grant, null)
             {
-                Unapproved = GrantedHosts.ListUnapproved(grant.Scope, planned),
+                General = general,
+                Unapproved = GrantedHosts.ListUnapproved(grant.Scope, general ?? planned),
                 Suspended = GrantedHosts.ListHosts(planned.Plan.Steps).RemoveAll(host => grant.FindSuspension(host) is null),
                 StricterPolicy = GrantCoverage.FindStricterPolicy(grant, actor.Tenant, planned.Plan, access),
             };
         }
+    }
+
+    /// <summary>Plans the run with placeholders for the grant's open inputs. Returns null if it has none, or the runbook has changed.</summary>
+    private async Task<PlanReply?> GeneralizeAsync(SessionStartRequest start, PlanReply planned, Grant grant)
+    {
+        if (grant.Scope.Runs!.Bounds is not { OpenInputs: { IsDefault: false } open }) return null;
+        var general = await grains.PlanSessionAsync(OpenSqlInputs.Generalize(start.Request, open), format);
+        return general.Plan is { } plan && OpenSqlInputs.HaveSameOrigin(planned.Plan!, plan) ? general : null;
     }
 
     /// <summary>Includes the schedule or webhook only if it is still the one that started the run.</summary>

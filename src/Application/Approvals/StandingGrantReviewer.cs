@@ -103,6 +103,7 @@ public sealed class StandingGrantReviewer(
             RunbookId = runs.RunbookId,
             EnvironmentProfile = runs.EnvironmentProfile,
             ValidationMode = holder.Schedule?.ValidationMode,
+            IsForFutureRuns = runs.Bounds is { OpenInputs.IsDefault: false },
             OnlyReads = holder.Schedule is { OnlyReads: true },
         };
         // With bounds, targets end no grant, so one plan shows every change.

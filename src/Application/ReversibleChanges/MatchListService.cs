@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
@@ -49,15 +50,18 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
         return pages.Count == 0 ? new(null, Missing) : new(new StepMatches([.. pages], [.. others]));
     }
 
-    /// <summary>Returns the private diffs of a step's first hosts. The caller must authorize the reader.</summary>
+    /// <summary>Returns the private diffs and scripts of a step's first hosts. The caller must authorize the reader.</summary>
     internal async Task<List<MatchPage>> LoadDiffsAsync(SavedObjectId step, int hostCount, CancellationToken cancellationToken)
     {
         var pages = new List<MatchPage>();
         for (var index = 0; index < hostCount; index++)
         {
-            var (found, _) = await LoadAsync(step, MatchPage.FirstDiffChunk + index, cancellationToken);
-            if (found is not null && MatchPage.Deserialize(found.Content) is { } page)
-                pages.Add(page);
+            foreach (var first in new[] { MatchPage.FirstDiffChunk, MatchPage.FirstScriptChunk })
+            {
+                var (found, _) = await LoadAsync(step, first + index, cancellationToken);
+                if (found is not null && MatchPage.Deserialize(found.Content) is { Diff.Length: > 0 } page)
+                    pages.Add(page);
+            }
         }
 
         return pages;

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
@@ -19,7 +20,7 @@ namespace Cavra.Actors.Application.Sessions;
 /// </summary>
 public sealed class SessionStarter(
     IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts, IClusterFormat format,
-    StandingGrantMatcher? grants = null)
+    StandingGrantMatcher? grants = null, StoredScriptReader? scripts = null)
 {
     /// <summary>Starts a session or returns a refusal. No session is created if the request is refused.</summary>
     public async Task<SessionStartResult> StartSessionAsync(SessionStartRequest startRequest, CancellationToken cancellationToken = default)
@@ -54,6 +55,7 @@ public sealed class SessionStarter(
     {
         var request = startRequest.Request;
         var tenant = request.Actor.Tenant;
+        var storedScripts = scripts is null ? default : await scripts.ReadAsync(tenant, planned.Plan!, cancellationToken);
         var (reservationId, budgetRefusal) = await accounts.ReserveStartBudgetAsync(request.Actor, planned.Plan!);
         if (budgetRefusal is not null) return new() { Refusal = budgetRefusal };
         var useWorkers = await IsOrchestrationEnabledAsync(tenant);
@@ -67,6 +69,7 @@ public sealed class SessionStarter(
             TicketId = request.TicketId,
             Plan = planned.Plan!,
             Estimates = planned.Estimates,
+            Scripts = storedScripts,
             UseWorkers = useWorkers,
             BreakGlass = emergency?.Item?.BreakGlassId ?? breakGlassId,
             Origin = startRequest.Origin,

@@ -106,6 +106,7 @@ internal static class ApprovalRequestPrinter
             printer.PrintLine($"  {FormatSubject(approval, step, sheet)}runs{(account.Length > 0 ? " as " + account : "")}:");
             printer.PrintIndented(command.ToCommandText().ToCommandBlock());
             StepDetailsPrinter.PrintStepDetails(printer, sheet, isUndo: approval.RunbookId == Sessions.PlannedUndo.RunbookId);
+            PrintScripts(printer, approval.Steps.Where(other => other.StepNumber == step).SelectMany(other => other.Scripts));
             foreach (var listStep in MatchListPrinter.FindListSteps(sheet.Fields))
                 await new MatchListPrinter(call, approval.SessionId, listStep).PrintSamplesAsync();
         }
@@ -114,6 +115,16 @@ internal static class ApprovalRequestPrinter
         ApprovalFindingsPrinter.PrintFindings(printer, approval, call.Context.Time.GetUtcNow(), listSteps);
         if (sheets.Values.Any(sheet => sheet.Connector == "database"))
             await PrintRowsAsync(call, approval);
+    }
+
+    private static void PrintScripts(CliOutputPrinter printer, IEnumerable<Client.Models.StoredScript> scripts)
+    {
+        foreach (var script in scripts)
+        {
+            printer.PrintLine($"  script {script.Path}:");
+            if (script.Text.Length > 0) printer.PrintIndented(script.Text.TrimEnd('\n'));
+            foreach (var warning in script.Warnings) printer.PrintWrapped($"warning: {warning}", "    ");
+        }
     }
 
     private static async Task PrintRowsAsync(ApiCommandContext call, ApprovalItem approval)

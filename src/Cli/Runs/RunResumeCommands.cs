@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -25,7 +26,7 @@ internal static class RunResumeCommands
         "retry",
         "Retry the failed or rejected step of a paused run\nIf an approver rejected the step, Cavra requests approval again. Steps that were rolled back also run again.",
         "retry",
-        LockTakeoverHints.WarnIfTakenOverAsync);
+        WarnBeforeRetryAsync);
 
     internal static Command CreateSkipCommand(CliContext context) => RunControlCommands.CreateNamedDirectiveCommand(
         context, "skip", "Skip the failed or rejected step of a paused run", "resume", CheckSkipAsync);
@@ -68,5 +69,23 @@ internal static class RunResumeCommands
         if (!WouldResumeSkip(session))
             throw new CliFailureException(
                 string.Join("\n  ", NextActionFormatter.FormatNextActions(session).Prepend($"run {id} has no failed or rejected step to skip.")));
+    }
+
+    private static async Task WarnBeforeRetryAsync(ApiCommandContext call, long id)
+    {
+        try
+        {
+            var run = await BriefResponseReader.GetRunAsync(call, id);
+            LockTakeoverHints.WarnIfTakenOver(call, run);
+            if (run.RunbookId is Actors.Runbooks.AdHocCommand.RunbookId or Sessions.PlannedUndo.RunbookId) return;
+            var latest = await call.Client.Runbooks[run.RunbookId].GetAsync(call.CancellationToken);
+            if (latest.Version <= run.RunbookVersion) return;
+            call.Printer.PrintStatus($"warning: run {id} keeps version {run.RunbookVersion} of {run.RunbookId}. "
+                + $"To use version {latest.Version}, cancel the run and start a new one");
+        }
+        catch (Exception error) when (error is CliFailureException or CavraException)
+        {
+            // The request that follows reports any problem with the run.
+        }
     }
 }

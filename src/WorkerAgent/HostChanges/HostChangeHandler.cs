@@ -28,9 +28,12 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
             return null;
         if (!scope.UncheckedHosts.IsDefault && scope.UncheckedHosts.FirstOrDefault(each => each.Name == host) is { } skipped)
             return StepExecutionResult.CreateNotRun(StepReason.Unreachable, skipped.Value);
-        if (scope is not { Recheck: null, RecheckedHosts.IsDefault: false } || !scope.RecheckedHosts.Contains(host))
+        if (scope is { Recheck: null, RecheckedHosts.IsDefault: false } && scope.RecheckedHosts.Contains(host))
+            return await new HealthChecker(commands, invocation, time, cancellationToken).RecheckAsync(scope.UnfinishedHosts.Contains(host));
+        if (scope.ScriptHosts.IsDefault || !scope.ScriptHosts.Contains(host) || scope.Recheck == RecheckKind.AfterStop)
             return null;
-        return await new HealthChecker(commands, invocation, time, cancellationToken).RecheckAsync(scope.UnfinishedHosts.Contains(host));
+        var change = invocation.Step.PreviewedStep ?? invocation.Step.Planned!;
+        return await new NamedScriptInspector(commands, invocation, change).CheckAsync(cancellationToken);
     }
 
     public Task<StepExecutionResult?> CheckAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>

@@ -76,7 +76,7 @@ internal sealed class ChangeRunner(
         var host = invocation.Host!.Name;
         var change = step.PreviewedStep!;
         var checker = new PreviewDriftChecker(step with { Planned = change }, pump, time);
-        if (!checker.IsBound(host))
+        if (kind == RecheckKind.BeforeChange || !checker.IsBound(host))
             return new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
         var current = await RepeatPreviewAsync(invocation with { Step = checker.CreatePreviewExecution()! }, cancellationToken);
         if (current.Outcome != StepOutcome.Succeeded)

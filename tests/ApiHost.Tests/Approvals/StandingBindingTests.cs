@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Domain.Sessions.Machine;
 using static Cavra.Actors.ApiHost.Tests.Approvals.StandingScenario;
 using static Cavra.Actors.ApiHost.Tests.Teams.TwoTeams;
 
@@ -142,6 +143,40 @@ public sealed class StandingBindingTests(ApiFixture fixture)
 
         async Task<JsonElement> SaveAsync(string cron) =>
             (await Expect(owner.PutAsync(Path, new { runbook_id = Runbook, cron, inputs = new { unit = "app" } })))["outlook"].GetProperty("grant_offer");
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task Schedule_FailsWithNothingToRollBack_RunsItsCleanup_AndRunsAgain()
+    {
+        const string Steps = """{hosts: team=payments, command: [systemctl, reload, "{{inputs.unit}}"], irreversible: true}"""
+            + "\n  - {hosts: team=payments, command: [systemctl, start, app], always: true, irreversible: true}";
+        await using var scenario = await StandingScenario.CreateAsync(fixture, Steps);
+        var worker = scenario.Site.Worker;
+        await SaveAsync("0 3 1 1 *");
+        await Expect(scenario.Teams.Member.PostAsync("/api/v1/schedules/backup/pause", new { reason = "until it is approved" }));
+        await SaveAsync($"{DateTimeOffset.UtcNow.AddSeconds(5).Second} * * * * *");
+        var grant = await scenario.GrantAsync(new { schedule = "backup", seconds = 3600 });
+        await Expect(scenario.Teams.Member.PostAsync("/api/v1/schedules/backup/resume", new { }));
+        var run = (await worker.AcceptNextAssignmentAsync())["session_id"]!.GetValue<long>();
+        var backup = await worker.ReceiveFrameAsync("session.command");
+        var failure = TestWorker.CreateResultFrame(backup, "failed", 1);
+        failure["hosts"] = JsonSerializer.SerializeToNode(new[] { new { host = "pay-1", state = "failed", outcome = "failed", reason = "exit_code" } });
+
+        await worker.SendStepStartedAsync(backup);
+        await worker.SendFramesAsync(failure);
+
+        var cleanup = await worker.ReceiveFrameAsync("session.command");
+        await worker.SendStepStartedAsync(cleanup);
+        await worker.SendStepResultAsync(cleanup);
+        (await scenario.Site.Approver.WaitForStateAsync(run, "failed")).GetProperty("approvals").ToString().ShouldBe("[]");
+        await Expect(scenario.Teams.Member.PostAsync("/api/v1/schedules/backup/pause", new { reason = "one run is enough" }));
+        var after = await scenario.Site.Approver.GetAsync("/api/v1/grants/" + grant);
+        after["state"].ToString().ShouldBe("active");
+        after.Json.ToString().ShouldNotContain($"Run {run} failed");
+
+        Task SaveAsync(string cron) =>
+            Expect(scenario.Teams.Member.PutAsync("/api/v1/schedules/backup", new { runbook_id = Runbook, cron, inputs = new { unit = "app" } }));
     }
 
     [Fact]

@@ -15,6 +15,20 @@ namespace Cavra.Actors.ApiHost.Tests.Releases;
 [Collection(ApiCollection.Name), Trait("Tier", "Slow")]
 public sealed class RecordedPlanTests(ApiFixture fixture)
 {
+    /// <summary>The policy that the recorded release wrote. An upgrade leaves it as it is.</summary>
+    private const string ReleasedTeamPolicy = """
+        preset: team
+        settings:
+          unknown_changes: one_approval
+          privileged_previews: automatic
+          read_grants: offer
+          standing_approvals: offer
+          root_logins: privileged
+          read_grant_scope: ticket
+          source_and_socat: one_approval
+
+        """;
+
     private static readonly string Stored = Path.Combine(WorkingCopy.Root, "tests/Stored");
 
     private readonly Dictionary<string, string> _tenants = [];
@@ -130,7 +144,7 @@ public sealed class RecordedPlanTests(ApiFixture fixture)
         await tenant.Approver.GetAsync("/api/v1/me");
         await tenant.Approver2.GetAsync("/api/v1/me");
         if (preset == "team")
-            await tenant.AcceptPolicyAsync(WrittenPresetSettings.TeamPolicyText);
+            await tenant.AcceptPolicyAsync(ReleasedTeamPolicy);
         return tenant.Name;
 
         Task PutAsync(string path, object body) => TwoTeams.Expect(tenant.Admin.PutAsync("/api/v1/" + path, body));

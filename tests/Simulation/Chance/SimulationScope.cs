@@ -28,10 +28,14 @@ internal sealed record SimulationScope
     /// <summary>The only faults to inject, or null for all of the seed's faults.</summary>
     public FrozenSet<FaultOccurrence>? Only { get; init; }
 
+    /// <summary>Whether every plan ends with a loop and a cleanup. The model does not know them, so only the invariants apply.</summary>
+    public bool HasFlowSteps { get; init; }
+
     public override string ToString()
     {
         var parts = new List<string>();
         if (Allowed != FaultKinds.All) parts.Add("faults=" + Allowed.ToString().Replace(", ", "+", StringComparison.Ordinal).ToLowerInvariant());
+        if (HasFlowSteps) parts.Add("plans=flow");
         if (Tickets is { } tickets) parts.Add("tickets=" + string.Join('+', tickets.Order()));
         if (Workers < int.MaxValue) parts.Add(string.Create(CultureInfo.InvariantCulture, $"workers={Workers}"));
         if (CalmAfter is { } calm) parts.Add(string.Create(CultureInfo.InvariantCulture, $"calm={calm.TotalSeconds:0.###}"));
@@ -50,7 +54,7 @@ internal sealed record SimulationScope
             var (name, value) = equalsIndex < 0 ? (part, "") : (part[..equalsIndex], part[(equalsIndex + 1)..]);
             if (ApplySetting(scope, name, value) is not { } next)
             {
-                error = $"'{part}' is not one of faults=A+B, tickets=1+2, workers=N, calm=SECONDS, stretch=0..1, only=Fault:1+Fault:2";
+                error = $"'{part}' is not one of faults=A+B, plans=flow, tickets=1+2, workers=N, calm=SECONDS, stretch=0..1, only=Fault:1+Fault:2";
                 return null;
             }
 
@@ -65,6 +69,7 @@ internal sealed record SimulationScope
         name switch
         {
             "faults" => Enum.TryParse<FaultKinds>(value.Replace('+', ','), ignoreCase: true, out var faults) ? scope with { Allowed = faults } : null,
+            "plans" => value == "flow" ? scope with { HasFlowSteps = true } : null,
             "tickets" => ParseNumberSet(value) is { } tickets ? scope with { Tickets = tickets } : null,
             "workers" => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var workers) && workers > 0
                 ? scope with

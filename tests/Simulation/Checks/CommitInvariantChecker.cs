@@ -66,6 +66,7 @@ internal sealed class CommitInvariantChecker(SimulationContext run)
         CheckOneResultPerAttempt(session, newEvents);
         CheckStateConsistency(state);
         foreach (var sessionEvent in newEvents) RestrictionChecker.CheckEvent(run, session, sessionEvent);
+        foreach (var sessionEvent in newEvents) FlowChecker.CheckEvent(run, session, sessionEvent);
         foreach (var sessionEvent in newEvents) _grants.CheckEvent(session, sessionEvent);
         foreach (var sessionEvent in newEvents) EventSituationClassifier.RecordSituations(run, session, sessionEvent);
     }

@@ -43,6 +43,8 @@ internal sealed class GrantChecker(SimulationContext run)
         if (cited.Exists(approval => !approval.Automatic)) return null;
         if (!cited.Exists(approval => approval.Grant?.GrantId == grant.GrantId)) return "is not recorded";
         if (session.Plan.GrantMatch!.Problem is not null) return "does not fit";
+        // Like a rollback, a cleanup outlives the grant that approved it.
+        if (session.Plan.Steps[sent.Step!.Value - 1].IsCleanup) return null;
         if (grant.ExpiresAt <= sent.OccurredAt) return "has expired";
         var decidedAfter = sent.OccurredAt - run.GroundTruth.GetClockTolerance(run.Time.GetUtcNow());
         if (run.Grants!.GetStopTime(grant.GrantId) < decidedAfter) return "was revoked or suspended";

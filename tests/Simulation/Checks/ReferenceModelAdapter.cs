@@ -119,7 +119,7 @@ internal sealed class ReferenceModelAdapter
         );
 
     /// <summary>The model's history cannot go back, so only the invariants are checked after the database has lost commits.</summary>
-    public bool HasStopped => _run.GroundTruth.CommitsLostAt is not null;
+    public bool HasStopped => _run.GroundTruth.CommitsLostAt is not null || _run.Scope.HasFlowSteps;
 
     private TimeSpan Slack => _run.GroundTruth.GetClockTolerance(_run.Time.GetUtcNow());
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy;
@@ -49,6 +50,7 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
 
         _running[(command.SessionId.Value, command.StepNumber)] = key;
         CheckStepAuthorized(session, key, command, worker);
+        FlowChecker.CheckLoop(run, session, command);
     }
 
     public void OnStepEnded(CommandFrame command)
@@ -62,8 +64,8 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
     private void CheckStepAuthorized(SimulatedSessionRecord session, RunKey key, CommandFrame command, string worker)
     {
         var step = session.Plan.Steps[key.Step - 1];
-        // Once a step's preview has run, its digest includes the preview's result and differs from the planned digest.
-        var digest = key.IsRollback ? step.RollbackDigest : step.Preview is null ? step.Digest : command.Digest;
+        // Once a step has its preview or values, its digest includes them and differs from the planned digest.
+        var digest = key.IsRollback ? step.RollbackDigest : step.Template is null ? step.Digest : command.Digest;
         if (step.Preview is { } preview && !key.IsRollback && command.Digest == step.Digest)
             run.ReportViolation("preview", $"{key} runs without what {preview.Found} was");
         if (command.Digest != digest)
@@ -79,7 +81,7 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
             return;
         var approvals = GetUnspentApprovals(session, decision);
         var covering = approvals.Where(e => CoversAttempt(e, key)).ToArray();
-        foreach (var approval in step.Preview is null || session.State!.Steps[key.Step - 1].Attempt == key.Attempt ? covering : [])
+        foreach (var approval in step.Template is null || session.State!.Steps[key.Step - 1].Attempt == key.Attempt ? covering : [])
         {
             if (approval.Digest != ApprovalGateEvaluator.ComputeApprovalDigest(
                 session.State!, approval.StepNumbers, approval.Attempts, approval.AssignedWorker))

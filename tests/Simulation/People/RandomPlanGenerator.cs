@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 
@@ -157,7 +158,7 @@ internal static class RandomPlanGenerator
         };
     }
 
-    private static PolicyDecision AllowDecision { get; } =
+    public static PolicyDecision AllowDecision { get; } =
         new()
         {
             Verdict = Verdict.Allow,
@@ -168,7 +169,7 @@ internal static class RandomPlanGenerator
 
     private static bool ShouldRequireTwoKeys(SeededRandom random) => random.NextBool(0.3);
 
-    private static PlannedGate CreateGate(int beforeStep, ImmutableArray<int> steps, bool automatic, bool twoKey) => new()
+    public static PlannedGate CreateGate(int beforeStep, ImmutableArray<int> steps, bool automatic, bool twoKey) => new()
     {
         StepNumbers = steps,
         BeforeStep = beforeStep,

@@ -43,6 +43,7 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
     private SessionPlan GeneratePlan(string name)
     {
         var plan = RandomPlanGenerator.Generate(_random, name);
+        if (run.Scope.HasFlowSteps) plan = FlowPlanExtender.Extend(plan, _random);
         if (run.Grants is { } grants) return grants.AdaptPlan(plan);
         return run.Configuration is null ? plan : SimulatedConfiguration.AdaptPlan(plan);
     }
@@ -261,6 +262,7 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
             var reply = await server.AnyServerGrains.GetGrain<IExecutionSession>(id.Value).ExecuteCommandAsync(command);
             if (
                 command is CancelSession
+                && !run.Scope.HasFlowSteps
                 && reply is { Refusal: null, View.State: not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled) }
             )
                 run.ReportViolation("answer", $"cancelling {id} was accepted and it is {reply.View.State}");

@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
@@ -139,7 +140,7 @@ internal sealed partial class SimulatedWorker
         if (stopReason is not null && !IsLegacyVersion && SimulatedSqlServer.HandlesStep(step) && !sqlServer.TryStopCommand(command))
             entry.Result = entry.Result with { Status = StepOutcome.Unknown };
         if (entry.Result.Status == StepOutcome.Succeeded && !step.Outputs.IsDefault)
-            entry.Result = entry.Result with { Outputs = [new("effect", SimulatedPreviewSource.GetPreviewResult(run.Time.GetUtcNow()))] };
+            entry.Result = entry.Result with { Outputs = [CreateOutput(step.Outputs[0])] };
         run.AddTimelineEntry(Name, $"ended {key.Assignment}/{key.Step}/{key.Attempt}: {entry.Result.Status} {entry.Result.Reason}");
         EnqueueFrame(entry.Result);
         if (held.IsClosing) ReleaseAssignment(held);
@@ -253,4 +254,8 @@ internal sealed partial class SimulatedWorker
             EnqueueFrame(entry.Result);
         }
     }
+
+    private NamedValue CreateOutput(StepOutputRule rule) => rule.IsList
+        ? new(rule.Name, StepOutputReader.ExtractValue(rule, string.Join('\n', FlowPlanExtender.ListItems(run.Time.GetUtcNow())), out _)!)
+        : new(rule.Name, SimulatedPreviewSource.GetPreviewResult(run.Time.GetUtcNow()));
 }

@@ -64,6 +64,38 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
     }
 
     [Fact]
+    public async Task StandingApproval_ForAnyValue_NeedsNobody_AndItsLimitCountsCascades()
+    {
+        await SaveAsync("irreversible: true");
+        string[] request = ["grant", "request", "--group", "operator", "--runbook", "rb-" + _name, "--env", "prod", "--for", "1d", "-o", "json"];
+        (await fixture.RunFailingAsync(request)).ShouldMention("max_rows ... rollback: auto");
+        await SaveAsync("rollback: auto");
+        var asking = (long)JsonNode.Parse(await RunAsync(request))!["session_id"]!;
+        await WaitForApprovalAsync(asking);
+        (await RunAsync("approvals", $"{asking}")).ShouldMention("any valid value ... at most 1 row");
+        await RunAsync("approve", $"{asking}", "--as", "approver");
+
+        (await StartAndWaitAsync(1)).ShouldBe("session.completed");
+        (await StartAndWaitAsync(2)).ShouldBeOneOf("session.failed", "session.paused");
+
+        (await ReadAsync()).ShouldBe($"(2,free) (101,{Planted}) 1001");
+
+        Task SaveAsync(string rollback) => Client.PutRunbookAsync("rb-" + _name, $$$"""
+            inputs: [{name: id, type: integer, required: true}]
+            steps: [{database: {{{_name}}}, sql: "UPDATE accounts SET id = id + 100 WHERE id = {{inputs.id}}", max_rows: 1, {{{rollback}}} }]
+            """);
+
+        async Task<string> StartAndWaitAsync(int id)
+        {
+            var started = await RunAsync("run", "start", "rb-" + _name, "--env", "prod", "-i", $"id={id}", "--as", "operator", "-o", "json");
+            var events = await Client.ReadEventsUntilAsync(
+                (long)JsonNode.Parse(started)!["session_id"]!,
+                e => $"{e["payload"]!["to"]}" is "completed" or "failed" or "paused" or "waiting_for_approval");
+            return $"{events[^1]["event"]}";
+        }
+    }
+
+    [Fact]
     public async Task UndoAll_RowChangedTwiceAndWrittenRollback_NeedsOneApproval()
     {
         var written = await PostAsync("/api/v1/commands", new()

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react'
 import type { ApprovalItem } from '../api/shapes'
-import type { ApprovalStep, NamedValue } from '../api/wire'
+import type { ApprovalStep, NamedValue, StoredScript } from '../api/wire'
 import { Command } from '../design/Command'
 import { Fields } from '../design/Fields'
 import { Mark } from '../design/Mark'
@@ -62,10 +62,27 @@ export function ApprovalCommands({ item, showsUndo = true }: { item: ApprovalIte
                 Rollback{about.rollback.become && ` as ${about.rollback.become}`}: <Command command={about.rollback.command} inline />
               </div>
             )}
+            {about?.scripts?.map((script) => <Script key={script.path} script={script} />)}
             <Settings fields={fields[index]!.filter((field) => !includesField(shared, field))} />
           </li>
         ))}
       </ol>
+    </div>
+  )
+}
+
+function Script({ script }: { script: StoredScript }): ReactNode {
+  return (
+    <div className="stack tight small">
+      <span>
+        Script <UserText>{script.path}</UserText>
+      </span>
+      {script.text && <Command command={script.text.trimEnd()} />}
+      {script.warnings?.map((warning) => (
+        <p key={warning} className="tone-wait">
+          <UserText>{warning}</UserText>
+        </p>
+      ))}
     </div>
   )
 }

@@ -93,6 +93,9 @@ public record ApprovalStep
     /// <summary>The number of the step that previews this one (additive).</summary>
     [Id(682), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? PreviewedBy { get; init; }
 
+    /// <summary>The scripts in the step's folder that it names. A script is listed with its first step only (additive).</summary>
+    [Id(700), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<StoredScript> Scripts { get; init; }
+
     /// <summary>Creates the approver's view of a planned step.</summary>
     /// <param name="fields">The step's other runbook fields.</param>
     public static ApprovalStep FromPlannedStep(PlannedStep step, ImmutableArray<NamedValue> fields, StepEffect effect) => new()

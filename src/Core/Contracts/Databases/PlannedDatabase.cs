@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Databases;
@@ -9,6 +11,9 @@ public sealed record PlannedDatabase
 {
     /// <summary>The capability of a worker that can run steps against a database in the inventory.</summary>
     public const string Capability = "database-steps";
+
+    /// <summary>The capability of a worker that supports <see cref="CountsAllRows"/>.</summary>
+    public const string RowTotalCapability = "row-totals";
 
     public const string ConnectorName = "database";
 
@@ -70,6 +75,10 @@ public sealed record PlannedDatabase
     /// <summary>The people who chose notebook values in the step's SQL, and who therefore cannot approve it.</summary>
     [Id(13), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<ValueSupplier> Suppliers { get; init; }
+
+    /// <summary>Whether the limit also counts the rows that cascades and triggers change. Default: false.</summary>
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool CountsAllRows { get; init; }
 
     [JsonIgnore]
     public bool IsPostgres => Url.StartsWith("postgres", StringComparison.Ordinal);

@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+
 namespace Cavra.Actors.Grants;
 
 /// <summary>The commands and hosts of a standing approval. A run on any of these hosts is covered, whatever selects them.</summary>
@@ -21,6 +24,12 @@ public sealed record GrantBounds
 
     /// <summary>Whether the runbook rolls out in stages, so that a failure suspends the whole grant.</summary>
     [Id(5)] public bool IsRollout { get; init; }
+
+    /// <summary>The SQL parameters that can have any value. Default: none.</summary>
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> OpenInputs { get; init; }
+
+    /// <summary>Whether the grant stays active after a known failure that leaves nothing to roll back. Default: false.</summary>
+    [Id(601), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool SurvivesFailures { get; init; }
 }
 
 /// <summary>Commands that were approved for some hosts.</summary>

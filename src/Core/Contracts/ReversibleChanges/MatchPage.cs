@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.IO.Compression;
+using System.Text.Json.Serialization;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
@@ -16,6 +18,9 @@ public sealed record MatchPage(string Host, int LastPage, ImmutableArray<MatchLi
     /// <summary>The number under which the first host's private diff is stored. The other hosts follow.</summary>
     public const int FirstDiffChunk = 500_000;
 
+    /// <summary>The number under which the first host's scripts are stored. The other hosts follow.</summary>
+    public const int FirstScriptChunk = 600_000;
+
     private const int MaxJsonBytes = 16 * 1024 * 1024;
 
     /// <summary>A random part of the preview's digest, which keeps others from guessing a private list. Otherwise empty.</summary>
@@ -23,6 +28,9 @@ public sealed record MatchPage(string Host, int LastPage, ImmutableArray<MatchLi
 
     /// <summary>The changes to the content of the matched files, as a unified diff. Empty if there is none.</summary>
     public string Diff { get; init; } = "";
+
+    /// <summary>The digest of each script that a command names, by path. Absent on other pages.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedValue> Scripts { get; init; }
 
     /// <summary>Returns the number under which a page is stored.</summary>
     /// <param name="hostIndex">The host's position in the preview step.</param>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Sessions;
@@ -113,6 +114,9 @@ public sealed record HostChangeScope(string RunKey)
 
     /// <summary>The hosts whose approved diff is stored separately, because it is private.</summary>
     [Id(541), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> PrivateDiffHosts { get; init; }
+
+    /// <summary>The hosts on which approvers saw the step's scripts, which must be unchanged. Default: none.</summary>
+    [Id(700), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> ScriptHosts { get; init; }
 
     /// <summary>For a rollback, the failed check to repeat afterward.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? CheckStep { get; init; }

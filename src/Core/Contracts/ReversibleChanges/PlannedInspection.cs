@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Sessions;
@@ -50,6 +51,15 @@ public sealed record PlannedInspection
 
     /// <summary>Whether the inspection belongs to a <see cref="StepEstimate"/>, and so only informs.</summary>
     [Id(600), JsonIgnore] public bool IsEstimate { get; init; }
+
+    /// <summary>The scripts that the command names. Absent if there are none.</summary>
+    [Id(601), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedScript> Scripts { get; init; }
+
+    /// <summary>The user who reads the scripts, or null for the login user.</summary>
+    [Id(602), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? ScriptReader { get; init; }
+
+    /// <summary>Whether the command starts only if its scripts are the inspected ones.</summary>
+    [JsonIgnore] public bool BindsScripts => !Scripts.IsDefault && Scripts.Any(script => script.Doubt is null);
 
     /// <summary>Whether policy allows a diff. Otherwise, the items only tell a Compose preview about queued edits.</summary>
     [JsonIgnore] public bool ShowsDiff => Command.Argv is ["cat", ..];

@@ -12,4 +12,7 @@ public enum RecheckKind
 
     /// <summary>The service has stopped, and the approval covers what it wrote meanwhile.</summary>
     AfterStop,
+
+    /// <summary>The run is about to make its first change, and does so only if the step's scripts are unchanged.</summary>
+    BeforeChange,
 }

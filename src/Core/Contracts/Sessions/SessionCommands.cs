@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
@@ -63,6 +64,9 @@ public sealed record CreateSession : SessionCommand
 
     /// <inheritdoc cref="PlanReply.Estimates"/>
     [Id(600)] public ImmutableArray<StepEstimate> Estimates { get; init; }
+
+    /// <summary>The scripts that the steps run from their folders. Default: none.</summary>
+    [Id(601)] public ImmutableArray<StoredScript> Scripts { get; init; }
 }
 
 /// <summary>Votes on the pending approval that covers a step.</summary>

@@ -46,7 +46,7 @@ public static class InspectionScript
     private static string Quote(string text) => ShellQuoting.QuoteAlways(text);
 
     private static string FormatRequests(PlannedStep step, PlannedHost host, HostScriptVersion version) => $$"""
-        ask_sudo() {
+        {{FormatScriptReader(step.Inspection!, host, version)}}ask_sudo() {
         {{string.Concat(SudoCall.List(step, host).Select(FormatCall))}}:
         }
         describe_change() {
@@ -72,6 +72,21 @@ public static class InspectionScript
         var program = $"{version.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
         var reader = Quote(inspection.Accounts.FirstOrDefault(host.User));
         return $"diff_program={Quote(program)}\nrun_as {reader} \"$diff_program\" || run_as \"$login\" \"$diff_program\"\n";
+    }
+
+    private static string FormatScriptReader(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
+    {
+        if (!inspection.BindsScripts)
+            return "";
+        var items = inspection.Scripts.Where(script => script.Doubt is null).Select(script => $"script_item {Quote(script.Path)}\n");
+        var program = $"{version.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
+        return $$"""
+            read_scripts() {
+            script_program={{Quote(program)}}
+            run_as {{Quote(inspection.ScriptReader ?? host.User)}} "$script_program" || run_as "$login" "$script_program"
+            }
+
+            """;
     }
 
     private static string FormatSearches(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)

@@ -25,6 +25,12 @@ match_item() {
   for match do visit_match "$match"; done
 }
 
+script_item() {
+  anchor "$1"
+  resolve "$anchored" follow
+  say match "$1" "${resolved:-/}"
+}
+
 say_if_mounted() {
   if is_mounted "$1"; then say mounted "$1"; fi
 }

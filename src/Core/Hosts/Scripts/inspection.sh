@@ -1,6 +1,6 @@
 # shellcheck shell=dash
 # The inspection before an approval (ADR 47). It starts as the login user and changes nothing. InspectionScript sets `library`,
-# and defines `ask_sudo`, `describe_change` and `check_change` with the functions here.
+# and defines `ask_sudo`, `describe_change`, `check_change` and `read_scripts` with the functions here.
 
 rules='' sudo_problem='' shells=''
 
@@ -66,12 +66,16 @@ check_as() {
   run_as "$@" || say unavailable "$method allows $login no shell as $1"
 }
 
-# The request is "diff", or the hints for `check`.
+# The request is "diff", "scripts", or the hints for `check`.
 main() {
   case $CAVRA_CHANGE in *[!a-z0-9,]*) fail 'the request is invalid' ;; esac
   hints=$CAVRA_CHANGE login_umask=$(umask) login_locale=C
   case $host_locale in *[Uu][Tt][Ff]*) login_locale=C.UTF-8 ;; esac
   case $has_password/$(command -v sudo) in /* | */cavra-sudo.* | yes/) ;; *) fail 'no directory can hold the helper that gives sudo its password' ;; esac
+  if [ "$hints" = scripts ]; then
+    read_scripts
+    return
+  fi
   [ "$hints" = diff ] || ask_sudo
   describe_change
   [ "$hints" = diff ] || check_change

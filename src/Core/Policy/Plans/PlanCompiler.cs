@@ -46,7 +46,8 @@ public sealed class PlanCompiler
         var mode = request.Mode ?? ValidationModeRules.GetDefaultMode(runbook, profile.Environment);
         if (ValidationModeRules.ValidateMode(mode, runbook, profile.Environment) is { } modeProblem)
             problems.Add(Refusal.Create(ApiError.ValidationModeNotAllowed, modeProblem));
-        var inputs = InputValueValidator.ValidateInputs(runbook.Inputs, request.InputsJson, request.FileSizes, runbook.Arguments);
+        var declarations = OpenSqlInputs.ListDeclarations(request, runbook);
+        var inputs = InputValueValidator.ValidateInputs(declarations, request.InputsJson, request.FileSizes, runbook.Arguments);
         if (!inputs.IsValid)
             return new CompiledPlan(null, [.. problems, PlanValidator.CreateInvalidInputsRefusal(inputs)]);
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -18,7 +19,10 @@ public sealed class GrantInputExpander(
     /// <summary>The inputs whose values are not combinations that an approver must read, because the commands stay the same.</summary>
     public IReadOnlyList<string> HostOnlyInputs { get; init; } = [];
 
-    /// <summary>The inputs that could have any value.</summary>
+    /// <summary>The SQL parameters that can have any value, unless the requester or the runbook lists some.</summary>
+    public IReadOnlyList<string> SqlOnlyInputs { get; init; } = [];
+
+    /// <summary>The inputs that could have any value, and are not SQL parameters.</summary>
     public ImmutableArray<string> OpenInputs => [.. VaryingInputs.Where(name => ListValues(name).IsEmpty)];
 
     private IEnumerable<string> VaryingInputs => declarations
@@ -37,6 +41,8 @@ public sealed class GrantInputExpander(
 
         if (allowed.Keys.FirstOrDefault(given.ContainsKey) is { } repeated)
             return Refusal.Create(ApiError.InputsInvalid, $"The input {repeated} has a fixed value, so it cannot have a list of allowed values.");
+        if (allowed.FirstOrDefault(input => input.Value.Length > 1 && input.Value.Any(OpenSqlInputs.IsPlaceholder)).Key is { } mixed)
+            return Refusal.Create(ApiError.InputsInvalid, $"The input {mixed} can have any value or a list of values, but not both.");
         if (CountCombinations(VaryingInputs.Except(HostOnlyInputs, StringComparer.Ordinal)) <= GrantedRuns.MaxVariants)
         {
             return CountCombinations(VaryingInputs) <= GrantedRuns.MaxHostVariants
@@ -65,6 +71,7 @@ public sealed class GrantInputExpander(
         return declarations.FirstOrDefault(input => input.Name == name) switch
         {
             { Type: InputType.Boolean, Enum.IsEmpty: true } => ["true", "false"],
+            { Enum.IsEmpty: true } when SqlOnlyInputs.Contains(name) => [OpenSqlInputs.PlaceholderJson],
             { Type: not InputType.List } input => [.. input.Enum.Select(value => JsonSerializer.Serialize(value, WireJson.Options))],
             _ => [],
         };

@@ -23,6 +23,12 @@ public sealed record GrantTerms(string Holder, string RequestedBy, int Seconds, 
     public Schedule? Schedule { get; init; }
 
     public Hook? Hook { get; init; }
+
+    /// <inheritdoc cref="GrantBounds.OpenInputs"/>
+    public ImmutableArray<string> OpenInputs { get; init; } = [];
+
+    /// <summary>Whether the holder is like cron, which runs a failed job again next time.</summary>
+    public bool SurvivesFailures { get; init; }
 }
 
 /// <summary>Builds the plan of a run that only asks for a standing approval: one gate over the steps of every combination of inputs.</summary>
@@ -81,12 +87,15 @@ public sealed class GrantRequestPlanner(IReadOnlyList<(GivenInputs Inputs, PlanR
     // An input that only a condition reads appears in no command.
     private string DescribeInputs() => string.Concat(variants
         .SelectMany(variant => variant.Inputs.Json)
-        .GroupBy(input => input.Key, input => input.Value, StringComparer.Ordinal)
+        .GroupBy(input => input.Key, input => OpenSqlInputs.IsPlaceholder(input.Value) ? "any valid value" : input.Value, StringComparer.Ordinal)
         .Select(values => $" The input {values.Key} is {string.Join(" or ", values.Distinct(StringComparer.Ordinal))}."));
 
     private string DescribeBounds(GrantScope scope)
     {
         var text = scope is { Runs.Bounds: not null, Targets.Length: > 1 } ? " A run can use any of these hosts, alone or together." : "";
+        text += OpenSqlInputs.DescribeLimit(_plans);
+        if (scope.Runs!.Bounds is { SurvivesFailures: true })
+            text += " After a failure that leaves nothing to roll back, the next run starts as usual.";
         var unrecorded = GrantBinding.ListCommandSteps(_plans[0]).FirstOrDefault(step => step.Preview is null && HostPreviewRules.CanList(step));
         return unrecorded is null ? text : $"{text} Runs do not record what `{unrecorded.Name}` matches, because it lacks `preview: auto`.";
     }
@@ -98,6 +107,8 @@ public sealed class GrantRequestPlanner(IReadOnlyList<(GivenInputs Inputs, PlanR
         {
             DefinitionDigest = variants[0].Reply.Definition!.Digest,
             IsRollout = variants[0].Reply.Definition!.IsRollout,
+            OpenInputs = terms.OpenInputs.IsEmpty ? default : terms.OpenInputs,
+            SurvivesFailures = terms.SurvivesFailures && !variants[0].Reply.Definition!.IsRollout,
             Commands = GrantedHosts.Merge(variants.SelectMany(variant => GrantedHosts.ListCommands(variant.Reply))),
         };
         if (terms.Schedule is { } schedule) return GrantedTriggers.AddSchedule(bounds, schedule);
@@ -107,6 +118,7 @@ public sealed class GrantRequestPlanner(IReadOnlyList<(GivenInputs Inputs, PlanR
     private string? FindUnboundedPart()
     {
         if (_plans.Select(FindOpenCommand).FirstOrDefault(problem => problem is not null) is { } open) return open;
+        if (_plans.Select(OpenSqlInputs.FindProblem).FirstOrDefault(problem => problem is not null) is { } unlimited) return unlimited;
         if (_plans.DistinctBy(plan => plan.EnvironmentProfile).Count() > 1) return "The inputs select several environments. Name one.";
         if (_plans.Sum(plan => plan.Steps.Length) > SessionPlan.MaxSteps)
             return $"The runs have more than {SessionPlan.MaxSteps} steps together. Allow fewer values.";

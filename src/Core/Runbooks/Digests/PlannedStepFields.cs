@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Inspections;
@@ -32,6 +33,8 @@ public static class PlannedStepFields
         PlannedHostChange.TrailingReadCapability,
         HostHealth.Capability,
         PlannedInspection.Capability,
+        NamedScript.Capability,
+        PlannedDatabase.RowTotalCapability,
         StepEstimate.Capability,
         PlannedLine.Capability,
         PlannedPrivacy.Capability,
@@ -126,6 +129,8 @@ public static class PlannedStepFields
         {
             digest.WriteString("inspection").WriteStrings([.. inspection.Items.Select(HostChangeItems.FormatItem)]);
             digest.WriteStrings(inspection.Accounts).WriteBoolean(inspection.IsBinding).WriteBoolean(inspection.ChecksUndo);
+            if (!inspection.Scripts.IsDefault)
+                digest.WriteString(inspection.ScriptReader).WriteStrings([.. inspection.Scripts.Select(FormatScript)]);
             if (!inspection.Searches.IsDefault) digest.WriteStrings([.. inspection.Searches.Select(InspectionScript.FormatSearch)]);
         }
 
@@ -136,4 +141,6 @@ public static class PlannedStepFields
         if (step is not { HostChange: null, Undo: null })
             digest.WriteString("restores").WriteStrings(HostChangeItems.FormatForDigest(step));
     }
+
+    private static string FormatScript(NamedScript script) => $"{script.IsSourced} {script.IsShown} {script.Doubt is null} {script.Path}";
 }

@@ -16,13 +16,16 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
 
     private List<PlannedStep> Earlier => field ??= [.. HostPreviewRules.SelectChangesOnSameHosts(change, scope.EarlierChanges)];
 
+    private List<(NamedScript Script, string? Account)> Scripts =>
+        field ??= Request is { IsAdHoc: true, HasEleventhFormat: true, DeclinesDiff: false } ? NamedScriptFinder.Find(change, Earlier) : [];
+
     public PlannedStep? Build()
     {
         var hasStableDiff = HasStableDiff();
         var writesText = hasStableDiff || DiffOperations.List(change).Any(DiffOperations.WritesText);
         var hasDiff = writesText && !Request.DeclinesDiff && !change.HasOutsideState;
         var hasList = !hasStableDiff && !Request.DeclinesDiff && HostPreviewRules.CanList(change);
-        if (!hasDiff && !hasList && !HasOtherChecks())
+        if (!hasDiff && !hasList && !HasOtherChecks() && Scripts.Count == 0)
             return null;
 
         var hasPreviewStep = change.Preview is not null;
@@ -98,7 +101,21 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
             ProtectsRootLogins = Request.ProtectsRootLogin(change),
             CredentialFiles = scope.CredentialFiles,
         };
-        return step with { Inspection = inspection };
+        return step with { Inspection = AddScripts(inspection) };
+    }
+
+    private PlannedInspection AddScripts(PlannedInspection inspection)
+    {
+        if (Scripts.Count == 0)
+            return inspection;
+        var reader = Scripts.Select(entry => entry.Account).OfType<string>().MinBy(account => account != "root");
+        return inspection with
+        {
+            Scripts = [.. Scripts.Select(entry => entry.Script with { IsShown = entry.Script.Doubt is null && CanRead(entry.Script) })],
+            ScriptReader = reader is not null && scope.CheckUserSwitch(change, [reader]) == UserSwitch.Allowed ? reader : null,
+        };
+
+        bool CanRead(NamedScript script) => scope.CanRead(new() { Argv = ["cat", "--", script.Path] });
     }
 
     private static IEnumerable<HostChangeItem> ListOwnItems(PlannedStep step) => DiffOperations.List(step).SelectMany(DiffOperations.ListItems);

@@ -28,6 +28,9 @@ public sealed class RunbookBehavior(Runbook runbook)
     /// <summary>The inputs that select hosts, and affect nothing else.</summary>
     public IReadOnlyList<string> HostOnlyInputs => field ??= [.. HostInputs.Where(name => !AffectsCommands(name))];
 
+    /// <summary>The text and number inputs that are used only as parameters of SQL on a database of the inventory.</summary>
+    public IReadOnlyList<string> SqlOnlyInputs => field ??= ListSqlOnlyInputs();
+
     /// <summary>Whether the author asked for waves or canaries.</summary>
     public bool IsRollout => _steps.Exists(step => step.Wave is not null || step.Rollout.Canary > 0 || IsPartOfFleet(step.Rollout.AtOnce));
 
@@ -50,6 +53,30 @@ public sealed class RunbookBehavior(Runbook runbook)
 
     private static bool Mentions(string text, string input) =>
         Regex.IsMatch(text, $@"inputs\.{Regex.Escape(input)}\b", RegexOptions.None, TimeSpan.FromSeconds(5));
+
+    private List<string> ListSqlOnlyInputs()
+    {
+        var withoutSql = new RunbookBehavior(runbook with
+        {
+            Prechecks = [.. runbook.Prechecks.Select(RemoveSql)],
+            Steps = [.. runbook.Steps.Select(RemoveSql)],
+            Postchecks = [.. runbook.Postchecks.Select(RemoveSql)],
+        });
+        return
+        [
+            .. runbook.Inputs.Where(input => input.Type is InputType.String or InputType.Integer or InputType.Number)
+                .Select(input => input.Name)
+                .Where(name => AffectsCommands(name) && !withoutSql.AffectsCommands(name) && !HostInputs.Contains(name)),
+        ];
+
+        static RunbookStep RemoveSql(RunbookStep step)
+        {
+            if (step.Database is null)
+                return step;
+            var empty = step.Command with { Argv = ["SELECT 1"] };
+            return step with { Command = empty, Preview = step.Preview is { IsAuto: true } ? null : step.Preview };
+        }
+    }
 
     private bool SelectsHosts(InputDeclaration input) => input.Type == InputType.Hosts
         || _steps.SelectMany(step => step.Hosts.Concat(step.Wave?.Hosts ?? [])).Any(selector => Mentions(selector, input.Name));

@@ -111,8 +111,15 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
         }
     }
 
-    private void CheckRowLimit(IEnumerable<TableChange> changes)
+    private void CheckRowLimit(IReadOnlyCollection<TableChange> changes)
     {
+        var total = changes.Sum(change => change.Rows.Count);
+        if (context.Database.CountsAllRows && total > context.Database.MaxRows)
+        {
+            throw new RowChangeException($"the SQL changes {RowChangeReporter.FormatCount(total)}, but max_rows is {context.Database.MaxRows}. "
+                + "Under a standing approval for any value, that limit includes cascades and triggers");
+        }
+
         var rows = changes.Where(change => !change.IsIndirect).Sum(change => change.Rows.Count(row => !row.IsDerived));
         if (rows > context.Database.MaxRows)
             throw new RowChangeException($"the SQL changes {RowChangeReporter.FormatCount(rows)}, but max_rows is {context.Database.MaxRows}");

@@ -1,8 +1,10 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;
@@ -62,6 +64,14 @@ internal sealed class DiffReporter(CommandInvocation invocation, PlannedStep cha
         if (_step.ChangeScope is not { PrivateDiffHosts: { IsDefault: false } hosts } || !hosts.Contains(_host))
             return "";
         var storing = change.Preview is { } preview ? _step.EarlierSteps.First(step => step.StepId == preview.PreviewStepId) : change;
-        return MatchPage.Deserialize(await _step.CopyChunks!.ForStep(storing.Number).LoadChunkAsync(ChunkNumber, cancellationToken))?.Salt ?? "";
+        try
+        {
+            return MatchPage.Deserialize(await _step.CopyChunks!.ForStep(storing.Number).LoadChunkAsync(ChunkNumber, cancellationToken))?.Salt ?? "";
+        }
+        catch (OrchestratorClientException error) when (error.Code == ApiError.NoResult && change.Inspection!.BindsScripts)
+        {
+            // Only a script was private.
+            return "";
+        }
     }
 }

@@ -8,6 +8,7 @@ using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Compose;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;
@@ -45,6 +46,8 @@ internal sealed class HostInspector(
             var result = await ShowEffectAsync(report, diff, obstacle, cancellationToken);
             result = result with { UndoObstacle = obstacle, IsUndoRefused = obstacle is not null };
             result = result with { HasOnlyPublicFiles = diff is { IsPrivate: false, Preview.HasOnlyPublicFiles: true } };
+            if (!_step.IsPreview && !_change.Inspection.Scripts.IsDefault && await ShowScriptsAsync(cancellationToken))
+                result = result with { HasPrivateDiff = true };
             if (!_step.IsPreview && !_change.Inspection.IsEstimate)
                 cache.Replace(invocation, _change, result);
             return result;
@@ -54,6 +57,9 @@ internal sealed class HostInspector(
             return StepExecutionResult.CreateNotRun(StepReason.Cancelled, "the step was stopped");
         }
     }
+
+    private Task<bool> ShowScriptsAsync(CancellationToken cancellationToken) =>
+        new NamedScriptInspector(commands, invocation, _change).ShowAsync(cancellationToken);
 
     private string? FindNewUndoObstacle(HostReport report) => _step.ChangeScope!.CanRunUnsaved
         ? null

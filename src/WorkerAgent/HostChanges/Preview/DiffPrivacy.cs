@@ -23,9 +23,7 @@ internal sealed class DiffPrivacy(HostReport report, PlannedInspection inspectio
     {
         if (!report.Has("host"))
             return false;
-        var login = new HostAccounts(report).Login;
-        if (login.IsRoot && inspection.ProtectsRootLogins)
-            login = login with { User = new(-1, ""), GroupIds = [] };
+        var login = GetLogin();
         var hidden = _files.Where(entry => entry.Value is { Kind: HostFileKind.File, Digest: not null } && IsHidden(entry.Key, login)).ToList();
         if (hidden.Count == 0)
             return false;
@@ -34,6 +32,15 @@ internal sealed class DiffPrivacy(HostReport report, PlannedInspection inspectio
             .Concat(earlier).ToList();
         var appends = relevant.Exists(operation => operation.Kind == HostOperationKind.Write);
         return !relevant.TrueForAll(IgnoresContent) || (appends && !hidden.TrueForAll(entry => HasWholeLines(entry.Value)));
+    }
+
+    /// <summary>Returns whether the requester could not read the file without approval.</summary>
+    internal bool IsHidden(string path) => IsHidden(path, GetLogin());
+
+    private HostUser GetLogin()
+    {
+        var login = new HostAccounts(report).Login;
+        return login.IsRoot && inspection.ProtectsRootLogins ? login with { User = new(-1, ""), GroupIds = [] } : login;
     }
 
     /// <summary>Appending to any other file shows its last line or its hash.</summary>
@@ -56,7 +63,7 @@ internal sealed class DiffPrivacy(HostReport report, PlannedInspection inspectio
     {
         var file = _files[path];
         // An ACL can exclude a user whom the mode admits.
-        var hasUnknownAccess = file.Extras.HasFlag(FileExtras.Acl) && !inspection.Accounts.IsEmpty;
+        var hasUnknownAccess = file.Extras.HasFlag(FileExtras.Acl) && (!inspection.Accounts.IsEmpty || inspection.ScriptReader is not null);
         if (file.IsOwnerOnly || hasUnknownAccess || !login.CanRead(file) || IsSecret(path, file))
             return true;
         for (path = HostPaths.GetParent(path); path != "/"; path = HostPaths.GetParent(path))

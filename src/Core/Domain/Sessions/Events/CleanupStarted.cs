@@ -13,7 +13,7 @@ internal sealed record CleanupStarted : MovingEvent
     public required ImmutableArray<int> StepNumbers { get; init; }
 
     /// <summary>The state of the run afterward: <c>failed</c>, <c>cancelled</c> or <c>paused</c>.</summary>
-    public required SessionState Then { get; init; }
+    public required SessionState Afterward { get; init; }
 
     /// <summary>The reason for that state.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

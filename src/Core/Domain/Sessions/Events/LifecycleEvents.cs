@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -38,6 +39,10 @@ internal sealed record SessionCreated : SessionEvent
     /// <summary>The inspections that inform approvers about steps without a preview, in an internal format.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Estimates { get; init; }
+
+    /// <summary>The scripts and playbooks that the steps name in their folders. Omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<StoredScript> Scripts { get; init; }
 
     /// <summary>The ID of the investigation or paused run that this run was started from, if any.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
 
@@ -53,7 +55,7 @@ internal static class ApprovalGateEvaluator
                     ? (UnplannedGateIndex, CreateSingleStepGate(step, [ExplainLapsedApproval(session, nextStep)]))
                     : null;
             case RetryGate.Human:
-                return session.IsStepApproved(nextStep, progress.Attempt) ? null : (UnplannedGateIndex, CreateSingleStepGate(step, RetryRule));
+                return session.IsStepApproved(nextStep, progress.Attempt) ? null : CreateRetryGate(session, step, progress);
             default:
                 return FindPendingPlannedGate(session, step, progress);
         }
@@ -125,6 +127,16 @@ internal static class ApprovalGateEvaluator
         foreach (var takeover in session.Takeovers)
             text.Append(CultureInfo.InvariantCulture, $"takeover {takeover.Locks.HeldBySession.Value} {takeover.Locks.PauseEventId}\n");
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString())));
+    }
+
+    /// <summary>A run with a cleanup asks once for all that it repeats, so that it does not wait again after its preparation.</summary>
+    private static (int At, PlannedGate Gate) CreateRetryGate(Session session, PlannedStep step, StepProgress progress)
+    {
+        if (session.Plan.Steps.Any(other => other.IsCleanup)
+            && FindPendingPlannedGate(session, step, progress) is (>= 0 and var at, { Automatic: false } planned)
+            && QuorumExpression.Parse(planned.Quorum).Implies(QuorumExpression.Parse(step.Quorum)))
+            return (at, planned with { Rules = [.. RetryRule, .. planned.Rules] });
+        return (UnplannedGateIndex, CreateSingleStepGate(step, RetryRule));
     }
 
     private static RuleHit ExplainLapsedApproval(Session session, int step)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
 
@@ -83,6 +84,8 @@ internal static class InspectionFold
         var accepted = RecheckRules.FindCurrent(session, step)?.Accepted;
         if (accepted is not null)
             scope = scope with { ApprovedEffects = ListDigests(accepted) };
+        if (step.Inspection is { BindsScripts: true } && FindProgress(session, step) is { } shown)
+            scope = scope with { ScriptHosts = [.. shown.Hosts.Values.Where(host => host.State == StepState.Succeeded).Select(host => host.Host)] };
         if (step.Inspection is not { IsBinding: true } || FindProgress(session, step) is not { } progress)
             return scope;
         scope = scope with { PrivateDiffHosts = [.. progress.Hosts.Values.Where(host => host.HasPrivateDiff).Select(host => host.Host)] };

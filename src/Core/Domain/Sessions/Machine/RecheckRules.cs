@@ -24,7 +24,8 @@ internal static class RecheckRules
         for (var number = next; number <= session.Steps.Length; number++)
         {
             var step = session.Plan.Steps[number - 1];
-            if (step.AppliedChange is not null && SelectKind(session, step, session.Plan.Steps[next - 1]) is { } kind)
+            var isChecked = step is { AppliedChange: not null } or { IsDryRun: false, Inspection.BindsScripts: true };
+            if (isChecked && SelectKind(session, step, session.Plan.Steps[next - 1]) is { } kind)
                 return (number, kind);
         }
 
@@ -52,10 +53,20 @@ internal static class RecheckRules
             return null;
 
         // Only a check just before the stop shows that the stop caused the difference.
-        if (step.HostChange!.Probe is null && last is { Progress.State: StepState.Succeeded } && HasStopped(session, last, step))
+        if (step.HostChange is { Probe: null } && last is { Progress.State: StepState.Succeeded } && HasStopped(session, last, step))
             return RecheckKind.AfterStop;
-        return IsStopFor(session, next, step) ? RecheckKind.BeforeStop : null;
+        if (step.HostChange is not null && IsStopFor(session, next, step))
+            return RecheckKind.BeforeStop;
+        return ChecksScriptsBefore(session, next, step) ? RecheckKind.BeforeChange : null;
     }
+
+    /// <summary>The first change checks its own scripts as it starts, which is early enough for its first host only.</summary>
+    private static bool ChecksScriptsBefore(Session session, PlannedStep next, PlannedStep step) =>
+        step.Inspection is { BindsScripts: true }
+        && InspectionFold.FindProgress(session, step) is not null
+        && (step.Number > next.Number || step.Hosts.Length > 1)
+        && session.Plan.Steps.FirstOrDefault(other => other.IsChange)?.Number == next.Number
+        && !session.Steps[next.Number - 1].ActedBefore;
 
     private static bool HasStopped(Session session, RecheckProgress last, PlannedStep step) =>
         session.Steps[last.WaitingStep - 1].State == StepState.Succeeded && IsStopFor(session, session.Plan.Steps[last.WaitingStep - 1], step);

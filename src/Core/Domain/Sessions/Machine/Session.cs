@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
@@ -104,6 +105,9 @@ internal sealed record Session
 
     public ImmutableArray<Approval> Approvals { get; init; } = [];
     public RollbackProgress? Rollback { get; init; }
+
+    /// <summary>The scripts that the steps name in their folders.</summary>
+    public ImmutableArray<StoredScript> Scripts { get; init; } = [];
 
     /// <summary>The cleanups that are running ahead of their turn, or null.</summary>
     public CleanupProgress? Cleanup { get; init; }

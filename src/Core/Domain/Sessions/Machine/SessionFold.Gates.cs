@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Views;
@@ -85,8 +86,11 @@ internal static partial class SessionFold
     private static IEnumerable<ApprovalStep> BuildApprovalSteps(Session session, PlannedStep[] steps, StepLabeler? labels)
     {
         var repetitions = steps.ToLookup(step => step.Repeat?.First ?? step.Number);
+        var unlisted = session.Scripts;
         foreach (var (step, fields) in RepeatedStepMerger.MergeRepeatedSteps(steps))
         {
+            var scripts = unlisted.RemoveAll(script => !script.StepNumbers.Contains(step.Number));
+            unlisted = unlisted.RemoveRange(scripts);
             var copies = repetitions[step.Repeat?.First ?? step.Number].ToList();
             var worstPreview = copies.Max(one => RunChangeAnalyzer.GetPreviewCoverage(session, one));
             var worstUndo = copies.Find(one => RefusedUndoRules.IsUnsaved(session, one)) ?? step;
@@ -98,6 +102,7 @@ internal static partial class SessionFold
                 PreviewedBy = labels?.FindPreviewStep(step),
                 Rollback = copies[0].GetDisplayRollback(),
                 Inspection = MergeInspections(session, copies),
+                Scripts = scripts.IsEmpty ? default : scripts,
             };
         }
     }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
@@ -22,6 +23,7 @@ internal static partial class SessionFold
             Id = id,
             Tenant = tenant,
             Plan = plan,
+            Scripts = created.Scripts.IsDefault ? [] : created.Scripts,
             TicketId = created.TicketId,
             RequestedBy = created.RequestedBy,
             RequestedByOwner = created.RequestedByOwner,

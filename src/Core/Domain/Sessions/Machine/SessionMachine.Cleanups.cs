@@ -24,7 +24,7 @@ internal static partial class SessionMachine
             return;
         }
 
-        StartCleanup(turn, new() { StepNumbers = due, Then = then, Cause = reason, CauseDetail = detail });
+        StartCleanup(turn, new() { StepNumbers = due, Afterward = then, Cause = reason, CauseDetail = detail });
     }
 
     /// <summary>Returns false if the cancellation takes effect at once, as it does during a rollback or a cleanup.</summary>
@@ -42,7 +42,7 @@ internal static partial class SessionMachine
         StartCleanup(turn, new()
         {
             StepNumbers = due,
-            Then = SessionState.Cancelled,
+            Afterward = SessionState.Cancelled,
             Cause = SessionReason.CancelledByOperator,
             CauseDetail = cancel.Reason,
         });
@@ -59,7 +59,7 @@ internal static partial class SessionMachine
         {
             Step = started.StepNumbers[0],
             To = isBusy ? null : state,
-            Detail = $"running the cleanup before the run is {started.Then.ToWireName()}",
+            Detail = $"running the cleanup before the run is {started.Afterward.ToWireName()}",
         });
         if (!isBusy)
             AdvanceOrQueueForWorker(turn);
@@ -77,7 +77,7 @@ internal static partial class SessionMachine
     private static void FinishCleanup(SessionTurn turn, CleanupStarted started)
     {
         var detail = CleanupRules.DescribeResult(turn.Session, started);
-        turn.EmitEvent(CreateStopEvent(started.Then, started.Cause, detail), started.CausedBy);
+        turn.EmitEvent(CreateStopEvent(started.Afterward, started.Cause, detail), started.CausedBy);
     }
 
     /// <summary>A run that continues needs its cleanups again. Their first approval covers that.</summary>

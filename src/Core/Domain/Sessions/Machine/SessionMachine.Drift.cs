@@ -29,7 +29,7 @@ internal static partial class SessionMachine
         // Retrying the stop is how an operator asks for a new diff.
         var stop = session.Plan.Steps[recheck.WaitingStep - 1];
         var restarts = RunOutage.Find(session)?.SelectRestarts() ?? [];
-        var wantsPreview = later.HostChange!.Probe is not null || recheck.WaitingAttempt > 1;
+        var wantsPreview = recheck.Kind == RecheckKind.BeforeStop && (later.HostChange!.Probe is not null || recheck.WaitingAttempt > 1);
         if (restarts.IsEmpty && wantsPreview && objection.Reason == StepReason.DigestMismatch && CanPreviewAgain(session, later))
         {
             AskAgain(turn, [stop.Number, .. ListOutdatedSteps(session, later)]);

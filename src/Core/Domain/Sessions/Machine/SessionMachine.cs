@@ -179,6 +179,7 @@ internal static partial class SessionMachine
             Inputs = create.Inputs,
             Facts = create.Facts,
             Estimates = EstimateRules.Serialize(create),
+            Scripts = create.Scripts,
             ParentId = create.ParentId,
             IdempotencyKey = create.Idempotency?.Key,
             RunbookId = plan.RunbookId,

@@ -21,11 +21,11 @@ internal static class StandingGrantRules
         if ((DescribeEnd(grant, context.Now) ?? session.Plan.GrantMatch!.Problem) is { } problem) return problem;
         if (context.Policy?.GetApprovalSettings(session.Plan.EnvironmentProfile) is { AllowsStandingApprovals: false })
             return "The policy no longer allows standing approvals.";
-        if (ListFailures(session).Any(step => !IsTolerated(step, session.Plan.Steps[step.Number - 1]))) return "A step has failed.";
+        if (ListFailures(session).Any(step => !IsTolerated(step, session))) return "A step has failed.";
         var hosts = GrantedHosts.ListHosts(steps.Select(number => session.Plan.Steps[number - 1]));
         if (hosts.Select(grant.FindSuspension).FirstOrDefault(entry => entry is not null) is { } suspended)
             return $"It is suspended on {suspended.Host}. {suspended.Reason}";
-        if (session.Steps.Take(steps[0] - 1).FirstOrDefault(step => IsBypassed(step, session.Plan.Steps[step.Number - 1])) is { } bypassed)
+        if (session.Steps.Take(steps[0] - 1).FirstOrDefault(step => IsBypassed(step, session)) is { } bypassed)
             return $"Step {bypassed.Number} was skipped.";
         if (!session.Takeovers.IsEmpty) return "The run takes over another run's lock.";
         var votes = grant.Votes.Where(vote => vote.MustBeIndependent());
@@ -62,7 +62,9 @@ internal static class StandingGrantRules
     /// <summary>Returns why a step that only the grant has approved must not start, or null. A check that needs nobody still runs.</summary>
     public static string? FindLoss(Session session, int step, DecisionContext context)
     {
-        if (session.Plan.Steps[step - 1].Decision.Verdict == Verdict.Allow || FindGrantedApproval(session, step) is null) return null;
+        // Like a rollback, a cleanup was approved with the change that it follows.
+        if (session.Plan.Steps[step - 1] is { Decision.Verdict: Verdict.Allow } or { IsCleanup: true }) return null;
+        if (FindGrantedApproval(session, step) is null) return null;
         return FindProblem(session, [step], context);
     }
 
@@ -83,8 +85,10 @@ internal static class StandingGrantRules
     /// <summary>Describes the failure or rollback in a turn, or returns null.</summary>
     public static string? DescribeSetback(Session before, Session after, IReadOnlyList<SessionEvent> events)
     {
+        if (SurvivesFailures(after) && !UnattendedRunRules.HasUnknownOutcome(after) && !HasPausedForFailure(before, after))
+            return events.Any(sessionEvent => sessionEvent is RollbackStarted) ? $"Run {after.Id} was rolled back." : null;
         var hasNewFailure = events.Any(sessionEvent => sessionEvent is StepFailed or RollbackCompleted { Outcome: not StepOutcome.Succeeded });
-        if (ListFailures(after).Any() && (hasNewFailure || !ListFailures(before).Any())) return $"Run {after.Id} failed.";
+        if (ListFailures(after).Any() && (hasNewFailure || !ListFailures(before).Any() || SurvivesFailures(after))) return $"Run {after.Id} failed.";
         if (events.Any(sessionEvent => sessionEvent is RollbackStarted)) return $"Run {after.Id} was rolled back.";
         return after.State == SessionState.Failed && after.Reason != SessionReason.PolicyDenied ? $"Run {after.Id} failed." : null;
     }
@@ -96,9 +100,19 @@ internal static class StandingGrantRules
     public static bool IsOnlyUnreachable(StepProgress step) => step.Hosts.Values.Where(host => host.Reason is not null).ToList() is [_, ..] failed
         && failed.TrueForAll(host => host is { Reason: StepReason.Unreachable, Outcome: StepOutcome.NotRun });
 
-    /// <summary>A rolling update that tolerates failures leaves such hosts out of its later steps.</summary>
-    private static bool IsTolerated(StepProgress step, PlannedStep planned) =>
-        planned.Wave is not null && step.State == StepState.Failed && IsOnlyUnreachable(step);
+    private static bool SurvivesFailures(Session session) => session.Grant?.Scope.Runs?.Bounds is { SurvivesFailures: true };
+
+    private static bool HasPausedForFailure(Session before, Session after) =>
+        after.State == SessionState.Paused && before.State != SessionState.Paused && ListFailures(after).Any();
+
+    /// <summary>A rolling update can leave out an unreachable host, and a schedule's author can let the run continue.</summary>
+    private static bool IsTolerated(StepProgress step, Session session)
+    {
+        var planned = session.Plan.Steps[step.Number - 1];
+        if (step.State != StepState.Failed) return false;
+        if (planned.Wave is not null && IsOnlyUnreachable(step)) return true;
+        return SurvivesFailures(session) && planned.OnFailure == OnFailure.Continue && !UnattendedRunRules.HasUnknownOutcome(step);
+    }
 
     private static string? DescribeEnd(Grant grant, DateTimeOffset now) => grant.GetState(now, grant.Scope.PolicyRevision) switch
     {
@@ -110,8 +124,8 @@ internal static class StandingGrantRules
     };
 
     /// <summary>The approvers agreed to the whole runbook, in which a later step may rely on one that could not start.</summary>
-    private static bool IsBypassed(StepProgress step, PlannedStep planned) =>
-        step.State == StepState.Failed && !IsOptionalRead(planned) && !IsTolerated(step, planned);
+    private static bool IsBypassed(StepProgress step, Session session) =>
+        step.State == StepState.Failed && !IsOptionalRead(session.Plan.Steps[step.Number - 1]) && !IsTolerated(step, session);
 
     private static bool IsOptionalRead(PlannedStep planned) => planned is { IsProvenReadOnly: true, OnFailure: OnFailure.Continue };
 

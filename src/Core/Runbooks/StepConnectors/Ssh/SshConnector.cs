@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Changes;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
@@ -88,6 +90,8 @@ public sealed class SshConnector : StepConnector
             capabilities = capabilities.Add(PlannedHostChange.TreeCapability);
         if (step.Inspection is not null || step.AllHosts.Any(host => host.SudoCredential is not null))
             capabilities = capabilities.Add(PlannedInspection.Capability);
+        if (step.Inspection is { Scripts.IsDefault: false })
+            capabilities = capabilities.Add(NamedScript.Capability);
         if (step.Terminal?.Line is not null || PromptScript.IsPromptLine(step.Command))
             capabilities = capabilities.Add(PlannedLine.Capability);
         if (step.HostChange is { IsKeptAfterFailedRead: true })

@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Application.Runbooks;
+
+/// <summary>Reads the scripts that a run's steps name from their stored folders, for approvers and the evidence.</summary>
+public sealed class StoredScriptReader(IInputFileStore files, PolicyDataProvider policy, IClusterFormat format, RedactionRules redaction)
+{
+    private const int MaxTotalLength = 4 * NamedScript.MaxShownBytes;
+
+    /// <summary>Returns a default array if the steps name no script.</summary>
+    public async Task<ImmutableArray<StoredScript>> ReadAsync(TenantId tenant, SessionPlan plan, CancellationToken cancellationToken)
+    {
+        var steps = plan.Steps.Where(step => step.Omitted is null && StepFolder.FindArchive(step) is not null).ToList();
+        if (steps.Count == 0 || format.Level < FormatLevel.Eleventh) return default;
+        var analyzer = new StoredScriptAnalyzer(policy.GetForTenant(tenant), plan.EnvironmentProfile);
+        using var redactor = new Redactor(redaction);
+        var scripts = new List<StoredScript>();
+        var length = 0;
+        foreach (var folder in steps.GroupBy(step => StepFolder.FindArchive(step)!))
+        {
+            if (folder.Key.Size > InputFile.MaxBytes || await files.LoadContentAsync(tenant, folder.Key.Sha256, cancellationToken) is not { } archive)
+            {
+                var warning = $"The scripts of a folder larger than {InputFile.MaxBytes >> 20} MiB are not shown.";
+                scripts.Add(new() { Path = folder.Key.Name, StepNumbers = [.. folder.Select(step => step.Number)], Warnings = [warning] });
+                continue;
+            }
+
+            foreach (var script in analyzer.FindScripts(archive, [.. folder]))
+            {
+                length += script.Text?.Length ?? 0;
+                scripts.Add(script.Text is not null && length > MaxTotalLength
+                    ? script with { Text = null, Warnings = script.Warnings.Add("It is not shown, because the run's scripts are too long.") }
+                    : script with { Text = script.Text is null ? null : redactor.MaskText(script.Text) });
+            }
+        }
+
+        return scripts.Count == 0 ? default : [.. scripts];
+    }
+}

@@ -1,0 +1,59 @@
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Loading;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Presets;
+
+public sealed class RunbookFlowPlanTests
+{
+    private const string Tolerant = "{hosts: web-1, command: [touch, /srv/a], on_failure: continue}";
+    private static readonly PolicyData AsWritten = TeamPlanFixture.LoadPolicy("settings: {runbook_failures: as_written}");
+
+    [Fact]
+    public void AsWritten_KeepsTheAuthorsAction_AndTreatsAMissingRollbackAsIrreversible()
+    {
+        var declared = Tolerant.Replace("}", ", irreversible: true}", StringComparison.Ordinal);
+
+        var plan = TeamPlanFixture.Compile(CreateRequest(Tolerant));
+
+        (plan.Steps[0].OnFailure, plan.Steps[0].Irreversible).ShouldBe((OnFailure.Continue, true));
+        TeamPlanFixture.DescribeApprovals(plan).ShouldBe(TeamPlanFixture.DescribeApprovals(TeamPlanFixture.Compile(CreateRequest(declared))));
+    }
+
+    [Fact]
+    public void EarlierVersionOrBarePresetOrCriticalProfile_KeepsTheRestrictions()
+    {
+        var request = CreateRequest(Tolerant);
+        CompileRequest[] variants =
+        [
+            request with { WasSavedAsWritten = false },
+            request with { Policy = TeamPlanFixture.Team },
+            request with { Profile = EnvironmentProfile.ProdCritical },
+        ];
+
+        foreach (var compiled in variants.Select(PlanCompiler.Compile))
+        {
+            compiled.Problems.ShouldNotBeEmpty();
+            compiled.Plan!.Steps[0].OnFailure.ShouldBe(OnFailure.Pause);
+        }
+    }
+
+    [Theory]
+    [InlineData("{database: shop, sql: 'UPDATE t SET a = 1 WHERE id = {{inputs.id}}'}", true)]
+    [InlineData("{database: shop, sql: 'UPDATE t SET a = 1 WHERE id = {{inputs.id}}', when: 'inputs.id > 1'}", false)]
+    [InlineData("{database: shop, sql: 'UPDATE t SET a = {{inputs.id}}', rollback: {sql: 'DELETE FROM t WHERE a = {{inputs.id}}'}}", false)]
+    [InlineData("{database: shop, sql: 'SELECT {{inputs.id}}'}, {command: [echo, '{{inputs.id}}']}", false)]
+    [InlineData("{database: 'shop-{{inputs.id}}', sql: 'SELECT {{inputs.id}}'}", false)]
+    public void Input_CanHaveAnyValueUnderAGrant_OnlyIfItIsJustAnSqlParameter(string steps, bool isOpen)
+    {
+        var loaded = RunbookLoader.Load($"runbook_id: rb-a\ninputs: [{{name: id, type: integer, required: true}}]\nsteps: [{steps}]\n");
+
+        loaded.Problems.ShouldBeEmpty();
+        new RunbookBehavior(loaded.Runbook!).SqlOnlyInputs.Contains("id").ShouldBe(isOpen);
+    }
+
+    private static CompileRequest CreateRequest(string step) =>
+        TeamPlanFixture.CreateRequest([step]) with { Policy = AsWritten, WasSavedAsWritten = true };
+}
