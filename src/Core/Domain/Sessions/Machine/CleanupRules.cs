@@ -98,7 +98,7 @@ internal static class CleanupRules
 
     private static bool HasStarted(Session session, PlannedStep change) => session.Steps[change.Number - 1] switch
     {
-        { ActedBefore: true } or { State: StepState.Succeeded } => true,
+        { ActedBefore: true } or { State: StepState.Succeeded or StepState.RolledBack } => true,
         var progress => progress is { Dispatched: true, Outcome: not StepOutcome.NotRun },
     };
 }
