@@ -59,7 +59,7 @@ public sealed class StepFieldDefinitionsTests
         ["id"] = "id: found",
         ["outputs"] = "outputs: [{name: a, file: b, json: /c, pattern: d}], id: found",
         ["always"] = "always: true",
-        ["for_each"] = "for_each: [a, b]",
+        ["for_each"] = "command: [echo, '{{item}}'], for_each: [a, b]",
         ["keep"] = "keep: [dump.sql.gz]",
         ["ask"] = "ask: Look",
         ["answer_within"] = "\"ask\":\"Look\",\"answer_within\":\"30m\"",

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using Cavra.Actors.Bench.Load;
-using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;

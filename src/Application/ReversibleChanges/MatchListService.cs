@@ -3,7 +3,6 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;

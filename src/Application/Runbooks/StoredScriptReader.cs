@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;

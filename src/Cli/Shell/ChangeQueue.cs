@@ -3,7 +3,6 @@ using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;

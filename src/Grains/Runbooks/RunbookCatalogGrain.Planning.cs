@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;

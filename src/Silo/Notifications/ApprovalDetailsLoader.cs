@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Journal;

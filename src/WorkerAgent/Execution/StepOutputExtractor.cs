@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.ComponentModel;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Redaction;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -8,7 +7,6 @@ using Cavra.Actors.WorkerAgent.HostChanges.Health;
 using Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
-using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 

@@ -1,10 +1,6 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.Guards;
-using Cavra.Actors.WorkerAgent.HostChanges;
-using Cavra.Actors.WorkerAgent.HostChanges.Health;
 using Cavra.Actors.WorkerAgent.HostChanges.Inspections;
 
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;

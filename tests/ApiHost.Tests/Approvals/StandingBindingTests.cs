@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Domain.Sessions.Machine;
 using static Cavra.Actors.ApiHost.Tests.Approvals.StandingScenario;
 using static Cavra.Actors.ApiHost.Tests.Teams.TwoTeams;
 

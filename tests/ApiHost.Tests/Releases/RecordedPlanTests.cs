@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.ApiHost.Tests.Teams;
-using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Testing;

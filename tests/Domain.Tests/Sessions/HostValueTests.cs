@@ -20,6 +20,23 @@ public class HostValueTests
     }
 
     [Fact]
+    public void Cleanup_AfterASkippedFirstChange_IsApprovedWithTheNextOne()
+    {
+        var run = new PlayedRun(
+            "{id: a, hosts: web-1, command: [cat, /srv/size], outputs: [{name: v}]}",
+            "{hosts: web-1, when: 'int(steps.a.v) > 10', command: [rm, /srv/log], irreversible: true}",
+            "{hosts: web-1, command: [touch, /srv/lock], irreversible: true}",
+            "{hosts: web-1, command: [rm, /srv/lock], irreversible: true, always: true}")
+        {
+            Stdout = { ["1@web-1"] = "5" },
+            Failures = ["3@web-1"],
+        };
+
+        run.Play().ShouldBe("1@web-1 3@web-1 4@web-1");
+        run.Requests.ShouldHaveSingleItem().ShouldEndWith("touch /srv/lock; rm /srv/lock");
+    }
+
+    [Fact]
     public void Condition_ThatFailsOnOneHost_StopsTheStepEverywhere()
     {
         var run = new PlayedRun(Measure, "{hosts: [web-1, web-2], when: 'int(steps.a.v) > 10', command: [rm, /srv/log], irreversible: true}")

@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Databases;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;

@@ -16,6 +16,9 @@ public sealed class NamedScriptPlanTests
     [InlineData("git -C /srv pull && /srv/deploy.sh", "/srv/deploy.sh?")]
     [InlineData("echo true >/tmp/x.sh; sh /tmp/x.sh", "/tmp/x.sh?")]
     [InlineData("(cd /srv); ./deploy.sh", "./deploy.sh?")]
+    [InlineData("sudo -u app ENV=prod timeout -s KILL 60 /srv/fix.sh", "/srv/fix.sh")]
+    [InlineData("/srv/deploy.sh; git -C /srv pull; /srv/deploy.sh", "/srv/deploy.sh?")]
+    [InlineData("sudo bash -c '~/fix.sh'", "a computed name?")]
     [InlineData("backup.sh", "backup.sh?")]
     [InlineData("python3 -m http.server", "")]
     [InlineData("/usr/sbin/logrotate -f /etc/logrotate.conf", "")]
@@ -24,6 +27,7 @@ public sealed class NamedScriptPlanTests
 
     [Theory]
     [InlineData("sed -i s/a/b/ /etc/app.conf", "/srv/current/run.sh")]
+    [InlineData("source /srv/venv/bin/activate", "/srv/current/run.sh")]
     [InlineData("systemctl stop app", "/srv/current/run.sh")]
     [InlineData("cp /tmp/run.sh /srv/releases/7/", "/srv/current/run.sh?")]
     [InlineData("ln -sfn /srv/releases/7 /srv/current", "/srv/current/run.sh?")]

@@ -22,6 +22,16 @@ public sealed class RunbookFlowPlanTests
         TeamPlanFixture.DescribeApprovals(plan).ShouldBe(TeamPlanFixture.DescribeApprovals(TeamPlanFixture.Compile(CreateRequest(declared))));
     }
 
+    [Theory]
+    [InlineData("", OnFailure.Pause)]
+    [InlineData(", on_failure: rollback", OnFailure.Rollback)]
+    public void FailedLoop_RollsBackAllItems_OnlyIfItsAuthorSaysSo(string fields, OnFailure expected)
+    {
+        const string Loop = "hosts: web-1, for_each: [a, b], command: [usermod, -L, '{{item}}'], rollback: {command: [usermod, -U, '{{item}}']}";
+
+        TeamPlanFixture.Compile(CreateRequest($"{{{Loop}{fields}}}")).Steps[0].OnFailure.ShouldBe(expected);
+    }
+
     [Fact]
     public void EarlierVersionOrBarePresetOrCriticalProfile_KeepsTheRestrictions()
     {

@@ -80,7 +80,7 @@ internal static partial class AssembledScriptSamples
             "inspection" => InspectionScript.CreateStep(saved with { Inspection = inspection }, Host),
             "host test" => InspectionScript.CreateStep(saved with { TestsHost = true }, Host),
             "compose save" => HostChangeScript.CreateStep(compose, "1-0", Host, isRollback: false),
-            "compose list" => ProbeScript.CreateListStep(compose with { IsDryRun = true }),
+            "compose list" => ProbeScript.CreateListStep(compose with { IsDryRun = true, OnUnhealthy = null }),
             "compose limit" => ProbeScript.CreateLimitedStep(compose),
             "become" => saved with { Become = "root" },
             "typed sudo" => saved with { Command = CreateScript("sudo true") },

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;

@@ -46,5 +46,6 @@ internal static class FlowPlanExtender
         Digest = $"{plan.Digest}-{number}",
     };
 
-    private static PlannedGate CreateGate(int beforeStep, int step) => RandomPlanGenerator.CreateGate(beforeStep, [step], automatic: false, twoKey: false);
+    private static PlannedGate CreateGate(int beforeStep, int step) =>
+        RandomPlanGenerator.CreateGate(beforeStep, [step], automatic: false, twoKey: false);
 }

@@ -96,6 +96,41 @@ public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, IT
     }
 
     [Fact]
+    public async Task Runbook_LoopsOverAColumn_WithOneApproval_AndRunsItsSqlCleanup()
+    {
+        await Client.PutRunbookAsync("rb-" + _name, $$$"""
+            database: {{{_name}}}
+            steps:
+              - {id: found, sql: "SELECT id FROM accounts ORDER BY id", outputs: [{name: ids, column: id, type: list}]}
+              - {id: total, sql: "SELECT count(*) AS n FROM seats", outputs: [{name: n, column: n}]}
+              - for_each: "{{steps.found.ids}}"
+                sql: UPDATE accounts SET plan = {{steps.total.n}} WHERE id = {{item}}
+                rollback: auto
+              - {sql: "UPDATE accounts SET plan = '' WHERE id = 1", irreversible: true}
+              - {sql: "UPDATE accounts SET plan = plan || '!' WHERE id = 2", irreversible: true, always: true}
+            """);
+        var run = await Client.StartSessionAsync(_name, "rb-" + _name, "prod-standard");
+        var requests = 0;
+
+        for (var state = ""; state != "paused";)
+        {
+            var session = await DatabaseInstallationFixture.Poller.ReadUntilAsync(
+                () => Client.GetSessionAsync(run), view => $"{view["state"]}" is "waiting_for_approval" or "paused" or "failed" or "completed");
+            state = $"{session["state"]}";
+            state.ShouldBeOneOf(["waiting_for_approval", "paused"], session.ToJsonString());
+            if (state == "paused")
+                continue;
+            var step = (int)session["approvals"]!.AsArray()[^1]!["step_numbers"]![0]!;
+            requests += step > 2 ? 1 : 0;
+            await Client.ApproveStepAsync(run, step);
+        }
+
+        requests.ShouldBe(1);
+        (await ReadAsync()).ShouldBe("(1,1001) (2,1001!) 1001");
+        await RunAsync("run", "cancel", $"{run}", "--reason", "test");
+    }
+
+    [Fact]
     public async Task UndoAll_RowChangedTwiceAndWrittenRollback_NeedsOneApproval()
     {
         var written = await PostAsync("/api/v1/commands", new()

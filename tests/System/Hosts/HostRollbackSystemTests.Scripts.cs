@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Credentials;
-using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Hosts;
 

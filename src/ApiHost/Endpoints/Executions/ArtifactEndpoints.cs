@@ -5,7 +5,6 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Telemetry.Logging;
 using Cavra.Actors.Wire;
 using Microsoft.Net.Http.Headers;
 

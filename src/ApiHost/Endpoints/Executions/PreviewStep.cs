@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
@@ -78,9 +77,6 @@ internal sealed record PreviewStep : ApprovalStep
 
     /// <summary>The reason why the step would be skipped, if the inputs alone determine that.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Omitted { get; }
-
-    /// <summary>The condition for running the step, if the condition depends on earlier steps.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? When { get; }
 
     /// <summary>The values that the step needs from earlier steps.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> Needs { get; }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.ApiHost.Endpoints.Approvals;
 using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
@@ -14,7 +13,6 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
-using Cavra.Actors.Telemetry.Logging;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;

@@ -28,6 +28,7 @@ function listFields(step: ApprovalStep): NamedValue[] {
     .filter((field) => !isMechanism(field) || getReversibility(step) === 'partial')
   return [
     ...fields.map((field) => (field.name === 'become' ? { ...field, name: 'runs as' } : field)),
+    ...(step.when ? [{ name: 'only when', value: step.when }] : []),
     ...(access.length > 0 ? [{ name: 'access', value: access.join(' · ') }] : []),
   ]
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
 
@@ -70,7 +69,7 @@ public sealed record StepFinding
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPreview { get; init; }
 
     /// <summary>Whether the preview only informs, so that the step runs even if its result differs (additive).</summary>
-    [Id(681), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsEstimate { get; init; }
+    [Id(682), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsEstimate { get; init; }
 
     /// <summary>The display name of the step, or of the previewed step. Absent if the step is shown by its number (additive).</summary>
     [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Label { get; init; }

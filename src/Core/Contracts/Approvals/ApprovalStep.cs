@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
 
@@ -96,6 +95,9 @@ public record ApprovalStep
     /// <summary>The scripts in the step's folder that it names. A script is listed with its first step only (additive).</summary>
     [Id(700), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<StoredScript> Scripts { get; init; }
 
+    /// <summary>The step's condition, which can skip it or some of its hosts (additive).</summary>
+    [Id(701), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? When { get; init; }
+
     /// <summary>Creates the approver's view of a planned step.</summary>
     /// <param name="fields">The step's other runbook fields.</param>
     public static ApprovalStep FromPlannedStep(PlannedStep step, ImmutableArray<NamedValue> fields, StepEffect effect) => new()
@@ -118,5 +120,6 @@ public record ApprovalStep
         ReadOnly = step.IsProvenReadOnly,
         Effect = effect,
         TimeoutS = step.TimeoutSeconds,
+        When = step.Template?.When,
     };
 }

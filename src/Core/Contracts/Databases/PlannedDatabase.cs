@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using Cavra.Actors.Credentials;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Databases;

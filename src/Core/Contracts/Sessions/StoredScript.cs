@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Cavra.Actors.Sessions;
 
 /// <summary>A script or playbook in a runbook's folder that a step names. The step's digest covers the whole folder.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Sessions;
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;

@@ -76,9 +76,9 @@ public static class InspectionScript
 
     private static string FormatScriptReader(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
     {
-        if (!inspection.BindsScripts)
+        if (inspection.Scripts.IsDefault || !inspection.Scripts.Any(script => script.IsRead))
             return "";
-        var items = inspection.Scripts.Where(script => script.Doubt is null).Select(script => $"script_item {Quote(script.Path)}\n");
+        var items = inspection.Scripts.Where(script => script.IsRead).Select(script => $"script_item {Quote(script.Path)}\n");
         var program = $"{version.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
         return $$"""
             read_scripts() {

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;
@@ -12,8 +11,10 @@ namespace Cavra.Actors.Hosts.Inspections;
 /// <summary>Finds the scripts that a typed command runs or sources.</summary>
 public sealed partial class NamedScriptFinder
 {
+    /// <summary>The doubt about a script whose present content can still be shown.</summary>
+    public const string MayBeWritten = "an earlier command may change it";
+
     private const int MaxScripts = 10;
-    private const string MayBeWritten = "an earlier command may change it";
     private static readonly string[] Wrappers = ["nohup", "time", "exec", "nice", "ionice", "timeout", "env", "setsid", "stdbuf", "sudo", "doas"];
     private static readonly string[] HarmlessPrograms = ["cd", "chmod", "set", "export", "source", ".", "systemctl", "service", "sleep", "mkdir"];
     private static readonly string[] SystemDirectories = ["/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/libexec", "/snap/bin"];
@@ -21,11 +22,13 @@ public sealed partial class NamedScriptFinder
     private readonly List<(NamedScript Script, string? Account)> _found = [];
     private readonly List<HostCommandEffects> _earlier;
     private string? _directory;
+    private bool _hasOtherHome;
     private bool _mayHaveWritten;
 
     private NamedScriptFinder(PlannedStep step, IEnumerable<PlannedStep> earlierChanges)
     {
-        _earlier = [.. earlierChanges.Select(HostCommandAnalyzer.AnalyzeWithTrees)];
+        _earlier = [.. earlierChanges.Where(change => !IsHarmless(change)).Select(HostCommandAnalyzer.AnalyzeWithTrees)];
+        _hasOtherHome = step.Become is not null;
         _directory = step.WorkingDirectory == "/work" ? "." : step.WorkingDirectory;
     }
 
@@ -37,11 +40,14 @@ public sealed partial class NamedScriptFinder
             return [];
         var finder = new NamedScriptFinder(step, earlierChanges);
         finder.ReadCommand(step.Command, step.Become);
-        var scripts = finder._found.DistinctBy(entry => entry.Script.Path).ToList();
+        var scripts = finder._found.GroupBy(entry => entry.Script.Path).Select(uses => uses.MinBy(use => use.Script.Doubt is null)).ToList();
         return [.. scripts.Take(MaxScripts), .. scripts.Skip(MaxScripts).Select(entry => (AddLimit(entry.Script), entry.Account))];
 
         static NamedScript AddLimit(NamedScript script) => script with { Doubt = $"the command names more than {MaxScripts} scripts" };
     }
+
+    private static bool IsHarmless(PlannedStep step) => step.Action is StepAction.Run
+        && HostCommand.Read(step.Command, []) is { UnsupportedSyntax: null } parsed && parsed.Statements.All(IsHarmless);
 
     private static bool IsHarmless(HostStatement statement) => statement.OutputPaths.All(path => path.Literal == "/dev/null")
         && (statement.IsRead || statement.Call is null || HarmlessPrograms.Contains(statement.Call.Program));
@@ -67,7 +73,7 @@ public sealed partial class NamedScriptFinder
             return null;
         var name = Path.GetFileName(program.Literal ?? "");
         if (Wrappers.Contains(name))
-            return SelectScript([.. arguments.SkipWhile(word => WrapperArgumentRegex().IsMatch(word.Literal ?? ""))], input);
+            return SelectScript(SkipWrapperArguments(arguments), input);
         if (program.Literal is "source" or ".")
             return arguments.FirstOrDefault();
         if (!InterpreterRegex().IsMatch(name))
@@ -77,6 +83,15 @@ public sealed partial class NamedScriptFinder
         var isInline = options.Exists(word => word.Literal is ['-', not '-', ..] and var flags && flags.AsSpan().ContainsAny(inlineOptions));
         return isInline ? null : arguments.ElementAtOrDefault(options.Count) ?? input;
     }
+
+    private static ImmutableArray<HostWord> SkipWrapperArguments(ImmutableArray<HostWord> words)
+    {
+        while (words is [{ Literal: { } word }, .. var rest] && WrapperArgumentRegex().IsMatch(word))
+            words = word is "-u" or "-iu" or "-g" or "-s" or "-C" or "-D" && rest is [_, _, ..] ? rest[1..] : rest;
+        return words;
+    }
+
+    private static bool IsDirectoryOption(HostWord word) => word.Literal?.Split('=')[0] is "-i" or "-iu" or "-D" or "-C" or "--login" or "--chdir";
 
     private static bool IsOwnProgram(HostWord program)
     {
@@ -94,9 +109,10 @@ public sealed partial class NamedScriptFinder
         {
             if (statement.Call is { InnerScript: { } inner } shell)
             {
-                var outer = _directory;
+                var outer = (_directory, _hasOtherHome);
+                _hasOtherHome |= shell.Account is not null;
                 ReadCommand(inner, shell.Account ?? account);
-                _directory = outer;
+                (_directory, _hasOtherHome) = outer;
             }
             else if (statement.Call is { Program: "cd" or "pushd" or "popd" } call)
             {
@@ -118,8 +134,8 @@ public sealed partial class NamedScriptFinder
             return;
         var isSourced = call.Name.Literal is "source" or ".";
         var isOnPath = word == call.Name && word.Literal?.Contains('/', StringComparison.Ordinal) == false;
-        // A sudo that could not be skipped may change the directory.
-        var isAmbiguous = isOnPath || (call.Program is "sudo" or "doas" && word.Literal?.StartsWith('/') != true);
+        var changesDirectory = Wrappers.Contains(call.Program) && call.Arguments.TakeWhile(other => other != word).Any(IsDirectoryOption);
+        var isAmbiguous = isOnPath || (changesDirectory && word.Literal?.StartsWith('/') != true);
         if (isAmbiguous || Locate(word) is not { } path)
         {
             _found.Add((new(word.Literal ?? "a computed name") { Doubt = "Cavra cannot tell which file that is" }, account));
@@ -138,7 +154,9 @@ public sealed partial class NamedScriptFinder
         var path = word.Literal ?? (word.HasWildcard ? null : word.Pattern);
         if (path is null or "" or "-" || path.Any(char.IsControl))
             return null;
-        if (path.StartsWith('/') || (word.Literal is null && path.StartsWith('~')))
+        if (word.Literal is null && path.StartsWith('~'))
+            return _hasOtherHome && path.Split('/')[0] == "~" ? null : path;
+        if (path.StartsWith('/'))
             return path;
         if (_directory is null)
             return null;

@@ -1,4 +1,3 @@
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;

@@ -1,10 +1,6 @@
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
-using Cavra.Actors.Databases;
 using Cavra.Actors.Grants;
-using Cavra.Actors.Hosts;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;

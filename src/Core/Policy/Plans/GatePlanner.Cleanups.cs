@@ -7,24 +7,30 @@ namespace Cavra.Actors.Policy.Plans;
 internal sealed partial class GatePlanner
 {
     private List<(PlannedStep Planned, RunbookStep Step)> _cleanups = [];
-    private int _firstChange;
+    private List<int> _firstChanges = [];
 
     /// <summary>A cleanup whose command is not known when the first change is approved, or null.</summary>
     public PlannedStep? LateCleanup { get; private set; }
 
     private void SetCleanupsAside()
     {
-        _firstChange = steps.Find(s => s.Planned is { IsChange: true, EnforceReadOnly: false, IsCleanup: false }).Planned?.Number ?? int.MaxValue;
-        _cleanups = steps.FindAll(s => s.Planned.IsCleanup && s.Planned.Number > _firstChange);
-        steps.RemoveAll(s => s.Planned.IsCleanup && s.Planned.Number > _firstChange);
+        var changes = steps.Select(s => s.Planned).Where(step => step is { IsChange: true, EnforceReadOnly: false, IsCleanup: false }).ToList();
+        var conditional = changes.TakeWhile(step => step.Template?.When is not null).Count();
+        _firstChanges = [.. changes.Take(conditional + 1).Select(step => step.Number)];
+        _cleanups = steps.FindAll(IsSetAside);
+        steps.RemoveAll(IsSetAside);
+
+        bool IsSetAside((PlannedStep Planned, RunbookStep Step) s) =>
+            s.Planned.IsCleanup && _firstChanges.Exists(number => number < s.Planned.Number);
     }
 
-    /// <summary>Returns the cleanups if the gate precedes the first change and covers it.</summary>
+    /// <summary>Returns the cleanups if the gate precedes and covers a change that can be the first to run.</summary>
     private List<(PlannedStep Planned, RunbookStep Step)> ListCleanups(IEnumerable<(PlannedStep Planned, RunbookStep Step)> covered, int beforeStep)
     {
-        if (_cleanups.Count == 0 || beforeStep > _firstChange || covered.All(s => s.Planned.Number != _firstChange))
+        if (_cleanups.Count == 0 || !covered.Any(s => s.Planned.Number >= beforeStep && _firstChanges.Contains(s.Planned.Number)))
             return [];
-        LateCleanup ??= _cleanups.Find(s => FindLastDependency(s.Planned) >= beforeStep).Planned;
-        return _cleanups;
+        var later = _cleanups.FindAll(s => s.Planned.Number > beforeStep);
+        LateCleanup ??= later.Find(s => FindLastDependency(s.Planned) >= beforeStep).Planned;
+        return later;
     }
 }

@@ -156,7 +156,7 @@ internal sealed partial class GatePlanner(
 
     // Explicitly requesting a manual approval mode disables auto-approval, regardless of the runbook's confidence.
     private PlannedGate CreateGate(
-        IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> covered, ImmutableArray<int> stepNumbers, int beforeStep, RuleHit? modeRule,
+        List<(PlannedStep Planned, RunbookStep Step)> covered, ImmutableArray<int> stepNumbers, int beforeStep, RuleHit? modeRule,
         bool forceManual = false)
     {
         if (ListCleanups(covered, beforeStep) is [_, ..] cleanups)

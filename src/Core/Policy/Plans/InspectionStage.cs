@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Databases;

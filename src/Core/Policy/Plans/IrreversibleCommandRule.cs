@@ -1,5 +1,3 @@
-using System.Collections.Frozen;
-using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;

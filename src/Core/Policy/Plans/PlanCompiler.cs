@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Policy.Rules;

@@ -1,14 +1,11 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

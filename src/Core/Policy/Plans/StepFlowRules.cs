@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
@@ -20,8 +21,13 @@ internal static class StepFlowRules
             var (planned, step) = steps[index];
             if (hasCleanup && step.OnFailure == OnFailure.Pause)
                 planned = planned with { PausesBeforeCleanup = true };
-            // Each host needs its own exit code, so a failure must not stop the others.
-            if (planned is { OnFailure: OnFailure.Continue, Rollout: { } rollout } && tested.Contains($"steps.{planned.StepId}.exit_code"))
+            // The rollback would also reach the items that the failed loop never got to.
+            if (planned.OnFailure == OnFailure.Rollback && step.OnFailure is null && RollsBackEachItem(step))
+                planned = planned with { OnFailure = OnFailure.Pause };
+            // Each host needs its own exit code, so a failure must not stop the others. An earlier version or a canary keeps its limit.
+            var mayRunEverywhere = !planned.IsChange || (request.FollowsAuthor && planned.Rollout is { Canary: 0 });
+            if (mayRunEverywhere && planned is { OnFailure: OnFailure.Continue, Rollout: { } rollout }
+                && tested.Contains($"steps.{planned.StepId}.exit_code"))
                 planned = planned with { Rollout = rollout with { StopAfter = planned.Hosts.Length, Canary = 0 } };
             steps[index] = (planned, step);
         }
@@ -29,6 +35,10 @@ internal static class StepFlowRules
 
     public static IEnumerable<string> ListWarnings(SessionPlan plan) =>
         plan.Steps.Where(step => step.Omitted is null).SelectMany(step => ListWarnings(plan, step)).Distinct(StringComparer.Ordinal);
+
+    private static bool RollsBackEachItem(RunbookStep step) =>
+        !step.ForEach.IsEmpty && step.Rollback is { IsAutomatic: false } rollback && StepLoop.UsesItem(rollback.Command)
+        && ChangeKindRegistry.FindForStep(step) is not { IsTransactional: true };
 
     private static IEnumerable<string> ListWarnings(SessionPlan plan, PlannedStep step)
     {

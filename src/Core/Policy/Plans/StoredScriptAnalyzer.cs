@@ -1,5 +1,4 @@
 using System.Formats.Tar;
-using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using Cavra.Actors.CommandAnalysis;
@@ -35,7 +34,15 @@ public sealed partial class StoredScriptAnalyzer(PolicyData policy, EnvironmentP
             }
         }
 
-        return [.. found.Select(script => Describe(script.Key, files[script.Key].Content, script.Value))];
+        var scripts = found.Take(MaxScripts).Select(script => Describe(script.Key, files[script.Key].Content, script.Value)).ToList();
+        if (found.Count > MaxScripts)
+        {
+            var numbers = found.Skip(MaxScripts).SelectMany(script => script.Value).Select(step => step.Number).Distinct().Order();
+            var warning = $"This script and any others past the first {MaxScripts} are not shown.";
+            scripts.Add(new() { Path = found.GetAt(MaxScripts).Key, StepNumbers = [.. numbers], Warnings = [warning] });
+        }
+
+        return scripts;
     }
 
     private static Dictionary<string, FolderFile> ReadFiles(byte[] archive)
@@ -75,13 +82,14 @@ public sealed partial class StoredScriptAnalyzer(PolicyData policy, EnvironmentP
             var words = WordRegex().Matches(source.Text.Replace(StepFolder.CopyPath, "", StringComparison.Ordinal)).Select(match => match.Value);
             foreach (var path in words.SelectMany(word => new[] { $"{directory}/{word}", $"{source.Directory}/{word}", word }).Select(Normalize))
             {
-                if (paths.Count == MaxScripts || paths.Contains(path) || files.GetValueOrDefault(path) is not { } file)
+                if (paths.Contains(path) || files.GetValueOrDefault(path) is not { } file)
                     continue;
                 var isNamedPlaybook = isPlaybook && paths.Count == 0 && PlaybookRegex().IsMatch(Encoding.UTF8.GetString(Limit(file.Content)));
                 if (!file.IsProgram && !isNamedPlaybook && !ScriptNameRegex().IsMatch(path))
                     continue;
                 paths.Add(path);
-                texts.Enqueue((Encoding.UTF8.GetString(Limit(file.Content)), HostPaths.GetParent("/" + path)));
+                if (paths.Count <= MaxScripts)
+                    texts.Enqueue((Encoding.UTF8.GetString(Limit(file.Content)), HostPaths.GetParent("/" + path)));
             }
         }
 

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;

@@ -1,9 +1,8 @@
-using System.Collections.Immutable;
-using System.Text.Json;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -80,7 +79,8 @@ public static class OpenSqlInputs
     private static IEnumerable<PlannedStep> ListChanges(SessionPlan plan) =>
         GrantBinding.ListCommandSteps(plan).Where(step => UsesPlaceholder(step) && step.Database!.CanWrite);
 
-    private static bool UsesPlaceholder(PlannedStep step) => step.Database is not null && step.Command.Argv.Skip(1).Contains(Placeholder);
+    private static bool UsesPlaceholder(PlannedStep step) =>
+        ChangeKindRegistry.FindForStep(step) is { HasParameters: true } && step.Command.Argv.Skip(1).Contains(Placeholder);
 
     private static PlannedStep CountAllRows(PlannedStep step) => step with { Database = step.Database! with { CountsAllRows = true } };
 }

@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.CommandAnalysis.Sql;
@@ -135,6 +134,8 @@ internal sealed class DatabaseChangeKind : ChangeKind
     public override IEnumerable<string> ListWrittenPlaces(PlannedStep step) => [$"database {step.Database?.Name}"];
 
     public override bool IsTransactional => true;
+
+    public override bool HasParameters => true;
 
     public override bool HasSelfInverseCommands => true;
 

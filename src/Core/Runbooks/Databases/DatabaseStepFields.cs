@@ -61,7 +61,7 @@ internal static class DatabaseStepFields
         [
             "name", "description", "id", "when", DatabaseField, "timeout", "blast_radius", "critical", "destructive", "idempotent", "irreversible",
             "confidence_score", "auto_approve_threshold", "requires_rollback", "rollback", "preview", "retry", "expect", "outputs", "on_failure",
-            "approval", "targets", "action_budget", ImportOpenPoints.Field,
+            "approval", "targets", "action_budget", "always", StepLoop.Field, ImportOpenPoints.Field,
         ],
         "The address and the credentials come from the inventory.");
 

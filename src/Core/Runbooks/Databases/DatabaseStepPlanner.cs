@@ -1,7 +1,5 @@
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
-using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;

@@ -1,9 +1,6 @@
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
 

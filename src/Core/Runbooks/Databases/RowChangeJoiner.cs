@@ -1,6 +1,4 @@
 using Cavra.Actors.Databases;
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.Databases;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.Guards;

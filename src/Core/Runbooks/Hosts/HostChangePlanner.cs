@@ -1,12 +1,9 @@
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;

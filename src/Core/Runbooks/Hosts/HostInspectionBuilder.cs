@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;
@@ -111,11 +110,12 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
         var reader = Scripts.Select(entry => entry.Account).OfType<string>().MinBy(account => account != "root");
         return inspection with
         {
-            Scripts = [.. Scripts.Select(entry => entry.Script with { IsShown = entry.Script.Doubt is null && CanRead(entry.Script) })],
+            Scripts = [.. Scripts.Select(entry => entry.Script with { IsShown = CanRead(entry.Script) })],
             ScriptReader = reader is not null && scope.CheckUserSwitch(change, [reader]) == UserSwitch.Allowed ? reader : null,
         };
 
-        bool CanRead(NamedScript script) => scope.CanRead(new() { Argv = ["cat", "--", script.Path] });
+        bool CanRead(NamedScript script) =>
+            script.Doubt is null or NamedScriptFinder.MayBeWritten && scope.CanRead(new() { Argv = ["cat", "--", script.Path] });
     }
 
     private static IEnumerable<HostChangeItem> ListOwnItems(PlannedStep step) => DiffOperations.List(step).SelectMany(DiffOperations.ListItems);

@@ -1,8 +1,5 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;

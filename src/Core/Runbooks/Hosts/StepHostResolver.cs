@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;

@@ -1,10 +1,7 @@
 using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Runbooks.Kubernetes;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
 

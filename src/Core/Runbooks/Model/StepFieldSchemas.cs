@@ -4,7 +4,6 @@ using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Text;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Runbooks.Model;
@@ -132,6 +131,9 @@ internal abstract class ChangeKind
 
     /// <summary>Whether an unchanged result means that the target rolled the command back, so the step is treated as not run.</summary>
     public virtual bool IsTransactional => false;
+
+    /// <summary>Whether inputs reach the target as parameters, which follow the command's text and can never change it.</summary>
+    public virtual bool HasParameters => false;
 
     /// <summary>Whether the target refuses a command whose preview has changed, and leaves everything as it was.</summary>
     public virtual bool IsUnchangedAfterMismatch => true;

@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using Cavra.Actors.CommandAnalysis.Proof;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.ReversibleChanges;

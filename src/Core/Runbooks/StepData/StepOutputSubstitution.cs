@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
@@ -43,7 +42,8 @@ public static class StepOutputSubstitution
         step is { Preview.Found: var found, Template: { When: null, Needs: [var only] } } && only == found;
 
     /// <summary>Returns whether all that the step's commands lack is the run's timestamp.</summary>
-    public static bool DependsOnlyOnTimestamp(PlannedStep step) => step.Template is { Needs: [Timestamp] };
+    public static bool DependsOnlyOnTimestamp(PlannedStep step) => step.Template is { Needs: [Timestamp] } template
+        && (template.Rollback is null || step.StepId is null || !GetOwnOutputReferences(step.StepId, template.Rollback).Any());
 
     /// <summary>Returns the step that provides an output, or null for the timestamp.</summary>
     public static PlannedStep? FindProducer(IEnumerable<PlannedStep> plan, string name)
@@ -64,7 +64,8 @@ public static class StepOutputSubstitution
         IReadOnlyDictionary<string, string> inputs, IEnumerable<string> outputNames)
     {
         var names = outputNames.ToList();
-        return names.Count == 0 ? inputs : inputs.Concat(names.Select(n => KeyValuePair.Create(n, n))).ToDictionary(StringComparer.Ordinal);
+        var placeholders = names.Select(name => KeyValuePair.Create(name, name == Timestamp ? "run.timestamp" : name));
+        return names.Count == 0 ? inputs : inputs.Concat(placeholders).ToDictionary(StringComparer.Ordinal);
     }
 
     /// <summary>Returns the step with output values substituted and its digests recomputed.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Notifications.Kinds;

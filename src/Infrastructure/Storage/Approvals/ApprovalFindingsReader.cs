@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;

@@ -4,7 +4,6 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
-using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;
@@ -68,7 +67,7 @@ internal sealed class DiffReporter(CommandInvocation invocation, PlannedStep cha
         {
             return MatchPage.Deserialize(await _step.CopyChunks!.ForStep(storing.Number).LoadChunkAsync(ChunkNumber, cancellationToken))?.Salt ?? "";
         }
-        catch (OrchestratorClientException error) when (error.Code == ApiError.NoResult && change.Inspection!.BindsScripts)
+        catch (OrchestratorClientException error) when (error.Code == ApiError.NoResult && !change.Inspection!.Scripts.IsDefault)
         {
             // Only a script was private.
             return "";

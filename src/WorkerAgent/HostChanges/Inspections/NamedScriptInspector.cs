@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Text;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -25,7 +23,7 @@ internal sealed class NamedScriptInspector(StepCommandRunner commands, CommandIn
     /// <summary>Returns whether some text is only for approvers.</summary>
     internal async Task<bool> ShowAsync(CancellationToken cancellationToken)
     {
-        var report = _inspection.BindsScripts ? await ReadAsync(cancellationToken) : null;
+        var report = _inspection.Scripts.Any(script => script.IsRead) ? await ReadAsync(cancellationToken) : null;
         var reviews = _inspection.Scripts.Select(script => Review(script, report)).ToList();
         var page = new MatchPage(_host, 0, [], [])
         {
@@ -67,28 +65,28 @@ internal sealed class NamedScriptInspector(StepCommandRunner commands, CommandIn
         return path is not null && report.GetFiles("current").GetValueOrDefault(path) is { Kind: HostFileKind.File } file ? (path, file) : null;
     }
 
-    private static ScriptReview CreateUncovered(NamedScript script, string reason) =>
-        new(script.Path, null, $"Warning: the approval does not cover the content of {script.Path}, because {reason}.\n");
+    private static string FormatUncovered(NamedScript script) =>
+        $"Warning: the approval does not cover the content of {script.Path}, because {script.Doubt ?? "it is missing, too large or cannot be read"}";
 
     /// <summary>The margin keeps a script's lines from passing for Cavra's own.</summary>
     private static string Indent(string text) => string.Concat(text.TrimEnd('\n').Split('\n').Select(line => $"| {line}\n"));
 
     private ScriptReview Review(NamedScript script, HostReport? report)
     {
-        if (script.Doubt is { } doubt)
-            return CreateUncovered(script, doubt);
-        if (report is not { HasFailed: false } || FindFile(report, script.Path) is not (var path, { Digest: { } digest } file))
-            return CreateUncovered(script, "it is missing, too large or cannot be read");
-        var heading = $"{(script.IsSourced ? "Sources" : "Runs")} {script.Path}, if it is still unchanged";
+        if (!script.IsRead || report is not { HasFailed: false } || FindFile(report, script.Path) is not (var path, { Digest: { } digest } file))
+            return new(script.Path, null, FormatUncovered(script) + ".\n");
+        var review = script.Doubt is null
+            ? new ScriptReview(script.Path, digest, $"{(script.IsSourced ? "Sources" : "Runs")} {script.Path}, if it is still unchanged")
+            : new ScriptReview(script.Path, null, FormatUncovered(script));
         var privacy = new DiffPrivacy(report, _inspection);
         if (!script.IsShown || privacy.IsSecret(path, file))
-            return new(script.Path, digest, $"{heading}. It can contain credentials, so it is not shown.\n");
+            return review.Append(". It can contain credentials, so it is not shown.\n");
         if (file.Content is not { Length: <= NamedScript.MaxShownBytes } content || !FileChangeFormatter.IsText(content))
-            return new(script.Path, digest, $"{heading}. It is too large to show, or is not text.\n");
+            return review.Append(". It is too large to show, or is not text.\n");
         var text = Indent(_step.Redactor.MaskText(Encoding.UTF8.GetString(content)));
         if (script.IsSourced || privacy.IsHidden(path))
-            return new(script.Path, digest, $"{heading}. Only approvers see its content.\n") { PrivateText = $"{script.Path}:\n{text}" };
-        return new(script.Path, digest, $"{heading} (sha256 {digest[..12]}):\n{text}");
+            return review.Append(". Only approvers see its content.\n") with { PrivateText = $"{script.Path}:\n{text}" };
+        return review.Append($". It now contains (sha256 {digest[..12]}):\n{text}");
     }
 
     private Task<HostReport> ReadAsync(CancellationToken cancellationToken) =>
@@ -115,5 +113,7 @@ internal sealed class NamedScriptInspector(StepCommandRunner commands, CommandIn
     private sealed record ScriptReview(string Path, string? Digest, string Text)
     {
         public string PrivateText { get; init; } = "";
+
+        public ScriptReview Append(string text) => this with { Text = Text + text };
     }
 }

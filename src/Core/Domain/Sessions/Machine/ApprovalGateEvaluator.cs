@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
@@ -133,7 +132,7 @@ internal static class ApprovalGateEvaluator
     private static (int At, PlannedGate Gate) CreateRetryGate(Session session, PlannedStep step, StepProgress progress)
     {
         if (session.Plan.Steps.Any(other => other.IsCleanup)
-            && FindPendingPlannedGate(session, step, progress) is (>= 0 and var at, { Automatic: false } planned)
+            && FindPendingPlannedGate(session, step, progress) is (var at, { Automatic: false } planned) && at >= 0
             && QuorumExpression.Parse(planned.Quorum).Implies(QuorumExpression.Parse(step.Quorum)))
             return (at, planned with { Rules = [.. RetryRule, .. planned.Rules] });
         return (UnplannedGateIndex, CreateSingleStepGate(step, RetryRule));
@@ -150,6 +149,9 @@ internal static class ApprovalGateEvaluator
 
     private static (int At, PlannedGate Gate)? FindPendingPlannedGate(Session session, PlannedStep step, StepProgress progress)
     {
+        // Several gates can list a cleanup, because a condition may skip the first change with its gate.
+        if (step.IsCleanup && CleanupRules.ListDue(session).Contains(step.Number) && session.IsStepApproved(step.Number, progress.Attempt))
+            return null;
         var covered = false;
         for (var index = 0; index < session.Plan.Gates.Length; index++)
         {

@@ -24,7 +24,7 @@ internal static class RecheckRules
         for (var number = next; number <= session.Steps.Length; number++)
         {
             var step = session.Plan.Steps[number - 1];
-            var isChecked = step is { AppliedChange: not null } or { IsDryRun: false, Inspection.BindsScripts: true };
+            var isChecked = step is { AppliedChange: not null } or { IsChange: true, Inspection.BindsScripts: true };
             if (isChecked && SelectKind(session, step, session.Plan.Steps[next - 1]) is { } kind)
                 return (number, kind);
         }

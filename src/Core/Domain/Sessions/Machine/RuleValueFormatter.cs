@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

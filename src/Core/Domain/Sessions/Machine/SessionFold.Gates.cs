@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Views;

@@ -54,7 +54,7 @@ internal static partial class SessionMachine
         {
             To = SessionState.Cancelled,
             Reason = cancel.Backout ? SessionReason.Backout : SessionReason.CancelledByOperator,
-            Detail = cancel.Reason,
+            Detail = CleanupRules.ListDue(turn.Session).IsEmpty ? cancel.Reason : $"{cancel.Reason}; the cleanup did not run",
         });
         return turn.ToAcceptedDecision();
     }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Grants;
@@ -62,9 +61,9 @@ internal static class StandingGrantRules
     /// <summary>Returns why a step that only the grant has approved must not start, or null. A check that needs nobody still runs.</summary>
     public static string? FindLoss(Session session, int step, DecisionContext context)
     {
+        if (session.Plan.Steps[step - 1].Decision.Verdict == Verdict.Allow || FindGrantedApproval(session, step) is null) return null;
         // Like a rollback, a cleanup was approved with the change that it follows.
-        if (session.Plan.Steps[step - 1] is { Decision.Verdict: Verdict.Allow } or { IsCleanup: true }) return null;
-        if (FindGrantedApproval(session, step) is null) return null;
+        if (CleanupRules.ListDue(session).Contains(step)) return null;
         return FindProblem(session, [step], context);
     }
 
@@ -85,7 +84,7 @@ internal static class StandingGrantRules
     /// <summary>Describes the failure or rollback in a turn, or returns null.</summary>
     public static string? DescribeSetback(Session before, Session after, IReadOnlyList<SessionEvent> events)
     {
-        if (SurvivesFailures(after) && !UnattendedRunRules.HasUnknownOutcome(after) && !HasPausedForFailure(before, after))
+        if (SurvivesFailures(after) && !UnattendedRunRules.HasUnknownOutcome(after) && !LeavesWorkForAPerson(before, after))
             return events.Any(sessionEvent => sessionEvent is RollbackStarted) ? $"Run {after.Id} was rolled back." : null;
         var hasNewFailure = events.Any(sessionEvent => sessionEvent is StepFailed or RollbackCompleted { Outcome: not StepOutcome.Succeeded });
         if (ListFailures(after).Any() && (hasNewFailure || !ListFailures(before).Any() || SurvivesFailures(after))) return $"Run {after.Id} failed.";
@@ -102,8 +101,12 @@ internal static class StandingGrantRules
 
     private static bool SurvivesFailures(Session session) => session.Grant?.Scope.Runs?.Bounds is { SurvivesFailures: true };
 
-    private static bool HasPausedForFailure(Session before, Session after) =>
-        after.State == SessionState.Paused && before.State != SessionState.Paused && ListFailures(after).Any();
+    private static bool LeavesWorkForAPerson(Session before, Session after) => after.State switch
+    {
+        SessionState.Paused => before.State != SessionState.Paused && ListFailures(after).Any(),
+        SessionState.Failed => !RollbackStepSelector.SelectAllSteps(after).IsEmpty,
+        _ => false,
+    };
 
     /// <summary>A rolling update can leave out an unreachable host, and a schedule's author can let the run continue.</summary>
     private static bool IsTolerated(StepProgress step, Session session)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;

@@ -1,9 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 

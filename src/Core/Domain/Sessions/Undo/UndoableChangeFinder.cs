@@ -1,7 +1,5 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -97,7 +95,7 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
         return new(RunOutcome.PartlyUndone, result, last.Id, FindCompletingUndo(run));
     }
 
-    private static IEnumerable<string?> ListChangedHosts(Session run, PlannedStep step) =>
+    private static ImmutableArray<string?> ListChangedHosts(Session run, PlannedStep step) =>
         RunChange.ToHosts(step, StepHostFold.ListChangedHosts(step, run.Steps[step.Number - 1]));
 
     private IEnumerable<string?> ListRestoredHosts(Session run, PlannedStep step)

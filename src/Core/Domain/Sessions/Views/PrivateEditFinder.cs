@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Operations;

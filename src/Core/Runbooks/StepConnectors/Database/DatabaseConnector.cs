@@ -86,8 +86,8 @@ public sealed class DatabaseConnector : StepConnector
             yield return ("sql", "A database step takes its address and credentials from the inventory.");
         if (step.Preview is { IsAuto: false })
             yield return ("preview", "A database step supports only `preview: auto`. To show rows to approvers, add a query before it.");
-        if (step.Outputs.Any(output => output is not { Pattern: not null, File: null, Json: null }))
-            yield return ("outputs", "Everyone who can view the run sees outputs, so they cannot contain row values. To get the row count, use pattern: '^(\\d+) row'.");
+        if (step.Outputs.Any(output => output is not ({ Column: not null, File: null } or { Pattern: not null, File: null, Json: null })))
+            yield return ("outputs", "To get a value that everyone who can view the run may see, name its `column`. For the row count, use pattern: '^(\\d+) row'.");
         if (ValidateSql(step.Command) is { } problem)
             yield return ("sql", problem);
         if (step.Rollback is { IsAutomatic: false, Ask: null } rollback && ValidateSql(rollback.Command) is { } rollbackProblem)

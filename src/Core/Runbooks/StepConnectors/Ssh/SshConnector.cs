@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using Cavra.Actors.Changes;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
