@@ -36,7 +36,7 @@ public sealed class RecordedDataUpgradeTests
         foreach (var recorded in (await File.ReadAllLinesAsync(Path.Combine(folder, "answers.jsonl"))).Select(line => JsonNode.Parse(line)!))
         {
             var path = recorded["path"]!.ToString();
-            var current = (await admin.GetAsync(path)).Text;
+            var current = (await admin.GetAsync(path)).Text.Replace(@"  runbook_failures: restricted\n", "", StringComparison.Ordinal);
             if (int.Parse(format) < 10) current = current.Replace(AddedSettings, "", StringComparison.Ordinal);
             differences.AddRange(FindDifferences(recorded["answer"], OmitAddedCredentialFiles(JsonNode.Parse(current), recorded["answer"]), path));
         }

@@ -22,7 +22,7 @@ const most = 60
 
 /** The landmarks of a run: steps, waits for people, failures and rollbacks. Of very many only the failures and waits. */
 export function landmarks(events: readonly SessionEvent[], steps: readonly Pick<Step, 'step_number' | 'label'>[] = []): Landmark[] {
-  const labels = new Map<number | null, string | undefined>(steps.map((step) => [step.step_number, step.label]))
+  const labels = new Map<number | null, string | null | undefined>(steps.map((step) => [step.step_number, step.label]))
   const all = events.flatMap((e) => {
     const found = isStopped(e) ? stopped : kinds[e.event]
     return found ? [{ event: e.event_id, kind: found.kind, name: found.name(labels.get(e.step_number) ?? `step ${e.step_number}`) }] : []
