@@ -42,7 +42,7 @@ internal sealed class InspectedPreviewCache
     internal StepExecutionResult? Take(CommandInvocation command)
     {
         _results.TryRemove((command.Step.WorkFolder, command.Step.Planned!.Number, command.Host!.Name), out var result);
-        return command.Step.ChangeScope!.CanRunUnsaved ? null : result;
+        return command.Step.ChangeScope is { CanRunUnsaved: true } ? null : result;
     }
 
     // Saving sees neither what an earlier command will write, nor the target of a link that sed replaces.
