@@ -150,7 +150,7 @@ internal static class ApprovalGateEvaluator
     private static (int At, PlannedGate Gate)? FindPendingPlannedGate(Session session, PlannedStep step, StepProgress progress)
     {
         // Several gates can list a cleanup, because a condition may skip the first change with its gate.
-        if (step.IsCleanup && CleanupRules.ListDue(session).Contains(step.Number) && session.IsStepApproved(step.Number, progress.Attempt))
+        if (step.IsCleanup && CleanupRules.ListDue(session).Contains(step.Number) && HasPassedManualGate(session, progress))
             return null;
         var covered = false;
         for (var index = 0; index < session.Plan.Gates.Length; index++)
@@ -167,6 +167,9 @@ internal static class ApprovalGateEvaluator
             ? (UnplannedGateIndex, CreateSingleStepGate(step, VerdictRule))
             : null;
     }
+
+    private static bool HasPassedManualGate(Session session, StepProgress step) =>
+        session.Plan.Gates.Index().Any(gate => !gate.Item.Automatic && session.IsStepApproved(step.Number, step.Attempt, gate.Index));
 
     private static (int At, PlannedGate Gate)? FindPendingFinalGate(Session session)
     {
