@@ -76,7 +76,7 @@ internal sealed class NamedScriptInspector(StepCommandRunner commands, CommandIn
         if (!script.IsRead || report is not { HasFailed: false } || FindFile(report, script.Path) is not (var path, { Digest: { } digest } file))
             return new(script.Path, null, FormatUncovered(script) + ".\n");
         var review = script.Doubt is null
-            ? new ScriptReview(script.Path, digest, $"{(script.IsSourced ? "Sources" : "Runs")} {script.Path}, if it is still unchanged")
+            ? new ScriptReview(script.Path, digest, $"{(script.IsSourced ? "Sources" : "Runs")} {script.Path} only if its content stays the same")
             : new ScriptReview(script.Path, null, FormatUncovered(script));
         var privacy = new DiffPrivacy(report, _inspection);
         if (!script.IsShown || privacy.IsSecret(path, file))
