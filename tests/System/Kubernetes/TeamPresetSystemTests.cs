@@ -51,7 +51,7 @@ public sealed class TeamPresetSystemTests
         var run = await client.StartSessionAsync("TEAM-1", "rb-scale", "prod-standard");
 
         var request = (await client.WaitForEventAsync(run, "approval.requested"))[^1];
-        request["payload"]!["step_numbers"]!.ToJsonString().ShouldBe("[4,5,6]");
+        request["payload"]!["step_numbers"]!.ToJsonString().ShouldBe("[4,5,6,7]");
         (await GetReplicasAsync()).ShouldBe((2, 2));
         // The request appears in the list shortly after its event.
         var listed = await Poller.ReadUntilAsync(
@@ -65,7 +65,7 @@ public sealed class TeamPresetSystemTests
 
         var copy = await SystemTestCliRunner.RunSuccessfulCommandAsync(installation, cluster.Folder, "run", "rerun", $"{run}", "-o", "json");
         var repeated = await client.WaitForEventAsync(JsonNode.Parse(copy)!["session_id"]!.GetValue<long>(), "approval.requested");
-        repeated[^1]["payload"]!["step_numbers"]!.ToJsonString().ShouldBe("[4,5,6]");
+        repeated[^1]["payload"]!["step_numbers"]!.ToJsonString().ShouldBe("[4,5,6,7]");
 
         async Task<(int, int)> GetReplicasAsync() => (await ReadReplicasAsync("web"), await ReadReplicasAsync("api"));
 
