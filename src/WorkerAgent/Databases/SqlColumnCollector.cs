@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
 
-/// <summary>Keeps the cells that a step's outputs name. Of several results with the same column, the last one counts.</summary>
+/// <summary>Keeps the cells that a step's outputs name. If several results have the column, the last one is used.</summary>
 internal sealed class SqlColumnCollector(IEnumerable<string> names)
 {
     private const int MaxCells = 1000;

@@ -19,7 +19,7 @@ public sealed record NamedScript(string Path)
     /// <summary>Whether policy allows a read of the content without approval. Otherwise, only the digest is checked.</summary>
     [Id(1)] public bool IsShown { get; init; }
 
-    /// <summary>Whether the host is asked for the file.</summary>
+    /// <summary>Whether the inspection reads the file from the host.</summary>
     [JsonIgnore] public bool IsRead => Doubt is null || IsShown;
 
     /// <summary>Why the approval cannot cover the content, or null if it does.</summary>

@@ -10,9 +10,9 @@ public sealed record StoredScript
     /// <summary>The steps that name the file, directly or through another script.</summary>
     [Id(1)] public required ImmutableArray<int> StepNumbers { get; init; }
 
-    /// <summary>The content, with secrets masked. Null if a warning says why it is not shown.</summary>
+    /// <summary>The content, with secrets masked. Null if it is not shown, which a warning explains.</summary>
     [Id(2)] public string? Text { get; init; }
 
-    /// <summary>What approvers should know about the file. Warnings change no decision or quorum.</summary>
+    /// <summary>Warnings for approvers. They change no decision or quorum.</summary>
     [Id(3)] public ImmutableArray<string> Warnings { get; init; } = [];
 }

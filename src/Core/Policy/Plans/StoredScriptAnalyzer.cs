@@ -11,7 +11,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Finds the scripts in a folder that steps name, and warns about what policy would say if they were typed as commands.</summary>
+/// <summary>Finds the scripts in a folder that steps name, and warns if policy would restrict them as commands.</summary>
 public sealed partial class StoredScriptAnalyzer(PolicyData policy, EnvironmentProfile profile)
 {
     private const int MaxScripts = 20;

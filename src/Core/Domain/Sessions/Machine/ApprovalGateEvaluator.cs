@@ -60,7 +60,7 @@ internal static class ApprovalGateEvaluator
         }
     }
 
-    /// <summary>Leaves out the later steps that still lack a value, because nobody can approve a placeholder. They ask in their turn.</summary>
+    /// <summary>Removes later steps that still lack a value. Their approval is requested once their commands are known.</summary>
     public static PlannedGate RemoveIncompleteSteps(Session session, PlannedGate gate, int nextStep)
     {
         var steps = gate.StepNumbers.RemoveAll(number => number > nextStep

@@ -59,7 +59,7 @@ internal static partial class SessionMachine
         else if (!allowed) DenyRollback(turn, number);
     }
 
-    /// <summary>Of the rollbacks that pause, a cleanup follows only the one that has reached an irreversible change.</summary>
+    /// <summary>Runs the cleanups if the rollback fails the run, or has stopped at an irreversible change.</summary>
     private static void EndRollback(SessionTurn turn, RollbackProgress progress)
     {
         if (progress.Then == AfterRollback.Fail)
