@@ -60,7 +60,7 @@ internal static class StepLoop
 
         // An empty list skips the step, whose command is only displayed.
         var items = InputSubstitution.SubstituteInputs(forEach, values).DefaultIfEmpty("ITEM");
-        var scope = new Dictionary<string, string>(values, StringComparer.Ordinal);
+        var scope = SelectUsedValues(command, values);
         return connector.RequiresDatabase ? RepeatSql(connector, command, items, scope) : RepeatInScript(connector, command, items, scope);
     }
 
@@ -74,7 +74,7 @@ internal static class StepLoop
         var items = InputSubstitution.SubstituteInputs(forEach, values);
         if (items.Length > ListInputExpander.MaxItems)
             return $"for_each has {items.Length} items, but the limit is {ListInputExpander.MaxItems}";
-        var scope = new Dictionary<string, string>(values, StringComparer.Ordinal);
+        var scope = SelectUsedValues(command, values);
         foreach (var item in items)
         {
             scope[Item] = item;
@@ -87,6 +87,12 @@ internal static class StepLoop
             return $"the commands for {items.Length} items exceed 128 KiB. Shorten the command, or pass it the whole list";
         return connector.ValidateCommand(repeated);
     }
+
+    /// <summary>Each item's check copies its values, so they must not include the whole list.</summary>
+    private static Dictionary<string, string> SelectUsedValues(StepCommand command, IReadOnlyDictionary<string, string> values) =>
+        InputTemplateParser.GetReferencedNames(command.Argv).SelectMany(name => ListInputExpander.GetValueKeys(name, values))
+            .Distinct(StringComparer.Ordinal)
+            .ToDictionary(key => key, key => values[key], StringComparer.Ordinal);
 
     private static StepCommand RepeatSql(StepConnector connector, StepCommand command, IEnumerable<string> items, Dictionary<string, string> scope)
     {
