@@ -26,7 +26,7 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
     {
         var hosts = (from preview in ListPreviews(run, step)
                      from entry in preview.Hosts.Index()
-                     where host is null || entry.Item.Host == host
+                     where entry.Item.State != StepState.Skipped && (host is null || entry.Item.Host == host)
                      select (Preview: preview, entry.Index, Name: entry.Item.Host)).ToList();
         var privileged = hosts.Take(MaxSampledHosts).Select(entry => entry.Preview).Where(preview => preview.Probe!.IsPrivileged);
         // The newest list is the last to be approved.

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
@@ -26,6 +27,7 @@ using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Subjects;
@@ -93,12 +95,15 @@ internal sealed partial class SessionPlanner(
     /// <summary>Plans the request's ad hoc command.</summary>
     public async Task<PlanReply> PlanCommandAsync(PlanRequest request, string registryStamp)
     {
-        if (!CanSaveOnHosts && request.Command!.GetAllCommands()
-            .Any(c => c is { Rollback: AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword, Cluster: null }))
-            return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(new(FormatLevel.Eighth, "'auto' on hosts"), format.Level)] };
-        if (format.Level >= FormatLevel.Eleventh)
-            request = request with { Command = FollowSplitter.Split(request.Command!) };
-        var runbook = AdHocRunbookBuilder.BuildRunbook(await JoinRowChangesAsync(request.Command!, registryStamp), out var invalid, format.Level);
+        await EnsureRegistriesCurrentAsync(registryStamp);
+        var scope = new CommandScope(format.Level, databases.GetItems(tenant));
+        var typed = request.Command!;
+        if (scope.FindMissingFormat(typed) is { } missing)
+            return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(missing, format.Level)] };
+        // Only several commands can take long to arrange.
+        var arranged = typed.Then.IsDefaultOrEmpty ? scope.Arrange(typed) : await threads.RunAsync(tenant, () => scope.Arrange(typed));
+        request = request with { Command = arranged };
+        var runbook = AdHocRunbookBuilder.BuildRunbook(arranged, out var invalid, format.Level);
         if (runbook is null) return new() { Problems = [invalid!] };
         return await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow())!, registryStamp);
     }
@@ -119,15 +124,6 @@ internal sealed partial class SessionPlanner(
             return new() { Problems = [forbidden] };
         if (request.Origin?.Window is { } window) reply = RunWindowValidator.Apply(reply, window, clock.Time.GetUtcNow());
         return quorums is null ? reply : await quorums.ApplyAsync(request.Actor, reply);
-    }
-
-    private async ValueTask<AdHocCommand> JoinRowChangesAsync(AdHocCommand command, string registryStamp)
-    {
-        if (command is not { ShouldShowDiff: true, Database: not null, Then.IsDefaultOrEmpty: false } || format.Level < FormatLevel.Ninth)
-            return command;
-        await EnsureRegistriesCurrentAsync(registryStamp);
-        var inventory = databases.GetItems(tenant);
-        return await threads.RunAsync(tenant, () => RowChangeJoiner.Join(command, inventory));
     }
 
     private async Task<PlanReply> SelectProfileAndPlanAsync(PlanRequest request, CatalogEntry entry)

@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -19,7 +21,7 @@ public static class AuthorDecisions
         if (ListWrittenActions(runbook).ToList() is [_, ..] written)
             yield return $"In prod, on_failure applies as written for {FormatNames(written)}. The run keeps its changes, and does not pause.";
         if (runbook.Steps.Where(LacksRollback).ToList() is [_, ..] irreversible)
-            yield return $"In prod, a change without a rollback counts as irreversible: {FormatNames(irreversible)}.";
+            yield return $"In prod, a change without a rollback is irreversible: {FormatNames(irreversible)}.";
     }
 
     /// <summary>
@@ -64,8 +66,8 @@ public static class AuthorDecisions
     {
         if (step is not { Rollback: null, Irreversible: false, Ask: null, IsCheck: false })
             return false;
-        if (DatabaseStepFields.HasSql(step))
-            return DatabaseChangeKind.IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
+        if (ChangeKindRegistry.FindForStep(step)?.AppearsToChange(step) is { } isChange)
+            return isChange;
         return StepConnectorRegistry.FindByName(step.Connector) is { SupportsScripts: true } connector
             && !ReadOnlyStepAnalyzer.AppearsReadOnly(step.Command, PolicyData.Default, connector.RequiresHosts);
     }

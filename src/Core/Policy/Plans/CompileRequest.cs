@@ -35,7 +35,7 @@ public sealed record CompileRequest : PlanningRequest
     /// <inheritdoc cref="RunbookDocument.FollowsAuthor"/>
     public bool WasSavedAsWritten { get; init; }
 
-    /// <summary>Whether <c>on_failure</c> applies as written, and a missing rollback counts as irreversible.</summary>
+    /// <summary>Whether <c>on_failure</c> applies as written, and a missing rollback makes a step irreversible.</summary>
     internal bool FollowsAuthor => WasSavedAsWritten && Policy.Settings.FollowsAuthors && Profile == EnvironmentProfile.ProdStandard;
 
     /// <summary>Whether the changes that people approve are inspected first.</summary>
@@ -78,9 +78,6 @@ public sealed record CompileRequest : PlanningRequest
 
     /// <inheritdoc cref="AdHocCommand.PausesOnFailure"/>
     public bool PausesOnFailure { get; init; }
-
-    /// <inheritdoc cref="AdHocCommand.AsksWhenUnhealthy"/>
-    public bool AsksWhenUnhealthy { get; init; }
 
     /// <summary>The active policy.</summary>
     public required PolicyData Policy { get; init; }

@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
@@ -80,17 +82,15 @@ internal static class PlanAssembler
             : [];
         var forReads = ExtendedReadDetector.ListCapabilities(steps.Select(s => s.Planned), request.Profile, request.Policy);
         string[] forFolders = steps.Exists(s => StepFolder.RequiresCapability(s.Step)) ? [StepFolder.Capability] : [];
-        var forWorkerAccounts = steps.Where(s => s.Planned.Cluster is { Credential: null })
-            .Select(s => KubernetesCluster.GetWorkerAccountCapability(s.Planned.Cluster!.Name));
+        var forTargets = steps.SelectMany(s => ChangeKindRegistry.FindForStep(s.Planned)?.ListCapabilities(s.Planned) ?? []);
         string[] forLongPlan = steps.Count > SessionPlan.LongPlanThreshold ? [SessionPlan.LongPlanCapability] : [];
         return declared with
         {
             Capabilities =
             [
                 .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
-                    .Concat(forLongPlan).Concat(forWorkerAccounts).Concat(forFolders).Concat(forReads)
+                    .Concat(forLongPlan).Concat(forTargets).Concat(forFolders).Concat(forReads)
                     .Concat(steps.Exists(s => NeedsListsCapability(s.Planned)) ? [StepTemplate.ListsCapability] : [])
-                    .Concat(steps.Exists(s => s.Planned.HostChange is not null) ? [PlannedHostChange.Capability] : [])
                     .Concat(steps.Exists(s => PrivacyPlanner.NeedsCapability(s.Planned)) ? [PlannedPrivacy.Capability] : [])
                     .Concat(WorkerPresetRules.GetRequiredCapabilities(request.Policy, request.Profile))
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),

@@ -83,7 +83,7 @@ public sealed class PlanCompiler
         var waves = new WavePlanner(_request.Hosts, _profile.Environment, _inputs.Values) { SkippedHosts = _request.SkippedHosts };
         var runbook = StepPreview.InsertPreviewSteps(waves.ExpandRollingUpdates(_request.Runbook));
         if (_request.UsesRunApproval)
-            runbook = new PreviewHoister(_inputs.Values).HoistPreviews(runbook);
+            runbook = PreviewHoister.HoistPreviews(runbook, _inputs.Values);
         _request = _request with { Runbook = runbook };
         return waves;
     }
@@ -160,7 +160,8 @@ public sealed class PlanCompiler
         TrailingReadRule.Apply(_request, _steps);
         QueueFailureRule.Apply(_request, _steps);
         FollowRule.Apply(_request, _steps);
-        ServiceHealthRule.Apply(_request, _steps);
+        foreach (var kind in ChangeKindRegistry.All)
+            kind.PlanHealthChecks(_steps, _request);
         AttendedTimeoutRule.Apply(_steps);
         StepFlowRules.Apply(_request, _steps);
     }

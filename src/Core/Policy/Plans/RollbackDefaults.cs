@@ -49,8 +49,5 @@ internal sealed class RollbackDefaults(CompileRequest request, UnsafeRollbackRul
     private bool ReloadsRestoredFiles(PlannedStep step) => step is { Rollback: null, Irreversible: false }
         && step.HostNames.Any(_restoredHosts.Contains)
         && ReloadDetector.IsRepeatable(step)
-        // A known service has an automatic rollback, unless it is protected.
-        && HostCommandAnalyzer.Analyze(step, step.Command).Operations.All(operation => operation.Kind != HostOperationKind.Service)
-        // A written rollback would also start if only that read failed.
-        && !TrailingReadAnalyzer.HasTrailingRead(step.Command, []);
+        && ChangeKindRegistry.FindForStep(step)?.IsActivation(step) == true;
 }

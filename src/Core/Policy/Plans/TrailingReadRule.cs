@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -21,15 +22,11 @@ internal static class TrailingReadRule
         for (var i = 0; i < steps.Count; i++)
         {
             var (step, source) = steps[i];
-            if (step.LineNumber == lastChange.LineNumber && request.HasTenthFormat && EndsWithRead(step))
-                steps[i] = (step with { HostChange = step.HostChange! with { IsKeptAfterFailedRead = true } }, source);
+            if (step.LineNumber == lastChange.LineNumber && request.HasTenthFormat && ChangeKindRegistry.FindForStep(step) is { } kind)
+                steps[i] = (kind.KeepAfterFailedRead(step), source);
             var isTrailing = step.LineNumber > lastChange.LineNumber;
             if (isTrailing && step.OnFailure == OnFailure.Rollback && TrailingReadAnalyzer.IsPlainRead(step.Command, items))
                 steps[i] = (step with { OnFailure = OnFailure.Fail }, source);
         }
     }
-
-    private static bool EndsWithRead(PlannedStep step) =>
-        step is { Rollback.Automatic: true, HostChange: { } change } && step.Command.Edit is null
-        && TrailingReadAnalyzer.HasTrailingRead(StepShellState.GetCommandWithState(step, isRollback: false), change.Items);
 }

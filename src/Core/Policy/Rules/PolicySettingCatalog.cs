@@ -39,7 +39,7 @@ public static class PolicySettingCatalog
         new("prod_only_runbooks", "prod-critical", "prod-standard", "The default profile of a runbook that can run only in prod.",
             s => s.IsCriticalProfileExplicit, (s, value) => s with { IsCriticalProfileExplicit = value }),
         new(WrittenPresetSettings.RunbookFailures, "restricted", "as_written",
-            "Whether newly saved runbooks keep their on_failure in prod, and a missing rollback counts as irreversible.",
+            "Whether newly saved runbooks keep their on_failure in prod, and a missing rollback makes a step irreversible.",
             s => s.FollowsAuthors, (s, value) => s with { FollowsAuthors = value }),
     ];
 

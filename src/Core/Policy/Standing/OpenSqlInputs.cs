@@ -73,7 +73,10 @@ public static class OpenSqlInputs
     internal static string DescribeLimit(IEnumerable<SessionPlan> plans)
     {
         var rows = plans.Max(plan => ListChanges(plan).Sum(step => step.Database!.MaxRows ?? 0L));
-        return rows == 0 ? "" : $" With any value, a run changes at most {rows} {(rows == 1 ? "row" : "rows")}, including cascades and triggers.";
+        if (rows == 0)
+            return "";
+        var noun = rows == 1 ? "row" : "rows";
+        return $" With any value, a run changes at most {rows} {noun}, including cascades and triggers.";
     }
 
     private static IEnumerable<PlannedStep> ListChanges(SessionPlan plan) =>

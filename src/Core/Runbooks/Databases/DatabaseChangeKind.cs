@@ -1,8 +1,10 @@
 using System.Collections.Frozen;
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
@@ -62,6 +64,9 @@ internal sealed class DatabaseChangeKind : ChangeKind
 
     public override bool PreviewsWithOutputs => true;
 
+    public override AdHocCommand ArrangeCommands(AdHocCommand request, CommandScope scope) =>
+        request.ShouldShowDiff && scope.FormatLevel >= FormatLevel.Ninth ? RowChangeJoiner.Join(request, scope.Databases) : request;
+
     public override Runbook AddDefaults(PlanningContext context)
     {
         var completed = new SqlStepDefaults(context.Request, context.Inputs).Apply();
@@ -81,6 +86,8 @@ internal sealed class DatabaseChangeKind : ChangeKind
         not null when IsMistyped(step) => "If you meant a query, check the SQL for typos and invisible characters.",
         _ => null,
     };
+
+    public override bool? AppearsToChange(RunbookStep step) => IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
 
     public override bool IsMistyped(PlannedStep step)
     {
@@ -131,7 +138,14 @@ internal sealed class DatabaseChangeKind : ChangeKind
 
     public override string? GetUndoScope(PlannedStep step) => step.Database?.Name;
 
-    public override IEnumerable<string> ListWrittenPlaces(PlannedStep step) => [$"database {step.Database?.Name}"];
+    public override IEnumerable<string> ListPlaces(PlannedStep step) => step.Database is { } database ? [$"database {database.Name}"] : [];
+
+    public override IEnumerable<string> ListWrittenPlaces(PlannedStep step) => ListPlaces(step);
+
+    public override bool IsLiveOnceRestored => true;
+
+    /// <summary>The inventory does not say on which host a database has its configuration.</summary>
+    public override bool MayBeConfiguredBy(PlannedStep change) => change.HostNames.Any();
 
     public override bool IsTransactional => true;
 

@@ -1,10 +1,14 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
+using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -18,6 +22,8 @@ internal sealed class HostChangeKind : ChangeKind
 {
     /// <summary>A change to the login user's own keys needs root for its lockout guard.</summary>
     private static readonly string[] PrivilegeHints = ["sudo", "doas", ".ssh", "authorized_"];
+
+    private static readonly FormatLevelRequirement AutomaticFormat = new(FormatLevel.Eighth, "'auto' on hosts");
 
     public override string ObjectsName => "files and services";
 
@@ -40,7 +46,7 @@ internal sealed class HostChangeKind : ChangeKind
     public static bool IsOnHosts(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { RequiresHosts: true };
 
     public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
-        runbook.EnumerateAllSteps().Any(entry => IsUsedBy(entry.Step)) ? new(FormatLevel.Eighth, "'auto' on hosts") : default;
+        runbook.EnumerateAllSteps().Any(entry => IsUsedBy(entry.Step)) ? AutomaticFormat : default;
 
     public override bool AppliesTo(RunbookStep step) => IsOnHosts(step);
 
@@ -56,10 +62,25 @@ internal sealed class HostChangeKind : ChangeKind
         ? "Cavra cannot tell which files a playbook changes. List them under 'files', or write a rollback command."
         : null;
 
+    public override FormatLevelRequirement GetRequiredFormat(AdHocCommand command) =>
+        command is { Rollback: AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword, Cluster: null } ? AutomaticFormat : default;
+
+    public override AdHocCommand ArrangeCommands(AdHocCommand request, CommandScope scope) =>
+        scope.FormatLevel >= FormatLevel.Eleventh ? FollowSplitter.Split(request) : request;
+
     public override PlannedStep Bind(PlannedStep planned, RunbookStep step, PlanningContext context) =>
         context.HostResolver.AddHosts(planned, step, context.Inputs);
 
     public override bool CanInferRollback(PlannedStep step, PlanningRequest request) => HostChangePlanner.CanInferRollback(step, request);
+
+    public override bool IsActivation(PlannedStep step)
+    {
+        // A known service has an automatic rollback, unless it is protected.
+        if (HostCommandAnalyzer.Analyze(step, step.Command).Operations.Any(operation => operation.Kind == HostOperationKind.Service))
+            return false;
+        // A written rollback would also start if only that read failed.
+        return !TrailingReadAnalyzer.HasTrailingRead(step.Command, []);
+    }
 
     public override string? AdviseOnMissingRollback(PlannedStep step, PlanningRequest request) =>
         request.InfersRollbacks && !step.AllHosts.IsEmpty && HostChangePlanner.ExplainMissingRollback(step, request) is { } problem
@@ -76,6 +97,48 @@ internal sealed class HostChangeKind : ChangeKind
         SudoPasswordPlanner.AddPasswords(context.Request, steps);
         LockoutGuardPlanner.DenyUnsupportedGuards(steps.Select(entry => entry.Planned), context);
     }
+
+    public override PlannedStep KeepAfterFailedRead(PlannedStep step)
+    {
+        if (step is not { Rollback.Automatic: true, HostChange: { } change, Command.Edit: null })
+            return step;
+        var endsWithRead = TrailingReadAnalyzer.HasTrailingRead(StepShellState.GetCommandWithState(step, isRollback: false), change.Items);
+        return endsWithRead ? step with { HostChange = change with { IsKeptAfterFailedRead = true } } : step;
+    }
+
+    public override void PlanHealthChecks(List<(PlannedStep Planned, RunbookStep Step)> steps, PlanningRequest request) =>
+        ServiceHealthRule.Apply(request, steps);
+
+    public override IEnumerable<string> ListCapabilities(PlannedStep step) => step.HostChange is null ? [] : [PlannedHostChange.Capability];
+
+    public override int ExtendTimeout(PlannedStep step, int seconds, bool isRestore) => step.HostChange switch
+    {
+        null => seconds,
+        _ when isRestore => Math.Max(seconds, HostChangeScript.MinRestoreTimeoutSeconds),
+        // Recording waits for the health of a release.
+        { HasContainers: true } => seconds + HostChangeScript.MinRestoreTimeoutSeconds,
+        _ => seconds,
+    };
+
+    public override bool IsPredictableAfter(RunbookStep step, PreviewScope scope) => HostPreviewOrder.LeavesHostsPredictable(step, scope);
+
+    /// <summary>Typed commands must not ask twice, so their previews always move, and may become estimates.</summary>
+    public override bool CanPreviewEarly(RunbookStep preview, PreviewScope scope) =>
+        scope.Runbook.RunbookId == AdHocCommand.RunbookId || (HostPreviewOrder.CanListEarly(preview, scope) ?? scope.IsPredictable(this));
+
+    /// <summary>A typed command fails instead, and its author submits it again.</summary>
+    public override bool PausesAtMismatch(PlannedStep step) => step.HostChange is not { IsDiffOptional: true };
+
+    public override bool ListsMatches(PlannedStep step) => step.HostChange?.Probe is not null;
+
+    /// <summary>A moved tag then asks once for <c>pull</c> and <c>up</c>.</summary>
+    public override bool SharesPreview(PlannedStep step, PlannedStep later) =>
+        ListsContainers(step) && ListsContainers(later) && step.HostNames.Intersect(later.HostNames, StringComparer.Ordinal).Any();
+
+    public override bool MayShowPrivateContent(PlannedStep step) => HostContentDetector.MayShowContent(step);
+
+    public override IEnumerable<string> ListSearchTexts(PlannedStep step) =>
+        step.HostChange?.Items.Select(item => Path.Join(item.Target, item.IsChangedPath ? item.Name : "")) ?? [];
 
     public override string? FindIrreversibleAction(AnalyzedCommand command) => null;
 
@@ -116,6 +179,10 @@ internal sealed class HostChangeKind : ChangeKind
 
     public override bool IsRestoredPerHost => true;
 
+    public override IEnumerable<string> ListPlaces(PlannedStep step) => step.HostNames;
+
+    public override bool RestoresContent(PlannedStep step) => step.HostChange?.Items.Any(item => item.IsChangedPath) ?? true;
+
     public override string? GetUndoScope(PlannedStep step) => step.HostChange?.Account;
 
     /// <summary>
@@ -146,6 +213,8 @@ internal sealed class HostChangeKind : ChangeKind
         Hosts = part.Hosts,
         Become = part.Steps[0].HostChange?.Account,
     };
+
+    private static bool ListsContainers(PlannedStep step) => step is { InspectsItself: true, HostChange.Probe.ListsContainers: true };
 
     private static bool WritesContent(HostOperation operation) => operation.Kind
         is HostOperationKind.Write or HostOperationKind.Edit or HostOperationKind.Copy or HostOperationKind.Install or HostOperationKind.Extract;

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
@@ -62,9 +64,14 @@ internal sealed class KubernetesChangeKind : ChangeKind
     public override PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context) =>
         KubeStepConfiner.Confine(planned, context);
 
+    public override IEnumerable<string> ListCapabilities(PlannedStep step) =>
+        step.Cluster is { Credential: null } cluster ? [KubernetesCluster.GetWorkerAccountCapability(cluster.Name)] : [];
+
     public override bool CanAffectHosts => false;
 
     public override bool CanEnforceReads => true;
+
+    public override bool HasPartialAccess => true;
 
     public override bool NeedsRequester => true;
 
@@ -129,7 +136,9 @@ internal sealed class KubernetesChangeKind : ChangeKind
 
     public override string? GetUndoScope(PlannedStep step) => step.Cluster?.Name;
 
-    public override bool IsUnchangedAfterMismatch => false;
+    public override IEnumerable<string> ListPlaces(PlannedStep step) => [$"cluster {step.Cluster?.Name}"];
+
+    public override bool PausesAtMismatch(PlannedStep step) => false;
 
     public override bool OutlivesWorker(PlannedStep step) => !step.EnforceReadOnly;
 

@@ -42,6 +42,12 @@ internal abstract class ChangeKind
     /// <summary>Whether a command with <c>preview: auto</c> can use the outputs of earlier steps.</summary>
     public virtual bool PreviewsWithOutputs => false;
 
+    /// <summary>Returns the format that all servers must have before they plan the typed command.</summary>
+    public virtual FormatLevelRequirement GetRequiredFormat(AdHocCommand command) => default;
+
+    /// <summary>Splits or joins the typed commands for this kind of target, before they become steps.</summary>
+    public virtual AdHocCommand ArrangeCommands(AdHocCommand request, CommandScope scope) => request;
+
     /// <summary>Returns the runbook with the defaults that decide which steps the plan has, such as a preview.</summary>
     public virtual Runbook AddDefaults(PlanningContext context) => context.Request.Runbook;
 
@@ -54,8 +60,14 @@ internal abstract class ChangeKind
     /// <summary>Returns whether an automatic rollback would cover every effect of a bound step that has no rollback.</summary>
     public virtual bool CanInferRollback(PlannedStep step, PlanningRequest request) => false;
 
+    /// <summary>Returns whether the command only makes restored objects take effect, so that repeating it is its rollback.</summary>
+    public virtual bool IsActivation(PlannedStep step) => false;
+
     /// <summary>Returns a sentence that helps the author of a step without its mandatory rollback, or null.</summary>
     public virtual string? AdviseOnMissingRollback(PlannedStep step, PlanningRequest request) => null;
+
+    /// <summary>Returns whether a step that is not planned yet makes a change, or null if policy's list of reads decides.</summary>
+    public virtual bool? AppearsToChange(RunbookStep step) => null;
 
     /// <summary>Returns whether the command is evidently mistyped, so that nobody should be asked to approve it without a rollback.</summary>
     public virtual bool IsMistyped(PlannedStep step) => false;
@@ -68,11 +80,34 @@ internal abstract class ChangeKind
     {
     }
 
+    /// <summary>Returns the step so that it keeps its change if only a read at the end of its command fails.</summary>
+    public virtual PlannedStep KeepAfterFailedRead(PlannedStep step) => step;
+
+    /// <summary>Decides how the steps of this kind wait for what they start, once each step's failure has an action.</summary>
+    public virtual void PlanHealthChecks(List<(PlannedStep Planned, RunbookStep Step)> steps, PlanningRequest request)
+    {
+    }
+
+    /// <summary>Lists what a worker must support for the step's target, apart from its connector.</summary>
+    public virtual IEnumerable<string> ListCapabilities(PlannedStep step) => [];
+
+    /// <summary>Returns the step's time limit, with the time that saving or restoring needs.</summary>
+    public virtual int ExtendTimeout(PlannedStep step, int seconds, bool isRestore) => seconds;
+
+    /// <summary>Returns whether a preview of this kind can still be calculated before a step of any kind has run.</summary>
+    public virtual bool IsPredictableAfter(RunbookStep step, PreviewScope scope) => true;
+
+    /// <summary>Returns whether the preview can run before the changes that precede it.</summary>
+    public virtual bool CanPreviewEarly(RunbookStep preview, PreviewScope scope) => scope.EditsOtherObjects(preview);
+
     /// <summary>Whether a step of this kind can change files on hosts, on which a later preview may depend.</summary>
     public virtual bool CanAffectHosts => true;
 
     /// <summary>Whether the worker can restrict any command of this kind to reading.</summary>
     public virtual bool CanEnforceReads => false;
+
+    /// <summary>Whether a team can have access to only a part of a target, such as a namespace.</summary>
+    public virtual bool HasPartialAccess => false;
 
     /// <summary>Whether the worker needs the requester's name, to act as that person.</summary>
     public virtual bool NeedsRequester => false;
@@ -117,6 +152,18 @@ internal abstract class ChangeKind
     /// <summary>Returns a value that is equal for the steps of this kind that one step can undo together.</summary>
     public abstract string? GetUndoScope(PlannedStep step);
 
+    /// <summary>Names the targets of the step. Two steps can affect each other if they have one in common.</summary>
+    public abstract IEnumerable<string> ListPlaces(PlannedStep step);
+
+    /// <summary>Returns whether the step's automatic rollback may change what a service reads.</summary>
+    public virtual bool RestoresContent(PlannedStep step) => true;
+
+    /// <summary>Whether restored objects take effect at once, without a restart or reload.</summary>
+    public virtual bool IsLiveOnceRestored => false;
+
+    /// <summary>Returns whether a target of this kind may read settings that a step on another target changes.</summary>
+    public virtual bool MayBeConfiguredBy(PlannedStep change) => false;
+
     /// <summary>Returns whether the step's undo must stay in order with the undo of other targets.</summary>
     public virtual bool MustKeepUndoOrder(PlannedStep step) => false;
 
@@ -135,8 +182,20 @@ internal abstract class ChangeKind
     /// <summary>Whether inputs reach the target as parameters, which follow the command's text and can never change it.</summary>
     public virtual bool HasParameters => false;
 
-    /// <summary>Whether the target refuses a command whose preview has changed, and leaves everything as it was.</summary>
-    public virtual bool IsUnchangedAfterMismatch => true;
+    /// <summary>Returns whether the run can pause for a new preview, because a mismatch has left the target as it was.</summary>
+    public virtual bool PausesAtMismatch(PlannedStep step) => true;
+
+    /// <summary>Returns whether the preview lists what the command matches. Such a list can change by itself, so it is approved again.</summary>
+    public virtual bool ListsMatches(PlannedStep step) => false;
+
+    /// <summary>Returns whether a new preview of the step also outdates that of a later one.</summary>
+    public virtual bool SharesPreview(PlannedStep step, PlannedStep later) => false;
+
+    /// <summary>Returns whether the command or its diff can have content that only its target can declare public.</summary>
+    public virtual bool MayShowPrivateContent(PlannedStep step) => false;
+
+    /// <summary>Lists the objects by which a search finds the step, apart from its command.</summary>
+    public virtual IEnumerable<string> ListSearchTexts(PlannedStep step) => [];
 
     /// <summary>Whether a command can be its own inverse without editing or moving a file, as SQL that negates a flag is.</summary>
     public virtual bool HasSelfInverseCommands => false;

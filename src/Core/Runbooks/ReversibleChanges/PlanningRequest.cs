@@ -21,6 +21,9 @@ public abstract record PlanningRequest
     /// <inheritdoc cref="AdHocCommand.DeclinesDiff"/>
     public bool DeclinesDiff { get; init; }
 
+    /// <inheritdoc cref="AdHocCommand.AsksWhenUnhealthy"/>
+    public bool AsksWhenUnhealthy { get; init; }
+
     /// <summary>Whether a single approval covers every step that is known before the run starts.</summary>
     public bool ApproveOnce { get; init; }
 

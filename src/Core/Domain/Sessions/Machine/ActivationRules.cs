@@ -30,22 +30,21 @@ internal static class ActivationRules
     public static bool RestoresContent(PlannedStep step)
     {
         if (step.Rollback is { Automatic: true })
-            return step.HostChange?.Items.Any(item => item.IsChangedPath) ?? true;
+            return ChangeKindRegistry.GetForStep(step).RestoresContent(step);
         return HasWrittenRollback(step) && !IsOwnRollback(step) && !ReloadDetector.IsRestartOrReload(ToRollbackStep(step));
     }
 
     /// <summary>Lists the hosts on which a step acts, or else a key for its other target.</summary>
-    public static IEnumerable<string> ListPlaces(PlannedStep step) => step switch
+    public static IEnumerable<string> ListPlaces(PlannedStep step)
     {
-        { Hosts.IsDefaultOrEmpty: false } => step.Hosts.Select(host => host.Name),
-        { Database: { } database } => [$"database {database.Name}"],
-        { Cluster: { } cluster } => [$"cluster {cluster.Name}"],
-        _ when !step.Writable.IsDefaultOrEmpty || StepConnectorRegistry.FindForStep(step) is { HasMachineAccess: true } => ["the worker"],
-        _ => [],
-    };
+        if (ChangeKindRegistry.FindForStep(step) is { } kind)
+            return kind.ListPlaces(step);
+        var changesWorker = !step.Writable.IsDefaultOrEmpty || StepConnectorRegistry.FindForStep(step) is { HasMachineAccess: true };
+        return changesWorker ? ["the worker"] : [];
+    }
 
-    /// <summary>The inventory does not say on which host a database has its configuration.</summary>
-    public static bool MayConfigureDatabase(PlannedStep change, PlannedStep reload) => reload.Database is not null && !change.Hosts.IsDefaultOrEmpty;
+    public static bool MayConfigure(PlannedStep change, PlannedStep reload) =>
+        ChangeKindRegistry.FindForStep(reload)?.MayBeConfiguredBy(change) == true;
 
     private static bool HasWrittenRollback(PlannedStep step) => step is { Rollback: { Automatic: false, Ask: null }, IsProvenReadOnly: false };
 

@@ -29,7 +29,7 @@ internal static partial class SessionMachine
         // Retrying the stop is how an operator asks for a new diff.
         var stop = session.Plan.Steps[recheck.WaitingStep - 1];
         var restarts = RunOutage.Find(session)?.SelectRestarts() ?? [];
-        var wantsPreview = recheck.Kind == RecheckKind.BeforeStop && (later.HostChange!.Probe is not null || recheck.WaitingAttempt > 1);
+        var wantsPreview = recheck.Kind == RecheckKind.BeforeStop && (ListsMatches(later) || recheck.WaitingAttempt > 1);
         if (restarts.IsEmpty && wantsPreview && objection.Reason == StepReason.DigestMismatch && CanPreviewAgain(session, later))
         {
             AskAgain(turn, [stop.Number, .. ListOutdatedSteps(session, later)]);
@@ -70,7 +70,7 @@ internal static partial class SessionMachine
         if (step.OnFailure == OnFailure.Rollback && outage.IsEndedBy(RollbackStepSelector.SelectStepsAfterFailure(session, step.Number)))
             return false;
         var isOutdated = progress is { Reason: StepReason.DigestMismatch, MayHaveActed: false };
-        var asksForApproval = step is { Inspection: not null } or { HostChange.Probe: not null };
+        var asksForApproval = step.Inspection is not null || ListsMatches(step);
         if (canAsk && isOutdated && asksForApproval && CanPreviewAgain(session, step))
             AskAgain(turn, ListOutdatedSteps(session, step));
         else

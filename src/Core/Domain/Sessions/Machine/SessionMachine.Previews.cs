@@ -26,7 +26,7 @@ internal static partial class SessionMachine
             || InspectionFold.FindProgress(session, step) is not { } preview)
             return false;
         var isUpgraded = progress.WorkerRelease is { } release && preview.WorkerRelease != release;
-        var canListAgain = step.HostChange?.Probe is not null && CanPreviewAgain(session, step);
+        var canListAgain = ListsMatches(step) && CanPreviewAgain(session, step);
         if (!isUpgraded && !canListAgain)
             return false;
         AskAgain(turn, ListOutdatedSteps(session, step));
@@ -36,14 +36,15 @@ internal static partial class SessionMachine
     private static bool CanPreviewAgain(Session session, PlannedStep step) =>
         InspectionFold.FindProgress(session, step) is { } preview && session.Steps[preview.Number - 1].Attempt < MaxListAttempts;
 
-    /// <summary>Lists a step, its preview and the later Compose lines, so that a moved tag asks once for <c>pull</c> and <c>up</c>.</summary>
+    private static bool ListsMatches(PlannedStep step) => ChangeKindRegistry.GetForStep(step).ListsMatches(step);
+
+    /// <summary>Lists a step, its preview and the later steps that one new approval should cover too.</summary>
     private static int[] ListOutdatedSteps(Session session, PlannedStep step)
     {
-        var later = HostChangeRules.FindStepsOnSameHosts(step, session.Plan.Steps.Skip(step.Number))
-            .Where(other => ListsContainers(step) && ListsContainers(other) && session.Steps[other.Number - 1].State == StepState.Approved);
+        var kind = ChangeKindRegistry.GetForStep(step);
+        var later = session.Plan.Steps.Skip(step.Number)
+            .Where(other => session.Steps[other.Number - 1].State == StepState.Approved && kind.SharesPreview(step, other));
         return [InspectionFold.FindProgress(session, step)!.Number, step.Number, .. later.Select(other => other.Number)];
-
-        static bool ListsContainers(PlannedStep line) => line is { InspectsItself: true, HostChange.Probe.ListsContainers: true };
     }
 
     /// <summary>The run continues at the step that is retried last.</summary>
@@ -73,8 +74,7 @@ internal static partial class SessionMachine
         var step = turn.Session.Plan.Steps[number - 1];
         if (turn.Session.Steps[number - 1].Reason != StepReason.DigestMismatch || step.Preview is not { IsAuto: true })
             return false;
-        // An ad hoc command fails instead, and its author submits it again.
-        if (!ChangeKindRegistry.GetForStep(step).IsUnchangedAfterMismatch || step.HostChange is { IsDiffOptional: true })
+        if (!ChangeKindRegistry.GetForStep(step).PausesAtMismatch(step))
             return false;
         PauseUnlessUnattended(
             turn, number, SessionReason.StepFailed,

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -35,9 +36,6 @@ internal static class StepTimeoutCalculator
         if (!isRollback && step.OnUnhealthy is not null)
             seconds += HealthCheckSeconds;
         var isRestore = isRollback ? step.Rollback!.Automatic : step.Undo is not null;
-        // Recording waits for the health of a release.
-        if (!isRestore && step.HostChange is { HasContainers: true })
-            return seconds + HostChangeScript.MinRestoreTimeoutSeconds;
-        return isRestore && step.HostChange is not null ? Math.Max(seconds, HostChangeScript.MinRestoreTimeoutSeconds) : seconds;
+        return ChangeKindRegistry.FindForStep(step)?.ExtendTimeout(step, seconds, isRestore) ?? seconds;
     }
 }

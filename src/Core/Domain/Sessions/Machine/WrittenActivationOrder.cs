@@ -69,6 +69,6 @@ internal static class WrittenActivationOrder
 
         public HashSet<string> Places { get; } = [.. ListPlaces(step)];
 
-        public bool Reads(Entry other) => Places.Overlaps(other.Places) || MayConfigureDatabase(other.Step, Step);
+        public bool Reads(Entry other) => Places.Overlaps(other.Places) || MayConfigure(other.Step, Step);
     }
 }

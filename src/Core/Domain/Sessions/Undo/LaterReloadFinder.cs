@@ -48,8 +48,7 @@ internal static class LaterReloadFinder
     {
         if (!reload.FollowsInJob(change) || !reload.MayRead(change) || reload.Run.Plan.Environment != change.Run.Plan.Environment)
             return false;
-        // Restored rows are live at once.
-        if (change is { Step.Database: not null, IsWritten: false })
+        if (change is { IsWritten: false, Kind.IsLiveOnceRestored: true })
             return false;
         var hasOwnFiles = reload.Run.Plan.Steps.Take(reload.Step.Number - 1).Any(ActivationRules.RestoresContent);
         var hasOwnReload = change.Run.Plan.Steps.Skip(change.Step.Number).Any(ReloadDetector.IsRestartOrReload);

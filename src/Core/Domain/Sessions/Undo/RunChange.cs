@@ -51,7 +51,7 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
         && (!GeneratedTicket.IsGenerated(Run.TicketId) || Run.ParentId == other.Run.ParentId);
 
     public bool MayRead(RunChange other) =>
-        Places.Intersect(other.Places, StringComparer.Ordinal).Any() || ActivationRules.MayConfigureDatabase(other.Step, Step);
+        Places.Intersect(other.Places, StringComparer.Ordinal).Any() || ActivationRules.MayConfigure(other.Step, Step);
 
     public bool SharesHostWith(RunChange other) => Hosts.OfType<string>().Intersect(other.Hosts, StringComparer.Ordinal).Any();
 

@@ -2,6 +2,8 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
 
@@ -41,6 +43,8 @@ internal sealed class UndoWarningFormatter(List<RunChange> undone)
             return true;
         var plan = change.Run.Plan;
         var places = plan.Steps.SelectMany(step => ActivationRules.ListPlaces(step).DefaultIfEmpty(""));
-        return plan.RunbookId == AdHocCommand.RunbookId && plan.Steps.All(step => step.Cluster is null) && _places.IsSupersetOf(places);
+        return plan.RunbookId == AdHocCommand.RunbookId && plan.Steps.All(HasOnePlaceForAccess) && _places.IsSupersetOf(places);
     }
+
+    private static bool HasOnePlaceForAccess(PlannedStep step) => ChangeKindRegistry.FindForStep(step) is not { HasPartialAccess: true };
 }

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.Domain.Sessions.Undo;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -59,8 +61,8 @@ public static class PlanSearchTerms
 
     private static IEnumerable<string> ListTexts(PlannedStep step)
     {
-        var paths = step.HostChange?.Items.Select(item => Path.Join(item.Target, item.IsChangedPath ? item.Name : "")) ?? [];
-        return [step.Name, .. paths, step.Copy?.Path ?? "", step.GetDisplayCommand().ToString(), .. step.Targets];
+        var objects = ChangeKindRegistry.FindForStep(step)?.ListSearchTexts(step) ?? [];
+        return [step.Name, .. objects, step.Copy?.Path ?? "", step.GetDisplayCommand().ToString(), .. step.Targets];
     }
 
     private static IEnumerable<string> SplitWords(string text)

@@ -3,14 +3,15 @@ using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy.Plans;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Sets <see cref="PlannedStep.OnUnhealthy"/> on the ad hoc steps that start or check services under a default rollback.</summary>
 internal static class ServiceHealthRule
 {
-    public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
+    public static void Apply(PlanningRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         if (request.Runbook.RunbookId != AdHocCommand.RunbookId || !request.HasEleventhFormat)
             return;
@@ -24,7 +25,7 @@ internal static class ServiceHealthRule
     }
 
     private static List<PlannedStep> SelectSteps(
-        CompileRequest request, List<PlannedStep> lines, List<PlannedStep> plan, Predicate<PlannedStep> hasDefaultRollback)
+        PlanningRequest request, List<PlannedStep> lines, List<PlannedStep> plan, Predicate<PlannedStep> hasDefaultRollback)
     {
         var unguarded = lines.FindAll(step => step is { Guard: null, Hosts.IsDefaultOrEmpty: false })
             .FindAll(step => !GuardUnits.Contain(plan, step.Number));
@@ -46,7 +47,7 @@ internal static class ServiceHealthRule
 
     private static bool HasRequest(PlannedStep step) => HealthScript.CreateCheckCommand(step) is not null;
 
-    private static bool IsDecisiveRead(CompileRequest request, PlannedStep step)
+    private static bool IsDecisiveRead(PlanningRequest request, PlannedStep step)
     {
         if (step is { IsProvenReadOnly: false, IsRepeatableCheck: false } or { HostChange: not null } or { OnFailure: OnFailure.Continue })
             return false;
