@@ -73,6 +73,8 @@ public sealed class CommandSecretFindingTests
     [InlineData("kubectl get secret db -o jsonpath='{.data.password}'")]
     [InlineData("aws secretsmanager describe-secret --secret-id arn:aws:secretsmanager:eu-west-1:123456789012:secret:shop-AbCdEf")]
     [InlineData("npm_config_loglevel_of_install=verbose npm ci")]
+    [InlineData("DELETE FROM sessions t USING invites i WHERE t.token=i.token")]
+    [InlineData("psql -c 'SELECT 1 FROM a JOIN b ON (a.api_key = b.api_key);'")]
     [InlineData("echo \"$PW\" | sudo -S id; echo \"bob:$PW\" | chpasswd; cat pw | docker login --password-stdin")]
     [InlineData("curl 'https://x/?page_token=abc123' # gitleaks:allow")]
     public void FindFirstSecret_HarmlessCommand_ReturnsNull(string command) =>

@@ -42,6 +42,7 @@ internal static class SecretFalsePositiveFilter
         if (IsVariableOrSubstitution(value) || IsPath(value) || IsPlaceholder(value) || IsEmptyValue(before, value)) return true;
         var key = before.TrimEnd(' ', '\t', '=', ':', '"', '\'');
         if (SecretNames.Any(name => key.EndsWith(name, StringComparison.OrdinalIgnoreCase))) return true;
+        if (IsJoinCondition(key, value)) return true;
         // Ignore volume mounts such as `-v /etc/passwd:/etc/passwd:ro`.
         if (before.EndsWith(':') && before[(before.LastIndexOf(' ') + 1)..].StartsWith('/')) return true;
         var command = GetCurrentCommand(before);
@@ -72,6 +73,14 @@ internal static class SecretFalsePositiveFilter
         var path = value.StartsWith("file:", StringComparison.Ordinal) ? value["file:".Length..] : value.TrimStart('@');
         // Check the first path segment, because a base64 key can also start with a slash.
         return path.TrimStart('.', '~') is ['/', .. var rest] && rest.Split('/')[0].All(c => char.IsAsciiLetterLower(c) || c is '.' or '_' or '-');
+    }
+
+    /// <summary>Recognizes two qualified names of the same column, as in <c>t.token = i.token</c>.</summary>
+    private static bool IsJoinCondition(string key, string value)
+    {
+        if (value.TrimEnd(';', ')', ',', '"', '\'').Split('.') is not [[_, ..] table, [_, ..] column])
+            return false;
+        return key.EndsWith("." + column, StringComparison.OrdinalIgnoreCase) && table.All(c => char.IsAsciiLetterOrDigit(c) || c == '_');
     }
 
     private static bool IsPlaceholder(string value)
