@@ -139,6 +139,22 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Su
     public void FormatRule_ArgumentUnsupportedBySudoRs_ReturnsNull(string argument) =>
         SudoRuleFormatter.FormatRule(BecomeMethod.Sudo, "deploy", "root", "/usr/bin/ls", ["-l", argument], isSudoRs: true).ShouldBeNull();
 
+    [SshHostsTheory]
+    [MemberData(nameof(Variants))]
+    public async Task TypedSudo_ThatRemembersNoPassword_KeepsItsInputArgumentsAndExitCode(string host)
+    {
+        const string Script = "printf 'a\\nb\\n' | while read -r line; do sudo echo \"$line it's\"; done; echo input | sudo cat; "
+            + "sudo sh -c 'id -un; exit 3' || echo $?";
+        await WriteSudoersAsync(host, AlwaysPromptSudoers);
+        ImmutableArray<PlannedHost> hosts = [HostStepFactory.CreatePlannedHost(hostFixture.Hosts[host]) with { SudoCredential = "cred-sudo" }];
+
+        var (end, output) = await RunStepAsync(
+            host, [Script], Password, isScript: true,
+            configureStep: step => step with { Hosts = hosts, Planned = step.Planned! with { Hosts = hosts, Become = null } });
+
+        output.ShouldBe("a it's\nb it's\ninput\nroot\n3\n", end.Detail);
+    }
+
     private static StepExecution AddSecret(StepExecution step) => step with
     {
         Planned = step.Planned! with { Credentials = [new CredentialUse("cred-secret", "RELEASE", 60)] },
