@@ -18,9 +18,9 @@ public sealed class JobUndoSelector(
     private const int MaxUndoneRuns = 100;
     private const int MaxChangesInRefusal = 10;
 
-    /// <param name="ids">The runs to undo, or none for all runs of the ticket that the actor can see. With a ticket, they pass its barrier.</param>
-    public async Task<UndoSelection> SelectAsync(Actor actor, string? ticket, ImmutableArray<SessionId> ids, CancellationToken cancellationToken)
+    public async Task<UndoSelection> SelectAsync(Actor actor, UndoJob job, CancellationToken cancellationToken)
     {
+        var (ticket, ids, _) = job;
         if (format.Level < FormatLevel.Ninth)
             return UndoSelection.Refuse(ApiError.ClusterUpgrading, "Until all servers and workers are upgraded, undo one run at a time.");
         var wanted = ids.IsEmpty ? [.. (await history.ListTicketAsync(actor, ticket!, cancellationToken)).Select(run => run.SessionId)] : ids;
@@ -32,10 +32,10 @@ public sealed class JobUndoSelector(
             return UndoSelection.Refuse(ApiError.NotFound, $"Run {missing} was not found{(ticket is null ? "" : " in this ticket")}.");
         if (runs.Count == 0)
             return UndoSelection.Refuse(ApiError.NotFound, "The ticket has no runs.");
-        return await SelectChangesAsync(actor, runs, isSelected: ticket is not null && !ids.IsEmpty, cancellationToken);
+        return await SelectChangesAsync(actor, runs, job, cancellationToken);
     }
 
-    private async Task<UndoSelection> SelectChangesAsync(Actor actor, List<Session> loaded, bool isSelected, CancellationToken cancellationToken)
+    private async Task<UndoSelection> SelectChangesAsync(Actor actor, List<Session> loaded, UndoJob job, CancellationToken cancellationToken)
     {
         var runs = loaded.FindAll(run => run.Plan.RunbookId != PlannedUndo.RunbookId && ListChangeSteps(run).Any());
         var finder = await history.CreateFinderAsync(runs, cancellationToken);
@@ -59,14 +59,17 @@ public sealed class JobUndoSelector(
                 remaining.Add(change.ToRemaining(problem));
         }
 
-        if (!isSelected && UndoBarrier.Find(changes, byRun.SelectMany(list => list).Except(changes)) is { } barrier)
-            LeaveOut(barrier.Withheld, change => ExplainWithheld(change, barrier));
+        LeaveOut(changes, remaining, ListWithheld(job, changes, [.. byRun.SelectMany(list => list).Except(changes)]));
         if (!finder.HasUnappliedRestore(changes))
-            LeaveOut(NeedlessRestartRules.ListWritten(changes), _ => NeedlessRestartRules.Reason);
+        {
+            var needless = NeedlessRestartRules.ListWritten(changes);
+            LeaveOut(changes, remaining, needless.ToDictionary(change => change, change => change.ToRemaining(NeedlessRestartRules.Reason)));
+        }
+
         var partial = changes.Where(change => change is { IsWritten: false, Step.HostChange.IsPartial: true });
         remaining.AddRange(partial.Select(change => change.ToRemaining("only its listed files are restored")));
         if (changes.Count == 0)
-            return RefuseAsEmpty(remaining);
+            return RefuseAsEmpty(remaining) with { Remaining = [.. remaining.Take(UndoRequestBuilder.MaxListedChanges)] };
         if (FindWidthProblem(changes) is { } tooWide)
             return RefuseAsTooWide(tooWide);
         var selection = await requests.BuildAsync(actor, changes, loaded, remaining, revivals, cancellationToken);
@@ -75,13 +78,28 @@ public sealed class JobUndoSelector(
             RemainingRuns = [.. selection.Remaining.Select(change => change.SessionId).Distinct()],
             Requirements = CombineRequirements(changes),
         };
-        return selection with { Request = selection.Request with { Undo = undo } };
+        var names = Enumerable.Reverse(changes).DistinctBy(change => change.SelectionId).Select(change => change.Step.Name);
+        return selection with { Request = selection.Request with { Undo = undo }, Undone = [.. names.Take(UndoRequestBuilder.MaxListedChanges)] };
+    }
 
-        void LeaveOut(HashSet<RunChange> omitted, Func<RunChange, string> explain)
+    private static void LeaveOut(List<RunChange> changes, List<RemainingChange> remaining, Dictionary<RunChange, RemainingChange> omitted)
+    {
+        remaining.InsertRange(0, changes.Where(omitted.ContainsKey).Select(change => omitted[change]));
+        changes.RemoveAll(omitted.ContainsKey);
+    }
+
+    private static Dictionary<RunChange, RemainingChange> ListWithheld(UndoJob job, List<RunChange> changes, List<RunChange> staying)
+    {
+        if (job is { Ticket: not null, Runs.IsEmpty: false })
+            return [];
+        if (job.SelectionIds is { } selected)
         {
-            remaining.InsertRange(0, changes.Where(omitted.Contains).Select(change => change.ToRemaining(explain(change))));
-            changes.RemoveAll(omitted.Contains);
+            return UnselectedChangeFinder.Find(changes, staying, selected)
+                .ToDictionary(entry => entry.Key, entry => entry.Key.ToRemaining(entry.Value) with { SelectionId = entry.Key.SelectionId });
         }
+
+        var barrier = UndoBarrier.Find(changes, staying);
+        return barrier?.Withheld.ToDictionary(change => change, change => change.ToRemaining(ExplainWithheld(change, barrier))) ?? [];
     }
 
     private static string ExplainWithheld(RunChange change, UndoBarrier barrier) =>

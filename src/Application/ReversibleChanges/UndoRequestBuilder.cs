@@ -14,7 +14,7 @@ namespace Cavra.Actors.Application.ReversibleChanges;
 public sealed class UndoRequestBuilder(
     UndoHistoryReader history, RunAuthorizer access, ServiceAccountAuthorizer accounts, IClusterFormat format, TimeProvider time)
 {
-    private const int MaxListedChanges = 1000;
+    internal const int MaxListedChanges = 1000;
 
     /// <summary>Selects the changes of one run. Returns null if the run does not exist.</summary>
     /// <param name="ticket">The new run's ticket, or null for that of the finished run.</param>

@@ -11,6 +11,9 @@ public sealed record UndoSelection(PlanRequest? Request, Refusal? Refusal)
     /// <summary>The changes that stay.</summary>
     public ImmutableArray<RemainingChange> Remaining { get; init; } = [];
 
+    /// <summary>The names of the changes that the undo of a job reverses, oldest first.</summary>
+    public ImmutableArray<string> Undone { get; init; } = [];
+
     internal static UndoSelection Refuse(ApiError error, string detail) => new(null, Refusal.Create(error, detail));
 
     internal static UndoSelection RefuseAsBusy(SessionId active)
@@ -19,3 +22,8 @@ public sealed record UndoSelection(PlanRequest? Request, Refusal? Refusal)
         return new(null, Refusal.Create(ApiError.TicketBusy, detail).WithExtra("session_id", active.ToString()));
     }
 }
+
+/// <summary>The runs that the undo of a job covers.</summary>
+/// <param name="Runs">The runs to undo, or none for all runs of the ticket that the actor can see. With a ticket, they pass its barrier.</param>
+/// <param name="SelectionIds">The changes to add to the offered selection. Null asks for the narrower selection of release 1.1.0.</param>
+public sealed record UndoJob(string? Ticket, ImmutableArray<SessionId> Runs, IReadOnlyCollection<string>? SelectionIds);

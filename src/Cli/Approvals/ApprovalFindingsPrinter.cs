@@ -11,11 +11,16 @@ internal static class ApprovalFindingsPrinter
     internal static void PrintFindings(CliOutputPrinter printer, ApprovalItem approval, DateTimeOffset now, List<long> listSteps)
     {
         var (previews, others) = approval.Findings.Split();
+        var warnings = new HashSet<string>(StringComparer.Ordinal);
         foreach (var preview in previews.Where(s => !listSteps.Contains(s.StepNumber)))
         {
+            // Within one preview, a warning is repeated for different hosts.
+            var lines = ListLines(preview).ToLookup(warnings.Contains);
+            warnings.UnionWith(lines[false].Where(line => line.IsWarning()));
             var coverage = approval.IsEstimate(preview) ? "" : ", covered by the approval";
-            printer.PrintLine($"  {FormatHeading(approval, preview)}{(preview.HasMore ? " (truncated)" : "")}{coverage}:");
-            PrintOutput(printer, preview);
+            var repeated = lines[true].Any() ? ", with the same warning" : "";
+            printer.PrintLine($"  {FormatHeading(approval, preview)}{(preview.HasMore ? " (truncated)" : "")}{coverage}{repeated}:");
+            PrintLines(printer, lines[false]);
         }
 
         if (approval.Findings.HasMorePreviews)
@@ -31,7 +36,7 @@ internal static class ApprovalFindingsPrinter
             var subject = step.Label.Length > 0 ? step.Label : $"step {step.StepNumber}, {step.Name}";
             printer.PrintLine(
                 $"  {subject}: {StateNameFormatter.FormatStepState(step.State)}{exitCodeText}, {FormatTimeSinceEnd(step, now)}{truncationNote}");
-            PrintOutput(printer, step);
+            PrintLines(printer, ListLines(step));
         }
     }
 
@@ -41,9 +46,11 @@ internal static class ApprovalFindingsPrinter
         return approval.Steps.Count == 1 ? "What would change" : $"What would change: {preview.Label}";
     }
 
-    private static void PrintOutput(CliOutputPrinter printer, StepFinding step)
+    private static IEnumerable<string> ListLines(StepFinding step) => step.Output.ExpandTabs().Split('\n').Where(line => line.Length > 0);
+
+    private static void PrintLines(CliOutputPrinter printer, IEnumerable<string> lines)
     {
-        foreach (var line in step.Output.ExpandTabs().Split('\n').Where(l => l.Length > 0)) printer.PrintLine("    | " + line.TrimEnd('\r'));
+        foreach (var line in lines) printer.PrintLine("    | " + line.TrimEnd('\r'));
     }
 
     private static string FormatTimeSinceEnd(StepFinding step, DateTimeOffset now)

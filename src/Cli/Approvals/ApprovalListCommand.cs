@@ -64,7 +64,7 @@ internal static class ApprovalListCommand
         new("STEP", item => item.IsNumbered() || printer.MaxWidth is null ? ApprovalRequestPrinter.FormatSteps(item) : ""),
         new("TICKET", item => item.TicketId),
         new("RUNBOOK", item => item.RunbookId),
-        new("BLAST RADIUS", item => item.BlastRadius) { IsOptional = true },
+        new("BLAST RADIUS", item => item.BlastRadius == "low" ? "" : item.BlastRadius) { IsOptional = true },
         new("ENV", item => item.Environment),
         new("NEEDS", item => item.Quorum) { IsOptional = true },
         new("STATE", item => item.State) { IsOptional = isOpen },

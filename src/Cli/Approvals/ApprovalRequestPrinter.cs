@@ -29,13 +29,7 @@ internal static class ApprovalRequestPrinter
     {
         if (approval.Recap.Effect is { Length: > 0 } summary) return $"[{summary}] ";
         var effects = approval.Steps.Select(step => new PreviewStep(step.Json).ReadEffect()).ToList();
-        if (effects.Count == 0)
-            return "";
-        var labels = effects.Where(effect => effect.Action != Sessions.EffectAction.Read).DefaultIfEmpty(effects[0])
-            .OrderByDescending(effect => effect.Reversal)
-            .Select(effect => effect.ToLabel())
-            .Distinct(StringComparer.Ordinal);
-        return $"[{string.Join(", ", labels)}] ";
+        return effects.Count == 0 ? "" : $"[{string.Join(", ", Sessions.StepEffect.ListLabels(effects))}] ";
     }
 
     internal static string FormatSteps(ApprovalItem approval) => ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);
@@ -89,15 +83,30 @@ internal static class ApprovalRequestPrinter
         if (approval.Origin.SecurityEffect is { Length: > 0 } effect) printer.PrintLine($"  security impact: {effect}");
         if (approval.RequesterProblem is { Length: > 0 } problem) printer.PrintLine($"  warning: {problem}");
         if (approval.RestoreWarning is { Length: > 0 } restored) printer.PrintWrapped($"warning: {restored}", "  ");
-        foreach (var rule in approval.Rules)
+        // That typed commands share one approval is no news.
+        foreach (var rule in approval.Rules.Where(rule => rule.Id != "gate.once" || approval.RunbookId != Actors.Runbooks.AdHocCommand.RunbookId))
             printer.PrintWrapped($"approval required: {rule.Reason} [{rule.Id}]", "  ");
         if (approval.HostOrder is { Length: > 0 } order) printer.PrintWrapped(order, "  ");
         if (approval.FailureEffect is { Length: > 0 } failure) printer.PrintWrapped(failure, "  ");
         if (!approval.GrantScope.Runs.Exists) PrintGrantRequest(printer, approval.GrantScope);
         PrintGrantExtension(printer, approval);
+        await PrintCommandsAsync(call, approval);
+        if (approval.ReadOnlySuggestion is { Length: > 0 } suggestion) printer.PrintLine($"  if this only reads, an admin can run: {suggestion}");
+        var listSteps = MatchListPrinter.FindListSteps(approval.Steps.SelectMany(step => step.Fields));
+        ApprovalFindingsPrinter.PrintFindings(printer, approval, call.Context.Time.GetUtcNow(), listSteps);
+        if (approval.Steps.Any(step => step.Connector == "database"))
+            await PrintRowsAsync(call, approval);
+        if (approval.RunbookId == Actors.Runbooks.AdHocCommand.RunbookId && !Sessions.GeneratedTicket.IsGenerated(approval.TicketId))
+            printer.PrintLine($"  the ticket's earlier commands: {CliExecutable.Name} investigate {Wire.ShellQuoting.Quote(approval.TicketId)}");
+    }
+
+    private static async Task PrintCommandsAsync(ApiCommandContext call, ApprovalItem approval)
+    {
+        var printer = call.Printer;
         // A step that is repeated for other hosts has one detail sheet that covers all of them. Approvals from older releases have no
         // sheets. A sheet has a subset of the fields of a previewed step.
         var sheets = approval.Steps.ToDictionary(s => s.StepNumber, s => new PreviewStep(s.Json));
+        var shared = approval.RunbookId == Actors.Runbooks.AdHocCommand.RunbookId ? StepDetailsPrinter.PrintShared(printer, sheets.Values) : [];
         foreach (var (step, command) in approval.StepNumbers.Zip(approval.Commands))
         {
             var sheet = sheets.GetValueOrDefault(step, PreviewStep.Empty);
@@ -105,16 +114,11 @@ internal static class ApprovalRequestPrinter
             var account = StepDetailsPrinter.GetBecomeUser(sheet.Fields);
             printer.PrintLine($"  {FormatSubject(approval, step, sheet)}runs{(account.Length > 0 ? " as " + account : "")}:");
             printer.PrintIndented(command.ToCommandText().ToCommandBlock());
-            StepDetailsPrinter.PrintStepDetails(printer, sheet, isUndo: approval.RunbookId == Sessions.PlannedUndo.RunbookId);
+            StepDetailsPrinter.PrintStepDetails(printer, sheet, isUndo: approval.RunbookId == Sessions.PlannedUndo.RunbookId, shared);
             PrintScripts(printer, approval.Steps.Where(other => other.StepNumber == step).SelectMany(other => other.Scripts));
             foreach (var listStep in MatchListPrinter.FindListSteps(sheet.Fields))
                 await new MatchListPrinter(call, approval.SessionId, listStep).PrintSamplesAsync();
         }
-        if (approval.ReadOnlySuggestion is { Length: > 0 } suggestion) printer.PrintLine($"  if this only reads, an admin can run: {suggestion}");
-        var listSteps = MatchListPrinter.FindListSteps(approval.Steps.SelectMany(step => step.Fields));
-        ApprovalFindingsPrinter.PrintFindings(printer, approval, call.Context.Time.GetUtcNow(), listSteps);
-        if (sheets.Values.Any(sheet => sheet.Connector == "database"))
-            await PrintRowsAsync(call, approval);
     }
 
     private static void PrintScripts(CliOutputPrinter printer, IEnumerable<Client.Models.StoredScript> scripts)
@@ -129,7 +133,9 @@ internal static class ApprovalRequestPrinter
 
     private static async Task PrintRowsAsync(ApiCommandContext call, ApprovalItem approval)
     {
-        if (approval.Findings.Steps.All(approval.IsEstimate))
+        // A change that cannot be saved has only counts.
+        var isUnsaved = approval.Steps.All(step => step is { Rollback.Automatic: true, Effect.Reversal: "none" });
+        if (isUnsaved || approval.Findings.Steps.All(approval.IsEstimate))
             return;
         foreach (var preview in approval.Findings.Split().Previews.Where(preview => !approval.IsEstimate(preview)))
             await new SqlResultPrinter(call).PrintExcerptAsync(approval.SessionId, preview.StepNumber);

@@ -17,7 +17,10 @@ internal static class ResponseFacts
                 Parse(effect.Action, EffectAction.Unknown),
                 Parse(effect.Reversal, Reversal.Unknown),
                 Parse(effect.Preview, PreviewCoverage.Unknown),
-                [.. effect.Users]);
+                [.. effect.Users])
+            {
+                DestroysData = effect.DestroysData,
+            };
         }
 
         bool? isAutomatic = step.Rollback.Exists ? step.Rollback.Automatic : null;

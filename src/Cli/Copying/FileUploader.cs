@@ -62,7 +62,7 @@ internal sealed class FileUploader(ApiCommandContext call, RemoteFile remote)
         upload.Item.Set("upload", ApiValue.FromProperties(fields));
         await remote.CheckAsync(call, upload.Item);
         if (undoProblem is not null)
-            call.Printer.PrintStatus($"the upload to {path} cannot be undone, because {undoProblem}");
+            call.Printer.PrintStatus($"the upload to {path} has no automatic undo, because {undoProblem}");
         fields["sha256"] = await SendAsync(upload, source, size);
         upload.Item.Set("upload", ApiValue.FromProperties(fields));
         return upload;

@@ -17,6 +17,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     private readonly HashSet<(int Step, string Reason)> _hostFailures = [];
     private readonly int _queueHostWidth = MeasureQueueHosts(session);
 
+    private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
+    private (int Step, string Text)? _heading;
     private bool _hasBinaryOutput;
     private bool _isTruncated;
     private bool _isMasked;
@@ -43,6 +45,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         _isMasked |= !isDiff && payload.Redactions.Count > 0;
         if (StopHint.ForEvent(session, envelope) is { } hint)
             PrintStatus(hint);
+        if (envelope.Event is "execution.step.output" or "execution.step.failed" || payload.Hosts.Any(host => host.State == "failed"))
+            PrintHeading(step);
         switch (envelope.Event)
         {
             case "execution.step.output":
@@ -60,8 +64,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
             case "execution.step.started" when step == RecheckedStep:
                 break;
             case "execution.step.started" when !isDiff && !IsOnlyCommand && session.RunbookId == AdHocCommand.RunbookId:
-                FlushPartialLines();
-                PrintStatus($"+ {run.GetOrAddStep(step).Name}");
+                AnnounceStep(step);
                 break;
             case "policy.decided":
                 foreach (var rule in payload.Rules.Where(r => r.Id == "target.locked"))
@@ -134,6 +137,23 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         _ => $"{reason}: {detail}",
     };
 
+    /// <summary>Whoever has just typed the commands needs a name only above output or a failure.</summary>
+    private void AnnounceStep(int step)
+    {
+        FlushPartialLines();
+        _heading = (step, $"+ {run.GetOrAddStep(step).Name}");
+        if (!call.IsInteractive)
+            PrintHeading(step);
+    }
+
+    private void PrintHeading(int step)
+    {
+        if (_heading is not { } heading || heading.Step != step)
+            return;
+        PrintStatus(heading.Text);
+        _heading = null;
+    }
+
     private void FlushPartialLines()
     {
         foreach (var step in run.Steps)
@@ -144,7 +164,10 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     {
         var prefix = _queueHostWidth > 0 || session.Steps.Any(other => other.Hosts.Count > 1) ? payload.Host + "  " : "";
         foreach (var line in _output.AppendChunk(step, "inspection", payload.Data, payload.Host))
-            call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline(prefix + line));
+        {
+            if (!line.IsWarning() || _warnings.Add(prefix + line))
+                call.Context.Error.WriteLine(TerminalTextEscaper.EscapeMultiline(prefix + line));
+        }
     }
 
     private void PrintOutputChunk(int step, string stream, string data, string host)

@@ -24,12 +24,11 @@ internal static class PlanSummaryPrinter
             Count(steps.Count, "step", "steps") + (hostCount > 0 ? " on " + Count(hostCount, "host", "hosts") : ""),
             Count(steps.Count(IsDenied), "is denied", "are denied"),
             steps.Exists(NeedsApproval) ? FormatApprovalCount(steps.FindAll(NeedsApproval)) : steps.Exists(IsDenied) ? "" : "no approval needed",
-            Count(reversals[Reversal.Exact].Count(), "can be undone"),
-            Count(reversals[Reversal.State].Count(), "can have its state restored", "can have their state restored"),
-            Count(reversals[Reversal.Partial].Count(), "can be partly undone"),
-            Count(reversals[Reversal.Command].Count(), "can be rolled back"),
+            Count(reversals[Reversal.Exact].Count() + reversals[Reversal.State].Count() + reversals[Reversal.Command].Count(), "can be undone"),
+            Count(reversals[Reversal.Partial].Count(), "can be undone in part"),
             Count(reversals[Reversal.Unknown].Count(), "with a rollback of unknown extent"),
             Count(steps.Count(s => s.Irreversible), "is irreversible", "are irreversible"),
+            Count(steps.Count(s => s.Effect.DestroysData), "destroys data", "destroy data"),
         ];
         printer.PrintWrapped($"Plan: {string.Join(", ", parts.Where(p => p.Length > 0).DefaultIfEmpty("no steps"))}.");
         if (!plan.Startable || plan.AwaitsWorker)

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -33,12 +35,25 @@ internal static class RunUndoCommand
             else if (!isJob && result.GetResult(only) is not null)
                 result.AddError("--only requires --all TICKET.");
         });
-        return RunStartCommand.AddStartHandler(context, command, (call, key) =>
+        return RunStartCommand.AddStartHandler(context, command, async (call, key) =>
         {
             if (call.GetValue(all) is { } job)
-                return JobUndoStarter.SendAsync(call, job, call.GetValue(only) ?? [], call.GetValue(reason), key);
+                return await UndoTicketAsync(call, new() { TicketId = job, Reason = call.GetValue(reason) }, call.GetValue(only) ?? [], key);
             var request = new UndoRequest { TicketId = call.GetValue(ticket), Reason = call.GetValue(reason) };
-            return call.Client.Executions[call.GetValue(id)].Undo.PostAsync(request, new() { IdempotencyKey = key }, call.CancellationToken);
+            return await call.Client.Executions[call.GetValue(id)].Undo.PostAsync(request, new() { IdempotencyKey = key }, call.CancellationToken);
         }, shouldShowRequest: true);
+    }
+
+    /// <summary>A person gets the offer that <c>:undo</c> makes. A script keeps the released selection.</summary>
+    private static async Task<SessionView> UndoTicketAsync(ApiCommandContext call, JobUndoRequest request, long[] runs, string key)
+    {
+        if (runs.Length > 0)
+            request.SessionIds = runs;
+        else if (call.IsInteractive)
+            request.AlsoUndo = await new UndoQuestion(call, AskAsync).SelectAsync(request);
+        return await JobUndoStarter.SendAsync(call, request, key);
+
+        async Task<string?> AskAsync(string question) =>
+            await TerminalPrompt.AskAsync(call.Context, question.TrimEnd(' ', ':'), call.CancellationToken, _ => null);
     }
 }

@@ -13,29 +13,55 @@ internal static class StepDetailsPrinter
     /// <summary>
     /// Prints the details that an approver needs in addition to the command: the rollback and everything that the step can access.
     /// </summary>
-    internal static void PrintStepDetails(CliOutputPrinter printer, PreviewStep step, bool isUndo = false)
+    /// <param name="shared">The details that have been printed for all steps.</param>
+    internal static void PrintStepDetails(
+        CliOutputPrinter printer, PreviewStep step, bool isUndo = false, IEnumerable<(string Name, string Text)>? shared = null)
     {
         var effect = step.ReadEffect();
         var summary = effect.Action == Sessions.EffectAction.Unknown ? "unknown" : effect.ToSummary();
-        // On its own, "cannot be undone" would read as a refusal of the undo.
         if (isUndo && effect is { Action: Sessions.EffectAction.Change, Reversal: Sessions.Reversal.None })
-            summary = $"undoes a change, and itself {summary}";
-        if (!IsManualStep(step)) PrintField(printer, "effect", summary);
-        PrintField(printer, "rollback", step.Irreversible ? "none (irreversible)" : step.Rollback.Command.ToCommandText() + FormatRollbackUser(step));
-        PrintField(printer, "skipped", step.Omitted);
-        PrintField(printer, "when", step.When);
-        PrintField(printer, "needs", step.Needs.ToText());
-        PrintField(printer, "where", FormatLocation(step));
-        PrintField(printer, "login", RangeListFormatter.FormatNames(step.Logins));
-        PrintField(printer, "limit", step.Has(nameof(step.TimeoutS)) ? DurationFormat.Format(TimeSpan.FromSeconds(step.TimeoutS)) : "");
-        PrintField(printer, "acts on", FormatLockTargets(step) + FormatActionBudget(step.ActionBudget));
-        PrintField(printer, "changes", step.Writable.ToText());
-        PrintField(printer, "reaches", step.Network.ToText());
-        PrintField(printer, "gets", step.Credentials.ToText());
-        PrintStepFields(printer, step.Fields);
-        foreach (var file in step.Files)
-            PrintField(printer, "file", $"{file.Name}, {file.Size} bytes, sha256 {file.Sha256}");
+            summary = $"undoes a change; {summary}";
+        if (effect.DestroysData)
+            printer.PrintAlert($"    effect   {summary}");
+        else if (!IsManualStep(step))
+            PrintField(printer, "effect", summary);
+        if (step.Irreversible)
+            PrintField(printer, "rollback", "none (irreversible)");
+        else if (effect.Reversal != Sessions.Reversal.None)
+            PrintField(printer, "rollback", step.Rollback.Command.ToCommandText() + FormatRollbackUser(step));
+        foreach (var (name, text) in ListDetails(step).Where(detail => shared?.Contains(detail) != true))
+            PrintField(printer, name, text);
     }
+
+    /// <summary>Prints the details that several steps all have, and returns them.</summary>
+    internal static List<(string Name, string Text)> PrintShared(CliOutputPrinter printer, IReadOnlyCollection<PreviewStep> steps)
+    {
+        if (steps.Count < 2)
+            return [];
+        var shared = ListDetails(steps.First()).Where(detail => steps.All(step => ListDetails(step).Contains(detail))).ToList();
+        shared.RemoveAll(detail => detail.Text.Length == 0);
+        if (shared.Count > 0)
+            printer.PrintLine("  all commands:");
+        foreach (var (name, text) in shared)
+            PrintField(printer, name, text);
+        return shared;
+    }
+
+    private static IEnumerable<(string Name, string Text)> ListDetails(PreviewStep step) =>
+    [
+        ("skipped", step.Omitted),
+        ("when", step.When),
+        ("needs", step.Needs.ToText()),
+        ("where", FormatLocation(step)),
+        ("login", RangeListFormatter.FormatNames(step.Logins)),
+        ("limit", step.Has(nameof(step.TimeoutS)) ? DurationFormat.Format(TimeSpan.FromSeconds(step.TimeoutS)) : ""),
+        ("acts on", FormatLockTargets(step) + FormatActionBudget(step.ActionBudget)),
+        ("changes", step.Writable.ToText()),
+        ("reaches", step.Network.ToText()),
+        ("gets", step.Credentials.ToText()),
+        .. step.Fields.Where(field => field.Name != Sessions.PlannedProbe.Field).Select(field => (field.Name, field.Value)),
+        .. step.Files.Select(file => ("file", $"{file.Name}, {file.Size} bytes, sha256 {file.Sha256}")),
+    ];
 
     /// <summary>Formats the targets that the step locks, excluding its hosts, which are listed separately.</summary>
     private static string FormatLockTargets(PreviewStep step)

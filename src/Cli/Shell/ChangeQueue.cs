@@ -13,6 +13,8 @@ namespace Cavra.Actors.Cli.Shell;
 /// <summary>The changes that a shell will submit as one run. Policy checks each as it is added, so that a denial costs no approval.</summary>
 internal sealed class ChangeQueue(CommandSubmitter submitter)
 {
+    private const string NeedsRollback = "needs :rollback COMMAND or :no-rollback REASON";
+
     private readonly List<QueuedChange> _items = [];
 
     internal IReadOnlyList<QueuedChange> Items => _items;
@@ -131,20 +133,42 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
 
     internal void Print(ApiCommandContext call, QueuedChange change, string prefix = "")
     {
-        call.Printer.PrintStatus($"{prefix}{_items.IndexOf(change) + 1}. {AdHocRunbookBuilder.FormatStepName(change.Label)}  ({change.Effect})");
+        var line = $"{prefix}{_items.IndexOf(change) + 1}. {AdHocRunbookBuilder.FormatStepName(change.Label)}  ({change.Effect})";
+        if (change.Plan.Effect.DestroysData)
+            call.Printer.PrintAlert(line, isStatus: true);
+        else
+            call.Printer.PrintStatus(line);
         if (change.Edit is { } edit)
             call.Context.Error.Write(TerminalTextEscaper.EscapeMultiline(edit.Diff));
     }
+
+    /// <summary>At a terminal, the prompt counts the queue, so a new line is repeated only with news about it.</summary>
+    internal void Announce(ApiCommandContext call, QueuedChange change)
+    {
+        var hasNews = change is { Edit: not null } or { Plan.Effect.DestroysData: true } or { Effect: NeedsRollback } || IsGuarded(change);
+        if (hasNews || !call.IsInteractive)
+            Print(call, change, "queued ");
+    }
+
+    /// <summary>Names the changes without an undo that <see cref="Announce"/> has not shown.</summary>
+    internal void PrintMissingUndos(ApiCommandContext call)
+    {
+        var names = _items.Where(item => item.Effect == Sessions.StepEffect.NoUndoLabel).Select(item => item.Label).ToList();
+        if (call.IsInteractive && names.Count > 0)
+            call.Printer.PrintStatus($"{Sessions.StepEffect.NoUndoLabel}: {AdHocRunbookBuilder.FormatStepName(string.Join('\n', names))}");
+    }
+
+    private static bool IsGuarded(QueuedChange change) => change.Plan.Fields.Any(field => field.Name == "guard");
 
     private static string DescribeEffect(QueuedChange change, bool lacksRollback)
     {
         var step = change.Plan;
         if (lacksRollback && step is { Rollback.Exists: false, Effect.Action: not "read" } && change.Request.NoRollback is null)
-            return "needs :rollback COMMAND or :no-rollback REASON";
+            return NeedsRollback;
         if (change.Request.NoRollback is { } reason)
-            return $"cannot be undone: {reason}";
+            return $"{step.ReadEffect().ToLabel()}: {reason}";
         var isUnchecked = change is { Shell: not null, Request.Rollback: null, Edit: null } && step.Effect.Reversal is "partial" or "exact";
-        var guard = step.Fields.Any(field => field.Name == "guard") ? ", guarded against a lockout" : "";
+        var guard = IsGuarded(change) ? ", guarded against a lockout" : "";
         return (isUnchecked ? "can be undone, if the host can save it" : step.ReadEffect().ToLabel()) + guard;
     }
 

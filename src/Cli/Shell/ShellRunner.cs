@@ -44,6 +44,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         ApiCommandContext call, ChangeQueue queue, string? reason, bool shouldDetach = false, bool isLineByLine = false)
     {
         await queue.SplitFollowAsync(call);
+        queue.PrintMissingUndos(call);
         try
         {
             while (true)
@@ -68,7 +69,11 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
     {
         if (_changeRuns.Count == 0)
             throw new CliFailureException($"this shell has changed nothing. For earlier work: {CliExecutable.Name} run undo --all TICKET");
-        var run = await CommandInterrupter.FinishRequestAsync(call, patient => JobUndoStarter.StartAsync(patient, null, _changeRuns, reason));
+        var request = new JobUndoRequest { SessionIds = _changeRuns, Reason = reason };
+        request.AlsoUndo = await new UndoQuestion(call, Reader!.AskAsync).SelectAsync(request);
+        var run = await CommandInterrupter.FinishRequestAsync(
+            call, patient => JobUndoStarter.SendAsync(patient, request, RunStartCommand.CreateIdempotencyKey()));
+        JobUndoStarter.PrintRemaining(call, run.NotUndone);
         var exitCode = await WatchAsync(call, run);
         if ((await SettleAsync(call, run.SessionId)).State == "completed")
             call.Printer.PrintStatus($"run {run.SessionId} completed the undo");

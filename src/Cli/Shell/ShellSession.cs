@@ -18,12 +18,12 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
           :drop [NUMBER|all]    Remove the last or another queued change
           :rollback COMMAND     Say how to undo the last queued change
           :guard COMMAND        The same, and the host runs it if the change locks Cavra out
-          :no-rollback REASON   Say why it cannot be undone
-          :undo [REASON]        Reverse the changes that this shell has made
+          :no-rollback REASON   Say why it has no undo
+          :undo [REASON]        Reverse the changes that this shell has made, or some of them
           :put FROM [TO]        Queue an upload (--become USER)
           :get FROM [TO]        Download a file (--become USER)
           :quit                 Leave, also with exit or Ctrl-D
-        Ctrl-C stops a read, and withdraws a change that has not started.
+        Commands get no keyboard input. Ctrl-C stops a read, and withdraws a change that has not started.
         """;
 
     private readonly ChangeQueue _queue = new(target.Submitter);
@@ -124,7 +124,7 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
             List<QueuedChange> earlier = [.. _queue.Items.Where(item => !item.IsDeferred)];
             var result = await ExecuteAsync(call with { CancellationToken = interrupt.Token }, text);
             foreach (var change in _queue.Items.Except(earlier).Where(item => !item.IsDeferred))
-                _queue.Print(call, change, "queued ");
+                _queue.Announce(call, change);
             ExplainQueuedRead(call);
             return result with { EndsInput = result.EndsInput || interrupt.Token.IsCancellationRequested };
         }

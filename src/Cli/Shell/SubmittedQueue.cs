@@ -184,8 +184,7 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
             return;
         foreach (var (entry, _) in _entries.Zip(steps).Where(pair => pair.Second.Outcome == "succeeded"))
             await queue.DiscardAsync(call, entry);
-        // An undo stops at the last change that cannot be undone.
-        var offersUndo = run.UndoableUntil is not null && !steps.Last(step => step.Effect.Action != "read").Irreversible;
+        var offersUndo = run.UndoableUntil is not null;
         call.Printer.PrintStatus($"run {run.SessionId} completed" + (offersUndo ? "; to reverse this shell's changes: :undo" : ""));
     }
 }

@@ -50,6 +50,9 @@ internal static class ApiTextFormatter
         return ScriptInputFormatter.RemoveHeader(text);
     }
 
+    /// <summary>The lines of a diff start with a sign or a space, so a file's content cannot pass for a warning.</summary>
+    internal static bool IsWarning(this string previewLine) => previewLine.StartsWith("Warning: ", StringComparison.Ordinal);
+
     internal static string ToCommandText(this string script) => ScriptInputFormatter.ShowValues(script);
 
     /// <summary>Formats a command as one short line, with an ellipsis if it was truncated.</summary>

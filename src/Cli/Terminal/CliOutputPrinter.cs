@@ -54,6 +54,14 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
     /// <summary>Prints a status message to standard error, separate from the command's results.</summary>
     internal void PrintStatus(string text) => context.Error.WriteLine(TerminalTextEscaper.EscapeLine(text));
 
+    /// <summary>Prints a line in red. That color is only for changes that destroy data.</summary>
+    internal void PrintAlert(string text, bool isStatus = false)
+    {
+        var line = TerminalTextEscaper.EscapeLine(text);
+        var hasColor = context.IsTerminal && context.GetVariable("NO_COLOR") is null;
+        (isStatus ? context.Error : context.Out).WriteLine(hasColor ? $"\e[31m{line}\e[0m" : line);
+    }
+
     /// <summary>Prints a line, cut to the terminal's width.</summary>
     internal void PrintTruncated(string text) =>
         context.Out.WriteLine(TerminalLineWrapper.Truncate(TerminalTextEscaper.EscapeLine(text), MaxWidth ?? int.MaxValue));

@@ -59,6 +59,7 @@ internal static class StepFrameFactory
         ExitCode = end.ExitCode,
         IsUnchanged = end.IsUnchanged || (step?.Database is not null && end.Outcome == StepOutcome.NotRun),
         IsPartial = end.IsPartial,
+        Unsaved = end.Unsaved,
         HasCheckPassed = end.HasCheckPassed,
         IsPreviewComplete = IsPreviewComplete(command, step, end),
         ExecutionMs = end.ExecutionMs,

@@ -31,7 +31,9 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
     }
 
     public Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
-        RunAsync(invocation, ChangeRowsAsync, cancellationToken);
+        UnsavedRowRunner.TryRepeatPreview(invocation.Step) is { } approved
+            ? Task.FromResult(approved)
+            : RunAsync(invocation, ChangeRowsAsync, cancellationToken);
 
     public Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
         RunAsync(invocation, SelectWork(invocation.Step), cancellationToken);
@@ -41,7 +43,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
 
     private DatabaseWork SelectWork(StepExecution step) => step switch
     {
-        { IsRollback: false, Planned.CapturesRows: true } => ChangeRowsAsync,
+        { IsRollback: false, Planned.CapturesRows: true, ChangeScope: not { CanRunUnsaved: true } } => ChangeRowsAsync,
         _ when SqlScript.IsPrecheck(step.Command) => (context, cancellationToken) => new SqlPrechecker(context).CheckAsync(cancellationToken),
         _ when SqlScript.IsCheck(step.Command) => DatabaseChecker.CheckAsync,
         { Planned.Database.CanWrite: false } => SqlQueryRunner.RunAsync,
@@ -50,17 +52,33 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
 
     private async Task<StepExecutionResult> ChangeRowsAsync(DatabaseStepContext context, CancellationToken cancellationToken)
     {
+        var typed = context;
         try
         {
             if (context.Invocation.Step is { IsRollback: false, Planned.Undo: null })
-                context = context with { Statements = await PostgresStatementInspector.PrepareRowChangeAsync(context, cancellationToken) };
+                typed = context with { Statements = await PostgresStatementInspector.PrepareRowChangeAsync(context, cancellationToken) };
         }
         catch (Exception error) when (error is DbException or OperationCanceledException)
         {
             return RowFailures.MarkUnchanged(RowFailures.FromException(error, context.Results));
         }
 
-        return await RowStepRunner.RunAsync(context, time, cancellationToken);
+        var result = await RowStepRunner.RunAsync(typed, time, cancellationToken);
+        return result.Unsaved is { } obstacle ? await CountRowsAsync(context, obstacle, cancellationToken) : result;
+    }
+
+    private static async Task<StepExecutionResult> CountRowsAsync(
+        DatabaseStepContext context, UnsavedChange obstacle, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await new UnsavedRowRunner(context, obstacle).ReportAsync(cancellationToken);
+        }
+        // Any exception can quote a value, so none may reach the worker's log.
+        catch (Exception error) when (error is not (StepStartException or OutOfMemoryException))
+        {
+            return RowFailures.MarkUnchanged(RowFailures.FromException(error, context.Results));
+        }
     }
 
     private async Task<StepExecutionResult> RunAsync(CommandInvocation invocation, DatabaseWork work, CancellationToken cancellationToken)
@@ -86,6 +104,8 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
 
         if (result.Reason == StepReason.Cancelled && !cancellationToken.IsCancellationRequested)
             result = result with { Reason = StepReason.Timeout, Detail = $"timed out after {step.Timeout.TotalSeconds:0} s; {result.Detail}" };
+        if (step.EarlierSteps.Any(earlier => earlier.IsChange))
+            result = RowFailures.LimitToThisCommand(result);
         return await SaveResultAsync(invocation, results, result with { ExecutionMs = (long)time.GetElapsedTime(started).TotalMilliseconds });
     }
 

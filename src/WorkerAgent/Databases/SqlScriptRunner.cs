@@ -1,9 +1,12 @@
+using System.Collections.Immutable;
 using System.Data.Common;
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Npgsql;
 
@@ -32,14 +35,11 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
         }
 
         var result = await context.CompleteAsync(runner._output.ToString());
-        return result.Outcome == StepOutcome.Failed && runner.HasMatchedNoRows() ? MarkUnchanged(result) : result;
+        return result.Outcome == StepOutcome.Failed && runner.HasMatchedNoRows() ? RowFailures.MarkUnchanged(result) : result;
     }
 
     private static StepExecutionResult CreateFailure(string detail) =>
         new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = detail };
-
-    private static StepExecutionResult MarkUnchanged(StepExecutionResult failure) =>
-        failure with { Detail = failure.Detail + "; nothing was changed", IsUnchanged = true };
 
     private static StepExecutionResult ToUnknown(StepExecutionResult failure) => failure with
     {
@@ -120,6 +120,8 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
     {
         if (_runner.ChangedRows > _database.MaxRows && !context.Invocation.Step.IsRollback)
             return await RollBackAsync(CreateFailure($"the SQL changes {_runner.ChangedRows} rows, but max_rows is {_database.MaxRows}"), null);
+        if (FindExcess() is { } excess)
+            return await RollBackAsync(CreateFailure(excess) with { Reason = StepReason.DigestMismatch }, null);
         await session.CheckDeferredConstraintsAsync(cancellationToken);
         if (_database.IsPostgres)
         {
@@ -132,6 +134,15 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
         _isCommitting = true;
         await session.CommitAsync(cancellationToken);
         return null;
+    }
+
+    /// <summary>A change without an undo was approved by its count. On a busy table, that can grow by a tenth, or by 100 rows.</summary>
+    private string? FindExcess()
+    {
+        if (UnsavedRowRunner.FindApprovedRows(context.Invocation.Step.Planned!) is not { } approved)
+            return null;
+        var limit = approved + Math.Max(approved / 10, 100);
+        return _runner.ChangedRows > limit ? $"the SQL now changes {_runner.ChangedRows} rows, but its approvers saw {approved}" : null;
     }
 
     private async Task<StepExecutionResult?> ResolveCommitAsync(Exception error)
@@ -152,7 +163,7 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
         if (await session.RollBackAsync(serverError) is not { } rollback)
             return ToUnknown(failure);
         failure = rollback.IsComplete
-            ? MarkUnchanged(failure)
+            ? RowFailures.MarkUnchanged(failure)
             : failure with { Detail = failure.Detail + "; changes that the server cannot roll back may remain", IsPartial = true };
         return rollback.Advice is null ? failure : failure with { Detail = $"{failure.Detail}; {rollback.Advice}" };
     }

@@ -140,6 +140,7 @@ internal sealed class RolloutRunner(
             State = succeeded ? StepState.Succeeded : StepState.Failed,
             Outcome = result.Outcome,
             IsUndoRefused = result.IsUndoRefused,
+            IsUndoOffered = result.IsUndoOffered,
             UndoObstacle = result.UndoObstacle,
             HasPrivateDiff = result.HasPrivateDiff,
             FollowsStop = result.FollowsStop,

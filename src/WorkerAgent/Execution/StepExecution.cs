@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Sandbox;
@@ -9,6 +10,7 @@ using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
@@ -150,6 +152,12 @@ internal sealed record StepExecutionResult
 
     /// <inheritdoc cref="HostProgress.IsUndoRefused"/>
     internal bool IsUndoRefused { get; init; }
+
+    /// <inheritdoc cref="HostProgress.IsUndoOffered"/>
+    internal bool IsUndoOffered { get; init; }
+
+    /// <summary>Set if the step, or the one that it previews, can run only without its undo.</summary>
+    internal UnsavedChange? Unsaved { get; init; }
 
     /// <inheritdoc cref="HostProgress.UndoObstacle"/>
     internal string? UndoObstacle { get; init; }

@@ -1,3 +1,5 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
@@ -37,12 +39,16 @@ internal sealed class HostChangeAttempt
         ? UndoChecker.DescribeObstacle(_saved, _client.Invocation)
         : null;
 
+    /// <summary>No rollback restores a path in another user's directory, so it is saved only if approvers do not expect one.</summary>
+    private string SaveHints =>
+        _step.ChangeScope!.CanRunUnsaved && HostChangeScript.CanSaveShared(_step.Planned!) ? $"shared,{_hints.Text}" : _hints.Text;
+
     /// <summary>Saves, runs the command and records, with as few calls as the host allows.</summary>
     /// <param name="runUnsaved">Runs the command without the lockout guard, which needs saved copies.</param>
     internal async Task<StepExecutionResult> RunAsync(
         Func<Task<StepExecutionResult>> runCommand, Func<Task<StepExecutionResult>> runUnsaved, CancellationToken cancellationToken)
     {
-        await using var saveCall = _hints.ShouldQuiesce || _step.Planned!.Guard is not null ? null : _client.CreateSaveCall(_hints.Text);
+        await using var saveCall = _hints.ShouldQuiesce || _step.Planned!.Guard is not null ? null : _client.CreateSaveCall(SaveHints);
         _saveCall = saveCall;
         if (await SaveAsync(cancellationToken) is { } refusal)
             return UndoObstacle is { } obstacle ? await HandleObstacleAsync(obstacle, refusal, runUnsaved) : refusal;
@@ -60,7 +66,7 @@ internal sealed class HostChangeAttempt
         if (FindUnplannedTarget() is { } target)
             return StepExecutionResult.CreateNotRun(StepReason.PolicyDenied, _step.Redactor.MaskText(
                 $"with the values of earlier steps, the command changes {target}, which its automatic rollback does not cover"));
-        _saved = await (_saveCall?.SaveAsync(cancellationToken) ?? _client.SendAsync($"save {_hints.Text}", cancellationToken));
+        _saved = await (_saveCall?.SaveAsync(cancellationToken) ?? _client.SendAsync($"save {SaveHints}", cancellationToken));
         if (_saved.HasFailed)
             return _saved.Result with { Outcome = StepOutcome.NotRun, Detail = DescribeSaveFailure(_saved.Result) };
         return _preview?.FindMismatchBefore(_saved.GetFiles("before")) is { } path
@@ -79,6 +85,10 @@ internal sealed class HostChangeAttempt
         recorded ??= await _client.SendAsync($"record {_saved!.GetValue("entry")} {outcome}", CancellationToken.None);
         await _client.ReportChangesAsync(_saved!, recorded);
         var isUnchanged = !recorded.HasFailed && recorded.Has("unchanged") && !_step.Planned!.HostChange!.IsPartial;
+        foreach (var service in recorded.GetLines("stopped"))
+            await _client.WriteAsync($"Warning: {service[0]} did not stay up after it was started.\n");
+        if (_saved!.Has("offered") && result.Outcome != StepOutcome.NotRun)
+            return CompleteOffered(result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) }, recorded);
         if (recorded.GetValue("unhealthy") is { } unhealthy)
             return Fail(result with { HasOnlyFailedRead = false }, result.Reason ?? StepReason.ExpectationFailed, unhealthy);
         result = FailedReadDetector.CheckServices(result, recorded);
@@ -96,6 +106,10 @@ internal sealed class HostChangeAttempt
         return await RestoreAsync(result, StepReason.DigestMismatch, mismatch);
     }
 
+    /// <summary>An undo that is only offered adds no check, and so no failure or rollback.</summary>
+    private static StepExecutionResult CompleteOffered(StepExecutionResult result, HostReport recorded) =>
+        result with { IsUndoRefused = true, IsUndoOffered = !recorded.HasFailed };
+
     private static string? DescribeSaveFailure(StepExecutionResult failure) => failure.Reason switch
     {
         StepReason.Unreachable or StepReason.HostKeyChanged or StepReason.Cancelled => failure.Detail,
@@ -108,8 +122,12 @@ internal sealed class HostChangeAttempt
     {
         var isInspected = _step.Planned!.Inspection is not null;
         if (!_step.ChangeScope!.CanRunUnsaved)
-            return isInspected ? refusal with { UndoObstacle = obstacle, Detail = $"not started: it {UndoChecker.FormatRefusal(obstacle)}" } : refusal;
-        if (HostChangeItems.IsUndoUnchecked(_step.Planned) || !isInspected)
+        {
+            var detail = $"not started: it has {UndoChecker.FormatRefusal(obstacle)}";
+            return isInspected ? refusal with { UndoObstacle = obstacle, Detail = detail } : refusal;
+        }
+
+        if (HostChangeItems.IsUndoUnchecked(_step.Planned) || !isInspected || _step.ChangeScope.IsUndoOffered)
             await _client.Invocation.Pump.WriteStatusAsync($"{_client.Invocation.Host!.Name}: {UndoChecker.FormatRefusal(obstacle)}\n");
         var result = await run();
         return result.Outcome == StepOutcome.NotRun ? result : result with { IsUndoRefused = true, UndoObstacle = isInspected ? obstacle : null };
@@ -128,7 +146,7 @@ internal sealed class HostChangeAttempt
         var stopped = await _client.SendAsync($"quiesce {_saved!.GetValue("entry")}", cancellationToken);
         if (stopped.HasFailed)
             return stopped.Result;
-        _saved = await _client.SendAsync($"save {_hints.Text}", cancellationToken);
+        _saved = await _client.SendAsync($"save {SaveHints}", cancellationToken);
         if (_saved.HasFailed)
             return _saved.Result with { Outcome = StepOutcome.NotRun };
         return null;

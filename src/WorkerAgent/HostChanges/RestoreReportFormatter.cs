@@ -1,8 +1,12 @@
+using Cavra.Actors.Policy.SensitiveReads;
+
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 
 /// <summary>Describes what restoring has changed on a host, or would change after a conflict or in an undo.</summary>
 internal static class RestoreReportFormatter
 {
+    private static readonly CredentialFileDetector CredentialFiles = new([]);
+
     internal static IEnumerable<string> ListConflicts(HostReport report)
     {
         var cause = report.Has("interrupted") ? "differs from its saved copy" : "was changed by another user or process during or after the step";
@@ -40,6 +44,10 @@ internal static class RestoreReportFormatter
         ? $"This repeats the ticket's later {verb} of {service}, so that it uses the restored files.\n"
         : $"The ticket's later {verb} of {service} is not repeated, because it is not running.\n";
 
+    /// <summary>No inspection shows the content of a credential file, even if everyone can read it.</summary>
+    private static HostFile HideCredentials(string path, HostFile file) =>
+        file.Kind == HostFileKind.File && CredentialFiles.IsCredentialFile(path) ? file with { Privacy = ContentPrivacy.Private } : file;
+
     private static string FormatService(string[] line) => line switch
     {
         [var name, "active", "start"] => $"leave service {name} running, without a restart",
@@ -50,7 +58,10 @@ internal static class RestoreReportFormatter
     private static string FormatChanges(HostReport report, Func<string, string> mask)
     {
         var originals = report.GetFiles("original");
-        var files = report.GetFiles("current").Select(entry => (entry.Key, entry.Value, originals.GetValueOrDefault(entry.Key, entry.Value)));
+        var files =
+            from entry in report.GetFiles("current")
+            let original = originals.GetValueOrDefault(entry.Key, entry.Value)
+            select (entry.Key, HideCredentials(entry.Key, entry.Value), HideCredentials(entry.Key, original));
         var services = report.GetLines("rename").Select(line => $"rename {line[0]} back to {line[1]}")
             .Concat(report.GetLines("tree").Select(line => line[0]))
             .Concat(report.GetLines("remove").Select(line => $"delete the link {line[0]}"))

@@ -20,7 +20,7 @@ internal static class UndoChecker
 
     internal static string Shorten(string reason) => string.Concat(reason.ReplaceLineEndings(" ").EnumerateRunes().Take(500));
 
-    internal static string FormatRefusal(string? reason) => $"cannot be undone: {reason}";
+    internal static string FormatRefusal(string? reason) => $"{StepEffect.NoUndoLabel}: {reason}";
 
     /// <summary>Returns the warning for approvers, or null if the host has no objection.</summary>
     /// <exception cref="StepStartException">The step must not run without its rollback.</exception>
@@ -41,7 +41,7 @@ internal static class UndoChecker
         if (owner.HostChange!.IsUndoOptional)
             return refusal;
         throw new StepStartException(
-            StepReason.ExpectationFailed, $"the step {refusal}. Give it a rollback command, or mark it as irreversible (--no-rollback)");
+            StepReason.ExpectationFailed, $"the step has {refusal}. Give it a rollback command, or mark it as irreversible (--no-rollback)");
     }
 
     /// <summary>The host still has what an earlier step will move away.</summary>

@@ -24,6 +24,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["POST /api/v1/executions/{id}/takeover"] = """{"reason":"r"}""",
         ["POST /api/v1/executions/{id}/undo"] = "{}",
         ["POST /api/v1/executions/undo"] = """{"ticket_id":"INC-D01"}""",
+        ["POST /api/v1/executions/undo/preview"] = """{"ticket_id":"INC-D01"}""",
         ["POST /api/v1/executions/{id}/rollback"] = """{"reason":"r"}""",
         ["GET /api/v1/events"] = null,
         ["POST /api/v1/demo/history"] = "{}",

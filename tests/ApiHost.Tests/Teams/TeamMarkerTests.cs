@@ -36,6 +36,7 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
         ["/api/v1/executions"] = new { runbook_id = "rb-pay-edit" },
         ["/api/v1/executions/preview"] = new { draft = "title: A\nenvironments: [prod]\nsteps:\n  - {name: A, use: rb-pay-edit}\n" },
         ["/api/v1/executions/undo"] = new { ticket_id = MarkedTeam.Ticket },
+        ["/api/v1/executions/undo/preview"] = new { ticket_id = MarkedTeam.Ticket },
         ["/api/v1/commands"] = new { command = "uptime", hosts = new[] { "pay-1" } },
         ["/api/v1/commands/preview"] = new { command = "uptime", hosts = new[] { "all" } },
         ["/api/v1/investigations"] = new { ticket_id = MarkedTeam.Ticket },

@@ -10,7 +10,7 @@ internal static class TeamRouteRules
         hosts host-selection host-results kube-clusters databases credentials/leases credentials/{id}/usage
         workers workers/{id} workers/{id}/drain workers/{id}/drain/keep workers/{id}/undrain workers/{id}/unregister worker-history
         evidence evidence/archive evidence/controls break-glass break-glass/{id} notifications notifications/{id}/resend policy/trials
-        grants grants/{id} grants/{id}/revoke executions/undo
+        grants grants/{id} grants/{id}/revoke executions/undo executions/undo/preview
         """;
 
     // The planner checks the request, or the route calls other routes.

@@ -113,7 +113,7 @@ public sealed class RunManagementCommandTests
               step 2 runs:
                 set -eu
                 rm -f /work/one\x1b[8m
-                effect   can be rolled back
+                effect   can be undone
                 rollback cp 'a b' c
                 where    in a sandbox on the worker
                 acts on  host:db-1
@@ -122,7 +122,7 @@ public sealed class RunManagementCommandTests
                 gets     cred-db
               step 3 runs:
                 df -h
-                effect   cannot be undone
+                effect   no automatic undo
                 rollback none (irreversible)
                 where    in a sandbox on the worker
               {CliExecutable.Name} approve 7 --step 2 --approval-id appr-7-1

@@ -123,7 +123,7 @@ public sealed class CommandBoxTests(ConsoleFixture fixture)
 
         await person.Page.Locator(".diff-added", new() { HasText = "size=10" }).WaitForAsync();
         (await person.Page.Locator(".run-approval mark").AllInnerTextsAsync()).ShouldBe(["20", "10"]);
-        (await person.Page.InnerTextAsync(".run-approval")).ShouldNotContain("Cannot be undone");
+        (await person.Page.InnerTextAsync(".run-approval")).ShouldNotContain("No automatic undo");
         (await ReadSettingsAsync()).ShouldBe("size=20\n");
         (await PageQualityChecker.FindProblemsAsync(person, "console-undo")).ShouldBeEmpty();
         await ApproveAsync(person, approver);

@@ -64,6 +64,42 @@ public sealed class RunbookFlowPlanTests
         new RunbookBehavior(loaded.Runbook!).SqlOnlyInputs.Contains("id").ShouldBe(isOpen);
     }
 
+    [Fact]
+    public void Loop_TenTimesTheItems_AllocatesAtMostTwelveTimesAsMuch()
+    {
+        Measure(10);
+
+        Measure(1000).ShouldBeLessThan(12 * Measure(100));
+
+        static long Measure(int count)
+        {
+            var runbook = RunbookLoader.Load("""
+                runbook_id: rb-loop
+                inputs: [{name: files, type: list, required: true}]
+                steps: [{hosts: web-1, for_each: "{{inputs.files}}", command: [gzip, --, "{{item}}"], irreversible: true}]
+                """).Runbook!;
+            var items = JsonSerializer.Serialize(Enumerable.Range(1000, count).Select(number => $"/srv/{count}/{number}.log"));
+            var request = CreateRequest(Tolerant) with { Runbook = runbook };
+            var allocated = GC.GetAllocatedBytesForCurrentThread();
+            TeamPlanFixture.Compile(request with { InputsJson = request.InputsJson.Add("files", items) });
+            return GC.GetAllocatedBytesForCurrentThread() - allocated;
+        }
+    }
+
+    [Fact]
+    public void SpecificationsRestart_AsAStringInProdCritical_RunsWithoutAShell()
+    {
+        const string Step = "{hosts: web-1, become: root, command: systemctl restart primary-db, timeout: 60s, "
+            + "rollback: {command: systemctl restart replica-db, conditions: [failure]}}";
+        var request = TeamPlanFixture.CreateRequest([Step], EnvironmentProfile.ProdCritical) with { Policy = PolicyData.Default };
+
+        var step = TeamPlanFixture.Compile(request).Steps[0];
+
+        step.Command.Argv.ShouldBe(["systemctl", "restart", "primary-db"]);
+        step.Rollback!.Command.Argv.ShouldBe(["systemctl", "restart", "replica-db"]);
+        step.TimeoutSeconds.ShouldBe(60);
+    }
+
     private static CompileRequest CreateRequest(string step) =>
         TeamPlanFixture.CreateRequest([step]) with { Policy = AsWritten, WasSavedAsWritten = true };
 }

@@ -277,7 +277,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
             ($"{Up} cache", "failed", "no such service: cache"),
             ("sed -i 's/shop:1/shop:${LOGIN}/' compose.yaml\n" + Up, Waiting, "not known yet"),
             ("sed -i 's/retries: 1/retries: \"${LOGIN}\"/' compose.yaml\n" + Up, "failed", "up -d ... failed"),
-            ("docker compose -f build.yaml up -d", Waiting, "cannot be undone ... builds the image of job"),
+            ("docker compose -f build.yaml up -d", Waiting, "no automatic undo ... builds the image of job"),
             ("docker compose down -v", Waiting, "volume shop_data"),
             ("docker volume rm spare", Waiting, "volume  spare"),
             ("docker system prune -f --volumes", Waiting, "volume  spare"),

@@ -8,7 +8,7 @@ namespace Cavra.Actors.SystemTests.Databases;
 
 /// <summary>Tests automatic previews and rollbacks of rows in prod, with a real server, worker, CLI and PostgreSQL.</summary>
 [Collection(DatabaseInstallationFixture.Name)]
-public sealed class RowChangeSystemTests(DatabaseInstallationFixture fixture, ITestOutputHelper output) : IAsyncLifetime
+public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fixture, ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Planted = "plantedcell7e41b0";
     private const string Original = $"(1,{Planted}) (2,free) 1001";

@@ -67,12 +67,20 @@ public sealed partial class HostRollbackSystemTests
     });
 
     [Fact]
+    public Task Condition_SudoListsRulesOnlyWithAPassword_RunsTheChange() => WithConditionsAsync("listpw", async () =>
+    {
+        await _site.ApproveAsync(await SubmitCommandAsync("sudo touch /srv/job/listed"), "completed");
+
+        (await HoldsAsync("test -e /srv/job/listed")).ShouldBeTrue();
+    });
+
+    [Fact]
     public Task Condition_RestrictedSudo_RefusesBeforeApproval() => WithConditionsAsync("restricted", async () =>
     {
         (string Command, JsonObject Fields, string Reason)[] refused =
         [
             ("sudo touch /srv/job/flag", [], "may not run ... touch"),
-            ("sudo sed -i s/1/2/ /srv/job/cavra.conf", new() { ["rollback"] = "auto" }, "cannot be undone ... no shell"),
+            ("sudo sed -i s/1/2/ /srv/job/cavra.conf", new() { ["rollback"] = "auto" }, "no automatic undo ... no shell"),
             ("sudo sed -i '1i# note' /etc/ssh/sshd_config", [], "cannot be guarded ... --no-rollback"),
         ];
         foreach (var (command, fields, reason) in refused)
@@ -95,7 +103,7 @@ public sealed partial class HostRollbackSystemTests
 
         await _site.ApproveAsync(run, "waiting_for_approval");
 
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention("cannot be undone");
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention("no automatic undo");
         (await _gate.RunAsync("cat /srv/job/cavra.conf")).ShouldBe("workers=1");
         await _site.ApproveAsync(run, "completed");
         var stop = await SubmitCommandAsync("sudo systemctl stop job");

@@ -41,7 +41,7 @@ public sealed partial class HostRollbackSystemTests
 
         waiting["steps"]![1]!["effect"]!["reversal"]!.ToString().ShouldBe("none");
         var logs = await _site.RunCliAsync("run", "logs", $"{run}");
-        logs.ShouldMention($"cannot be undone ... {reason}");
+        logs.ShouldMention($"no automatic undo ... {reason}");
         logs.ShouldNotContain("hidden");
         await _site.ApproveAsync(run, "completed");
         using var undo = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{run}/undo", new());

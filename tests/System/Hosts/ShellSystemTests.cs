@@ -86,7 +86,7 @@ public sealed partial class ShellSystemTests : IClassFixture<NginxHostFixture>
             await terminal.EnterAsync("sudo " + command, "queued]");
 
         var request = await terminal.EnterAsync(":submit", Waiting);
-        (request.Split("cannot be undone:").Length - 1).ShouldBe(commands.Length - 1, request);
+        (request.Split("no automatic undo:").Length - 1).ShouldBe(commands.Length - 1, request);
         await _site.ApproveAsync(ReadRun(request), "completed");
 
         (await _site.RunOnWebAsync("find /work -type f | sort")).ShouldBe("/work/app/a\n/work/done\n/work/merged/app/a");

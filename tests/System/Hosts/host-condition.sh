@@ -62,6 +62,7 @@ read_only() { small_disk ''; mount -o remount,bind,ro /var/lib; }
 requiretty() { terminals; echo 'Defaults requiretty' >>/etc/sudoers; }
 iolog() { terminals; echo 'Defaults log_input, log_output' >>/etc/sudoers; }
 sudo_umask() { echo 'Defaults umask=0077' >>/etc/sudoers; }
+listpw() { echo 'Defaults listpw=always' >>/etc/sudoers; }
 shared_logs() { chmod 775 /srv/job/logs; }
 one_session() { sed -i '1i MaxSessions 1' /etc/ssh/sshd_config; systemctl restart ssh; }
 slow_login() { echo 'session optional pam_exec.so type=open_session /bin/sleep 22' >>/etc/pam.d/sshd; }

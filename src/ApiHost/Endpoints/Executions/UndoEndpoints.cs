@@ -17,17 +17,25 @@ internal sealed class UndoEndpoints(
     CreateSessionHandler createHandler, UndoRequestBuilder requests, JobUndoSelector jobs, IdempotentRequestExecutor idempotentRequests)
 {
     private const string RunsField = "session_ids";
+    private const string SelectionField = "also_undo";
     private const int MaxTicketLength = 200;
+    private const int MaxSelectionIdLength = 30;
 
     private static readonly ListShape RunsShape = new(
         "The runs to undo (default: all runs of the ticket). With ticket_id, also their changes that precede an irreversible one",
         new IntegerShape("A run ID", 1, long.MaxValue), 1, UndoHistoryReader.MaxRuns);
+
+    private static readonly ListShape SelectionShape = new(
+        "Undoes what the preview selects, and also these changes. Even an empty list includes the edits before an unknown program",
+        new TextShape("A selection_id from the preview", MaxSelectionIdLength, "^[0-9]+/[0-9]+$", "such as 12/1"), 0, UndoHistoryReader.MaxRuns);
 
     private static readonly ApiError[] ErrorCodes =
     [
         ApiError.NothingToUndo, ApiError.TicketBusy, ApiError.TicketRequired, ApiError.PolicyDenied, ApiError.HostsInvalid,
         ApiError.QuorumUnsatisfiable, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress, ApiError.DatabaseInvalid,
     ];
+
+    private static Refusal MissingTicket => FieldRefusalFactory.Create("ticket_id", $"is required without {RunsField}");
 
     public void Map(IEndpointRouteBuilder group)
     {
@@ -47,11 +55,35 @@ internal sealed class UndoEndpoints(
             ErrorCodes = [.. ErrorCodes, ApiError.NotFound, ApiError.ClusterUpgrading],
             SupportsIdempotencyKey = true,
         }).RequireAuthorization(AccessPolicies.Operator);
+        group.MapTypedPost("/undo/preview", PreviewJobUndoAsync, new RouteDoc("List what an undo would reverse, and what can be selected too")
+        {
+            Body = new("UndoPreviewRequest", static body => ReadJob(body)),
+            BodyExample = """{"ticket_id":"INC-1234"}""",
+            ErrorCodes = [ApiError.TicketBusy, ApiError.NotFound, ApiError.ClusterUpgrading],
+        }).RequireAuthorization(AccessPolicies.Operator);
     }
 
-    private static (string? Ticket, ImmutableArray<SessionId> Runs, string? Reason, string? Key) ReadJobRequest(JsonBody body) => (
+    private static UndoJob ReadJob(JsonBody body) => new(
         body.ReadName("ticket_id", "The ticket whose changes to undo. Required without session_ids", MaxTicketLength),
         ReadRuns(body),
+        ReadSelection(body));
+
+    private static HashSet<string>? ReadSelection(JsonBody body)
+    {
+        if (body.ReadElement(SelectionField, SelectionShape) is not { } list)
+            return null;
+        if (list.GetArrayLength() <= UndoHistoryReader.MaxRuns && list.EnumerateArray().All(IsSelectionId))
+            return [.. list.EnumerateArray().Select(item => item.GetString()!)];
+        body.Fail(SelectionField, $"must have at most {UndoHistoryReader.MaxRuns} values of selection_id, such as 12/1");
+        return null;
+    }
+
+    private static bool IsSelectionId(JsonElement item) =>
+        item.ValueKind == JsonValueKind.String && item.GetString() is { Length: <= MaxSelectionIdLength } text
+        && text.Split('/') is [[_, ..] run, [_, ..] line] && (run + line).All(char.IsAsciiDigit);
+
+    private static (UndoJob Job, string? Reason, string? Key) ReadJobRequest(JsonBody body) => (
+        ReadJob(body),
         body.ReadMaskedString("reason", "The reason for undoing the changes (shown to approvers)", SessionOrigin.MaxReasonLength),
         IdempotencyKeyReader.ReadFromBody(body));
 
@@ -98,17 +130,34 @@ internal sealed class UndoEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null)
             return ApiResult<SessionView>.ProblemWritten;
-        var (ticket, runs, reason, bodyKey) = ReadJobRequest(body);
+        var (job, reason, bodyKey) = ReadJobRequest(body);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, bodyKey);
         if (!await body.ValidateOrWriteProblemAsync(context))
             return ApiResult<SessionView>.ProblemWritten;
-        if (ticket is null && runs.IsEmpty)
-            return FieldRefusalFactory.Create("ticket_id", $"is required without {RunsField}");
+        if (job is { Ticket: null, Runs.IsEmpty: true })
+            return MissingTicket;
 
-        var selection = await jobs.SelectAsync(actor, ticket, runs, context.RequestAborted);
+        var selection = await jobs.SelectAsync(actor, job, context.RequestAborted);
         // The same body selects other runs for another team, so a key replays only its own caller's response.
         var route = $"POST {context.Request.Path} {actor.Subject}";
         return await StartAsync(context, selection, reason, key is null ? null : new(key, body.ComputeDigest(), route));
+    }
+
+    private async Task<ApiResult<UndoOffer>> PreviewJobUndoAsync(HttpContext context)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null)
+            return ApiResult<UndoOffer>.ProblemWritten;
+        var job = ReadJob(body);
+        if (!await body.ValidateOrWriteProblemAsync(context))
+            return ApiResult<UndoOffer>.ProblemWritten;
+        if (job is { Ticket: null, Runs.IsEmpty: true })
+            return MissingTicket;
+        var selection = await jobs.SelectAsync(actor, job with { SelectionIds = job.SelectionIds ?? [] }, context.RequestAborted);
+        if (selection.Refusal is { } refusal && refusal.Code != ApiError.NothingToUndo)
+            return refusal;
+        return new UndoOffer(selection.Undone, selection.Remaining);
     }
 
     private async Task<ApiResult<SessionView>> StartAsync(HttpContext context, UndoSelection selection, string? reason, IdempotencyMark? mark)

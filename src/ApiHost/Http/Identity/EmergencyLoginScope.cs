@@ -7,7 +7,8 @@ internal static class EmergencyLoginScope
 {
     private const string WritableRoutes = """
         commands commands/preview input-files uploads/{id} folder-archives/{id} runbooks/validate
-        executions executions/preview executions/undo executions/{id}/undo executions/{id}/approve executions/{id}/answer
+        executions executions/preview executions/undo executions/undo/preview
+        executions/{id}/undo executions/{id}/approve executions/{id}/answer
         executions/{id}/cancel executions/{id}/pause executions/{id}/directive executions/{id}/rollback executions/{id}/takeover
         executions/{id}/commands executions/{id}/commands/preview executions/{id}/comments executions/{id}/download
         investigations investigations/{id}/close investigations/{id}/commands investigations/{id}/commands/preview

@@ -151,6 +151,8 @@ public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWork
             .AddText("sandbox_profile", f => f.SandboxProfile, 0, MaxIdLength)
             .AddTextList("credential_ids", f => f.CredentialIds, MaxChecks, MaxIdLength)
             .AddText("detail", f => f.Detail, 0, MaxTextLength)
+            .AddObject("unsaved", f => f.Unsaved, new MemberConstraints<UnsavedChange>()
+                .AddTextWithoutNul("reason", u => u.Reason, 1, MaxTextLength, isRequired: true))
             .AddNumber("last_stream_seq", f => f.LastStreamSeq, 0)
             .AddObjectList("redactions", f => f.Redactions ?? [], MaxRules, BuildRedactionHitConstraints())
             .AddObjectList("outputs", f => f.Outputs, MaxChecks, BuildNamedValueConstraints(MaxTailLength))

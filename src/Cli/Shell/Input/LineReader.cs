@@ -36,15 +36,20 @@ internal sealed class LineReader(CliContext context, ShellHistory history)
     /// <summary>Asks for one of the words, or its first letter. Returns null for Ctrl-C and at the end of the input.</summary>
     internal async Task<string?> ChooseAsync(string question, List<string> choices)
     {
-        if (CanEdit)
-            await _paste.CollectAsync(context.Time);
-        var reader = new LineReader(context, history);
-        while (await reader.ReadAsync(question, isContinuation: true) is { } answer)
+        while (await AskAsync(question) is { } answer)
         {
             if (choices.Find(choice => answer.Trim() is [_, ..] start && choice.StartsWith(start, StringComparison.Ordinal)) is { } chosen)
                 return chosen;
         }
         return null;
+    }
+
+    /// <summary>Reads an answer that is typed after the question, so never the rest of a paste.</summary>
+    internal async Task<string?> AskAsync(string question)
+    {
+        if (CanEdit)
+            await _paste.CollectAsync(context.Time);
+        return await new LineReader(context, history).ReadAsync(question, isContinuation: true);
     }
 
     /// <summary>Returns whether a key was pressed within the time.</summary>

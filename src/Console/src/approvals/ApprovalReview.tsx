@@ -16,6 +16,7 @@ import { describeCoverage } from './coverage'
 import { DecisionBar } from './DecisionBar'
 import { glassFor, useBreakGlass } from './glass'
 import { isRead } from './reversibility'
+import { TicketOutput } from './TicketOutput'
 import { Notes, Voter } from './Votes'
 import './approvals.css'
 
@@ -71,6 +72,7 @@ export function ApprovalReview({ item, isOpen, isSettling, run, showsTicket = fa
           </details>
         )}
         {children}
+        {isOpen && <TicketOutput item={item} />}
         {item.votes.map((vote) => (
           <p key={vote.by}>
             {vote.approved ? 'Approved' : 'Rejected'} <Ago at={vote.at} /> by <Voter quorum={item.quorum} vote={vote} />

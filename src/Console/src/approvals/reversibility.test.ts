@@ -9,7 +9,7 @@ const toSteps = (effects: readonly unknown[]) => effects.map((effect) => ({ effe
 it.each([
   [[read], []],
   [[read, change('exact')], ['exact']],
-  [[change('exact'), change('none'), change('state')], ['none', 'state', 'exact']],
+  [[change('exact'), change('none'), change('state')], ['none', 'state']],
   [[change('exact'), undefined], ['unknown', 'exact']],
   [[change('from_a_later_release')], ['unknown']],
   [[{ action: 'unknown', reversal: 'none' }], ['unknown']],
@@ -18,6 +18,12 @@ it.each([
 })
 
 it('words a mixed request as the server does', () => {
-  const request = { runbook_id: 'command', steps: toSteps([change('exact'), change('none')]), recap: { effect: 'cannot be undone, can be undone' } }
-  expect(summarizeRequest(request)).toMatchObject({ word: 'Cannot be undone, can be undone', tone: 'bad' })
+  const request = { runbook_id: 'command', steps: toSteps([change('exact'), change('none')]), recap: { effect: 'no automatic undo, can be undone' } }
+  expect(summarizeRequest(request)).toMatchObject({ word: 'No automatic undo, can be undone', tone: 'wait' })
+})
+
+it('only a step that destroys data is red', () => {
+  const steps = toSteps([change('none'), change('none')]).map((step, index) => ({ ...step, effect: { ...step.effect!, destroys_data: index === 1 } }))
+  const request = { runbook_id: 'command', steps, recap: { effect: 'destroys data, no automatic undo' } }
+  expect(summarizeRequest(request)).toMatchObject({ word: 'Destroys data, no automatic undo', tone: 'bad' })
 })

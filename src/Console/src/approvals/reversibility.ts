@@ -7,7 +7,7 @@ interface StepWithEffect {
   effect?: StepEffect | null | undefined
 }
 
-export type Reversibility = StepEffect['reversal']
+export type Reversibility = StepEffect['reversal'] | 'destroys'
 
 export const isRead = ({ effect }: StepWithEffect): boolean => effect?.action === 'read'
 
@@ -18,42 +18,46 @@ export const relabelRollback = (look: StateLook, { effect }: StepWithEffect): St
 export function getReversibility({ effect }: StepWithEffect): Reversibility {
   // During an upgrade, a response can come from an older or newer server.
   if (!effect || !(effect.reversal in reversibilityLooks)) return 'unknown'
+  if (effect.destroys_data) return 'destroys'
   return effect.action === 'unknown' && effect.reversal === 'none' ? 'unknown' : effect.reversal
 }
 
 export const reversibilityLooks: Record<Reversibility, StateLook> = {
   not_needed: { word: 'Read-only', icon: 'eye', tone: 'calm' },
   exact: { word: 'Can be undone', icon: 'rollback', tone: 'run' },
-  state: { word: 'State can be restored', icon: 'rollback', tone: 'run' },
-  partial: { word: 'Can be partly undone', icon: 'rollback', tone: 'wait' },
-  command: { word: 'Can be rolled back', icon: 'rollback', tone: 'run' },
-  none: { word: 'Cannot be undone', icon: 'noReturn', tone: 'bad' },
+  state: { word: 'Can be undone', icon: 'rollback', tone: 'run' },
+  partial: { word: 'Can be undone in part', icon: 'rollback', tone: 'wait' },
+  command: { word: 'Can be undone', icon: 'rollback', tone: 'run' },
+  none: { word: 'No automatic undo', icon: 'noReturn', tone: 'wait' },
+  destroys: { word: 'Destroys data', icon: 'noReturn', tone: 'bad' },
   unknown: { word: 'Effect unknown', icon: 'unknown', tone: 'wait' },
 }
 
 /** The description of each kind of change, least reversible first. */
 const explanations: Record<Reversibility, string> = {
-  none: 'There is no rollback.',
+  destroys: 'Cavra cannot bring back what this deletes or overwrites.',
+  none: 'Cavra cannot take this back, and does not know whether it is safe.',
   unknown: 'Cavra cannot rule out a change that stays in place.',
   partial: 'Cavra restores only what is listed. Other effects remain.',
-  command: 'Every change has a rollback, which can run until the run ends.',
+  command: 'Every change has a rollback command.',
   state: 'Cavra saves the previous state, but cannot take back an interruption.',
   exact: 'Cavra saves the previous state and can restore it.',
   not_needed: 'Nothing changes, so there is nothing to undo.',
 }
 
-/** Lists the kinds of change among the steps, least reversible first. */
+/** Lists one kind of change for each label among the steps, least reversible first. */
 export function listReversibilities(steps: readonly StepWithEffect[]): Reversibility[] {
   const kinds = new Set(steps.filter((step) => !isRead(step)).map(getReversibility))
-  return (Object.keys(explanations) as Reversibility[]).filter((kind) => kinds.has(kind))
+  const listed = (Object.keys(explanations) as Reversibility[]).filter((kind) => kinds.has(kind))
+  return listed.filter((kind, index) => listed.findIndex((other) => reversibilityLooks[other].word === reversibilityLooks[kind].word) === index)
 }
 
 /** The effect of a request in the server's words, which Slack and the CLI show too. The least reversible step chooses the look. */
 export function summarizeRequest({ runbook_id, steps, recap }: Pick<ApprovalItem, 'runbook_id' | 'steps' | 'recap'>): (StateLook & { detail?: string }) | undefined {
   if (!recap?.effect) return undefined
   const [weakest = 'not_needed', ...others] = listReversibilities(steps)
-  // For an undo, "Cannot be undone" would read as a refusal.
+  // For an undo, "No automatic undo" would read as a refusal.
   if (runbook_id === 'undo' && weakest === 'none') return { word: 'Undoes a change', icon: 'rollback', tone: 'wait', detail: 'The undo itself has no automatic rollback.' }
-  const look = { ...reversibilityLooks[weakest], word: sentence(recap.effect), ...(steps.some((step) => step.destructive) && { tone: 'bad' as const }) }
+  const look = { ...reversibilityLooks[weakest], word: sentence(recap.effect) }
   return others.length === 0 ? { ...look, detail: explanations[weakest] } : look
 }

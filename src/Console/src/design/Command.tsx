@@ -19,7 +19,7 @@ export function Visible({ children }: { children: string }) {
 /** Removes the lines that the server puts before a typed command or an edit. */
 export const removeHeader = (text: string): string =>
   text
-    .replace(/^#!\/usr\/bin\/env bash\nset -eu # ad hoc command\n(set \+eu? # typed at a prompt\n)?/, '')
+    .replace(/^#!\/usr\/bin\/env bash\nset -eu # ad hoc command\n(?:((?:.*\n)*?)set \+eu? # typed at a prompt\n)?/, '$1')
     .replace(/^#!cavra (.+\n)# version: \w+\n/, '$1')
 
 /** A command exactly as it runs. */

@@ -43,7 +43,7 @@ export function PlanSummary({ preview }: { preview: Preview }) {
         {reversible.length > 0 ? `available for ${listSteps(reversible)}` : 'none defined'}
         {stateOnly.length > 0 && `; restores only the state for ${listSteps(stateOnly)}`}
         {partial.length > 0 && `; only in part for ${listSteps(partial)}`}
-        {irreversible.length > 0 && <span className="tone-bad">; {listSteps(irreversible)} cannot be undone</span>}
+        {irreversible.length > 0 && <span className="tone-wait">; no automatic undo for {listSteps(irreversible)}</span>}
       </dd>
     </dl>
   )

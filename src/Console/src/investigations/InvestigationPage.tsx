@@ -11,6 +11,7 @@ import { ThingPage } from '../shell/ThingPage'
 import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
 import { CommandLine } from './CommandLine'
+import { UndoTicketButton } from '../workspace/UndoOffer'
 import { Done } from './Done'
 import { Notebook } from './Notebook'
 import { useActing, useInvestigation } from './useInvestigation'
@@ -58,6 +59,7 @@ export function InvestigationPage() {
               Draft a runbook
             </button>
           )}
+          {me.can('operator') && <UndoTicketButton ticket={i.ticket_id} />}
           {!i.closed_at && me.can('operator') && (
             <button
               type="button"

@@ -209,7 +209,7 @@ function Gates({ step, approval, alone }: { step: Step; approval: Approval | und
         </span>
       )}
       {step.rollback && (
-        <span title="Can be rolled back" className="tone-calm">
+        <span title="Can be undone" className="tone-calm">
           <Icon name="rollback" size={14} />
           <span className="unseen">has a rollback</span>
         </span>

@@ -78,6 +78,10 @@ public sealed record PlannedDatabase
     [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CountsAllRows { get; init; }
 
+    /// <summary>Whether the step can run without its automatic rollback if the rows cannot be saved. Default: false.</summary>
+    [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUndoOptional { get; init; }
+
     [JsonIgnore]
     public bool IsPostgres => Url.StartsWith("postgres", StringComparison.Ordinal);
 

@@ -96,8 +96,11 @@ public sealed record HostChangeScope(string RunKey)
     /// <summary>Those of them on which the failed check kept later changes of the command from running.</summary>
     [Id(642), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> UnfinishedHosts { get; init; }
 
-    /// <summary>Whether the command runs even if a host refuses to save its files.</summary>
+    /// <summary>Whether the command runs even if its target cannot save what it changes.</summary>
     [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool CanRunUnsaved { get; init; }
+
+    /// <summary>Whether approvers were told that a person can undo the command, although no rollback would.</summary>
+    [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsUndoOffered { get; init; }
 
     /// <summary>For a preview, the first change that has yet to run. Omitted if each step has its own approval.</summary>
     [Id(660), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public int NextStep { get; init; }

@@ -57,6 +57,9 @@ public sealed record PlannedInspection
     /// <summary>The user who reads the scripts, or null for the login user.</summary>
     [Id(602), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? ScriptReader { get; init; }
 
+    /// <summary>The calls of rsync whose deletions a dry run lists. Absent if there are none.</summary>
+    [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<MirrorCall> Mirrors { get; init; }
+
     /// <summary>Whether the command starts only if its scripts are the inspected ones.</summary>
     [JsonIgnore] public bool BindsScripts => !Scripts.IsDefault && Scripts.Any(script => script.Doubt is null);
 
@@ -65,6 +68,13 @@ public sealed record PlannedInspection
 
     public static bool IsAttempt(long attempt) => attempt >= FirstAttempt;
 }
+
+/// <summary>A local call of rsync that deletes what its source lacks.</summary>
+/// <param name="Account">The user that it runs as, or null for the login user.</param>
+/// <param name="Directory">The directory that it starts in, or null for the login directory.</param>
+/// <param name="Arguments">Its arguments, without those that only change its output.</param>
+[GenerateSerializer, Alias("cavra.mirror-call"), Immutable]
+public sealed record MirrorCall(string? Account, string? Directory, ImmutableArray<string> Arguments);
 
 /// <summary>The files that a read can print.</summary>
 /// <param name="Path">An absolute path, or one that starts with <c>~</c>. It can contain <c>*</c> and <c>?</c>.</param>

@@ -79,7 +79,16 @@ public sealed record UndoneSteps(SessionId Run, string RunKey, ImmutableArray<in
 /// <param name="Name">The step's name.</param>
 /// <param name="Detail">Why the change stays.</param>
 [GenerateSerializer, Alias("cavra.remaining-change"), Immutable]
-public sealed record RemainingChange(SessionId SessionId, int StepNumber, string Name, string Detail);
+public sealed record RemainingChange(SessionId SessionId, int StepNumber, string Name, string Detail)
+{
+    /// <summary>The value for <c>also_undo</c>, if the requester can select the change. The copies of a queued line share it (additive).</summary>
+    [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? SelectionId { get; init; }
+}
+
+/// <summary>What an undo would reverse, and what would stay.</summary>
+/// <param name="Undone">The names of the changes that are selected, oldest first.</param>
+/// <param name="NotUndone">The changes that stay.</param>
+public sealed record UndoOffer(ImmutableArray<string> Undone, ImmutableArray<RemainingChange> NotUndone);
 
 /// <summary>The changes of finished runs that can be undone.</summary>
 /// <param name="Title">The finished run's title.</param>

@@ -142,6 +142,10 @@ public sealed record HostProgress
     [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUndoRefused { get; init; }
 
+    /// <summary>True if the host saves the change all the same, but only for an undo that a person requests.</summary>
+    [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUndoOffered { get; init; }
+
     /// <summary>Why this host cannot save what the step changes.</summary>
     [Id(540), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? UndoObstacle { get; init; }

@@ -11,17 +11,29 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.step-effect"), Immutable]
 public sealed record StepEffect(EffectAction Action, Reversal Reversal, PreviewCoverage Preview, ImmutableArray<string> Users)
 {
+    public const string DataLossLabel = "destroys data";
+    public const string NoUndoLabel = "no automatic undo";
+
+    /// <summary>Whether the step is known to delete or overwrite data, and has no rollback. False does not mean that it is safe (additive).</summary>
+    [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool DestroysData { get; init; }
+
     /// <summary>Returns the label that the CLI and notifications show. The console uses the same words.</summary>
     public string ToLabel() => (Action, Reversal) switch
     {
         (EffectAction.Read, _) => "read-only",
-        (_, Reversal.Exact) => "can be undone",
-        (_, Reversal.State) => "state can be restored",
-        (_, Reversal.Partial) => "can be partly undone",
-        (_, Reversal.Command) => "can be rolled back",
-        (EffectAction.Change, Reversal.None) => "cannot be undone",
+        _ when DestroysData => DataLossLabel,
+        (_, Reversal.Exact or Reversal.State or Reversal.Command) => "can be undone",
+        (_, Reversal.Partial) => "can be undone in part",
+        (EffectAction.Change, Reversal.None) => NoUndoLabel,
         _ => "effect unknown",
     };
+
+    /// <summary>Lists the distinct labels, least reversible first. Reads are omitted if there are other steps.</summary>
+    public static IEnumerable<string> ListLabels(IReadOnlyList<StepEffect> effects) => effects
+        .Where(effect => effect.Action != EffectAction.Read).DefaultIfEmpty(effects[0])
+        .OrderByDescending(effect => (effect.DestroysData, effect.Reversal))
+        .Select(effect => effect.ToLabel())
+        .Distinct(StringComparer.Ordinal);
 
     /// <summary>Returns the label with the users, and a warning if the preview is incomplete.</summary>
     public string ToSummary()

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Sessions;
 public sealed record UndoRecap(string Status, string Label)
 {
     public static readonly UndoRecap Possible = new("possible", "Can be undone");
-    public static readonly UndoRecap Partial = new("partial", "Can be partly undone");
+    public static readonly UndoRecap Partial = new("partial", "Can be undone in part");
     public static readonly UndoRecap Expired = new("expired", "Can no longer be undone") { Detail = "because the saved copies have expired" };
     public static readonly UndoRecap Manual = new("manual", "No automatic undo") { Detail = "but the run has a written rollback" };
     public static readonly UndoRecap Impossible = new("impossible", "No undo") { Detail = "because Cavra saved no previous state" };

@@ -20,8 +20,12 @@ public static partial class ScriptInputFormatter
     /// <summary>Returns an ad hoc script without the lines that all such scripts have.</summary>
     public static string RemoveHeader(string script)
     {
-        string[] headers = [AdHocHeader + "set +e" + PromptMarker, AdHocHeader + "set +eu" + PromptMarker, AdHocHeader, ""];
-        return script[headers.First(header => script.StartsWith(header, StringComparison.Ordinal)).Length..];
+        if (!script.StartsWith(AdHocHeader, StringComparison.Ordinal))
+            return script;
+        if (script[AdHocHeader.Length..].Split(PromptMarker, 2) is not [var state, var line])
+            return script[AdHocHeader.Length..];
+        var options = state[(state.LastIndexOf('\n') + 1)..];
+        return options is "set +e" or "set +eu" ? state[..^options.Length] + line : script[AdHocHeader.Length..];
     }
 
     /// <summary>

@@ -103,6 +103,7 @@ public static class WireJson
 [JsonSerializable(typeof(InventoryDatabase))]
 [JsonSerializable(typeof(SqlResultPage))]
 [JsonSerializable(typeof(StepMatches))]
+[JsonSerializable(typeof(UndoOffer))]
 [JsonSerializable(typeof(ServiceAccount))]
 [JsonSerializable(typeof(AgentStop))]
 [JsonSerializable(typeof(CredentialLease))]

@@ -28,15 +28,7 @@ public static class ApprovalRecapBuilder
         return latest.IsEmpty ? default : latest;
     }
 
-    /// <summary>Lists the distinct effects, least reversible first. Reads are omitted if there are other steps.</summary>
-    internal static string? DescribeEffect(ApprovalRequest request)
-    {
-        if (request.Steps.IsDefaultOrEmpty) return null;
-        var effects = request.Steps.Select(PhraseFallback.GetEffect).ToList();
-        var labels = effects.Where(effect => effect.Action != EffectAction.Read).DefaultIfEmpty(effects[0])
-            .OrderByDescending(effect => effect.Reversal)
-            .Select(effect => effect.ToLabel())
-            .Distinct(StringComparer.Ordinal);
-        return string.Join(", ", request.Steps.Any(step => step.Destructive) ? labels.Prepend("destructive") : labels);
-    }
+    internal static string? DescribeEffect(ApprovalRequest request) => request.Steps.IsDefaultOrEmpty
+        ? null
+        : string.Join(", ", StepEffect.ListLabels([.. request.Steps.Select(PhraseFallback.GetEffect)]));
 }

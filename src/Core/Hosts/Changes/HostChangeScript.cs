@@ -99,14 +99,24 @@ public static class HostChangeScript
         return $"{{\n{command.Argv[0]}\n}} </dev/null";
     }
 
+    /// <summary>Returns whether root may save the step's paths in other users' directories, for a requested undo.</summary>
+    public static bool CanSaveShared(PlannedStep step) =>
+        step is { Inspection.ChecksUndo: true, HostChange: { IsUndoOptional: true, Account: null or "root" }, Guard: null };
+
     /// <summary>Sets the variables with which a host decides what it saves, and where.</summary>
-    internal static string FormatSaveOptions(PlannedStep step)
+    internal static string FormatSaveOptions(PlannedStep step, HostScriptVersion version)
     {
         var options = "";
         if (step.Guard is null && !step.HostChange!.Items.Any(item => item.IsChangedPath))
             options += "has_only_services=yes\n";
         if (step is { Inspection.ChecksUndo: true, HostChange.IsUndoOptional: true })
             options += "frees_logs=yes\n";
+        if (version.Level < FormatLevel.Eleventh)
+            return options;
+        if (CanSaveShared(step))
+            options += "can_save_shared=yes\n";
+        if (step is { Inspection: not null, Guard: null, OnUnhealthy: null })
+            options += "watches_services=yes\n";
         return options;
     }
 
@@ -192,7 +202,7 @@ public static class HostChangeScript
         var restore = step.HostChange!.HasContainers ? version.Restore + ContainerItems.LoadRestore(version) : version.Restore;
         if (isRollback || step.Undo is not null)
             return (step.IsDryRun ? "survey" : "restore", version.Journal + version.Services + restore);
-        var saving = (version.Level >= FormatLevel.Tenth ? FormatSaveOptions(step) : "") + version.Journal + version.Save;
+        var saving = (version.Level >= FormatLevel.Tenth ? FormatSaveOptions(step, version) : "") + version.Journal + version.Save;
         if (step.HostChange!.IsExpandedOnHost || step.HostChange.Items.Any(item => item.Source.Length > 0))
             saving += version.Trees;
         // A step is restored at once if it cannot start after its services have stopped, or if it differs from its preview.

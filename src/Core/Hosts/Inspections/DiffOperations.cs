@@ -20,7 +20,7 @@ public static class DiffOperations
     }
 
     /// <summary>Returns whether the operation puts lines into a file. An editor's patch is its own diff.</summary>
-    internal static bool WritesText(HostOperation operation) =>
+    public static bool WritesText(HostOperation operation) =>
         operation is { Kind: Edit or Write, Edit: null, Content: { Text.Length: > 1 } or { Files.IsEmpty: false } or { Filters.IsEmpty: false } };
 
     internal static IEnumerable<HostChangeItem> ListItems(HostOperation operation)

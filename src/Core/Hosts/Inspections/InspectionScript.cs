@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Scripts;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -120,16 +121,24 @@ public static class InspectionScript
         if (step is not { Inspection.ChecksUndo: true, HostChange: { } change })
             return "";
         var account = Quote(change.Account ?? host.User);
+        var offers = version.Level >= FormatLevel.Eleventh ? "; /^offered/p" : "";
         // The reason may name the files that the requester has typed, but not those that a pattern finds.
         var program = $$"""
             run_key=inspection login={{account}}
-            {{HostChangeScript.FormatSaveOptions(step)}}{{version.Load("journal", "items", "save")}}{{version.Trees}}
+            {{HostChangeScript.FormatSaveOptions(step, version)}}{{version.Load("journal", "items", "save")}}{{version.Trees}}
             {{version.Load("check", "inspection-check")}}{{(step.Guard is null ? "" : version.GuardedProtection)}}
             {{HostChangeScript.FormatItems(change, host, version)}}
             check_store
-            (check "$hints") | sed -n 's/^error/unsaved/p'
+            (check "$hints") | sed -n 's/^error/unsaved/p{{offers}}'
             """;
         return $"check_as {account} {Quote(program)}\n";
+    }
+
+    private static string FormatMirror(MirrorCall call, int position, PlannedHost host, HostScriptVersion version)
+    {
+        var arguments = string.Join(' ', call.Arguments.Prepend(call.Directory ?? ".").Select(Quote));
+        var program = FormattableString.Invariant($"{version.Load("inspection-mirror")}list_deletions {position} {arguments}");
+        return $"run_as {Quote(call.Account ?? host.User)} {Quote(program)}\n";
     }
 
     private static string FormatHostChecks(PlannedStep step, PlannedHost host, HostScriptVersion version)
@@ -139,6 +148,8 @@ public static class InspectionScript
         var script = "";
         if (step.Guard is { IsOptional: false } && accounts.Contains("root"))
             script += $"run_as root {Quote(functions + "check_guard")} || say unguarded \"$method allows $login no shell as root\"\n";
+        if (!step.Inspection.Mirrors.IsDefault)
+            script += string.Concat(step.Inspection.Mirrors.Select((call, position) => FormatMirror(call, position, host, version)));
         if (step.Copy is { Upload: { } file } copy && accounts.Contains(step.Become ?? host.User))
         {
             var call = FormattableString.Invariant($"check_upload {Quote(copy.Path)} {file.Size}");

@@ -16,8 +16,7 @@ check_path() {
   local use
   number=$((number + 1))
   eval "use=\$use_$number"
-  examine "$1"
-  refuse_if_blocked "$1"
+  examine_saved "$1"
   [ "$kind" != special ] || refuse_found "$1" 'is a device, socket or pipe'
   [ "$kind" = file ] || return 0
   if [ ! -r "$1" ] || { [ ! -w "$1" ] && [ ! -O "$1" ]; }; then fail "the step's user cannot read and write $1"; fi
@@ -26,7 +25,7 @@ check_path() {
 
 # check HINTS [guarded]
 check() {
-  local number=0 hints="$1," entry="${base%/*}" is_check=yes
+  local number=0 hints="$1," entry="${base%/*}" is_check=yes allows_shared="${can_save_shared-}"
   [ "${2-}" != guarded ] || allow_access_files
   list_items
   [ -z "$trees" ] || check_trees

@@ -15,6 +15,8 @@ me=''
 { while read -r field _ me _ && [ "$field" != Uid: ]; do :; done </proc/self/status; } 2>/dev/null
 [ -n "$me" ] || me=$(id -u) || exit
 content_budget=4194304
+# See `examine`.
+shared_path='' shared_reason=''
 
 say() {
   local IFS="$tab"
@@ -91,7 +93,8 @@ clear_status() {
 }
 
 # Reads the status of a resolved path and of its parents, from the top down. The kind is `blocked`, with the reason in `digest`, if the path must
-# not be used. Root uses a path only if no other user can replace a part of it, so the result stays true afterward.
+# not be used. Root uses a path only if no other user can replace a part of it, so the result stays true afterward. With `allows_shared`, such a
+# path becomes the `shared_path` instead, which root must never follow (shared.sh).
 examine() {
   local path="$1" part="$1" listing depth=0 parent='' shared='' IFS="$tab"
   set --
@@ -100,7 +103,7 @@ examine() {
     part=${part%/*}
   done
   listing=$(stat -c "%n$tab%f$tab%a$tab%u$tab%g$tab%h$tab%s$tab%i/%w$tab%y$tab%U:%G" -- / "$@" 2>/dev/null)
-  public=yes
+  public=yes shared_path=''
   for part in / "$@"; do
     if [ -n "$parent" ]; then
       case $kind in
@@ -114,7 +117,7 @@ examine() {
       if [ "$me" = 0 ] && { [ "$uid" != 0 ] || [ $((0$mode & 022)) != 0 ]; }; then
         shared="users other than root can replace files in $parent (owner $owner, mode $mode)"
         # In a sticky directory such as /tmp, they cannot replace what belongs to root.
-        if [ "$uid" != 0 ] || [ $((0$mode & 01000)) = 0 ]; then clear_status blocked "$shared"; return; fi
+        if [ "$uid" != 0 ] || [ $((0$mode & 01000)) = 0 ]; then accept_shared || return 0; fi
       fi
     fi
     # Word splitting is much faster than removing patterns from long text.
@@ -132,7 +135,7 @@ examine() {
     fi
     case $2 in 8???) kind='file' ;; 4???) kind=directory ;; a???) kind='link' ;; *) kind=special ;; esac
     mode=$3 uid=$4 gid=$5 links=$6 size=$7 inode=$8 mtime=$9 owner=${10} digest=- attributes=-
-    if [ -n "$shared" ] && [ "$uid" != 0 ]; then clear_status blocked "$shared"; return; fi
+    if [ -n "$shared" ] && [ "$uid" != 0 ]; then accept_shared || return 0; fi
     parent=$part
   done
   [ $((0$mode & 04)) != 0 ] || public=no
@@ -140,6 +143,37 @@ examine() {
     read_link "$path"
     digest=$target
   fi
+}
+
+accept_shared() {
+  [ -n "${allows_shared-}" ] || { clear_status blocked "$shared"; return 1; }
+  shared_path=$path shared_reason=$shared
+}
+
+# in_parent PATH COMMAND...: runs the command in the path's directory, unless that has been replaced by a link.
+in_parent() (
+  cd -P -- "${1%/*}/" && [ "$(readlink /proc/self/cwd)" = "${1%/*}" ] || exit
+  shift
+  "$@"
+)
+
+# as_user UID GID COMMAND...: that user can inspect the command, so it inherits nothing.
+as_user() {
+  local user="$1" group="$2"
+  shift 2
+  env -i "PATH=$PATH" setpriv --reuid="$user" --regid="$group" --clear-groups --no-new-privs -- "$@" 3<&- 4<&- 5<&- 6<&- 7<&- 8<&- 9<&-
+}
+
+# hash_file FILE
+hash_file() {
+  [ "$1" = "$shared_path" ] || { sha256sum <"$1"; return; }
+  in_parent "$1" dd if="./${1##*/}" iflag=nofollow,nonblock bs=65536 count=$((max_bytes / 65536 + 1)) status=none | sha256sum
+}
+
+# Only public content is reported, so a shared file is read without any rights.
+encode_file() {
+  [ "$1" = "$shared_path" ] || { base64 <"$1"; return; }
+  as_user 65534 65534 dd if="$1" iflag=nonblock bs=262144 count=1 status=none </dev/null 2>/dev/null | base64
 }
 
 # Lists ACLs and extended attributes, as far as the host has tools for them. It ends the subshell that calls it.
@@ -163,7 +197,7 @@ summarize() {
   if [ "$kind" = directory ] || [ "$size" -gt "$max_bytes" ]; then
     hash_attributes "$(list_attributes "$1")"
   elif [ "$kind" = file ] && [ -r "$1" ]; then
-    output=$(sha256sum <"${2:-$1}" && list_attributes "$1")
+    output=$(hash_file "${2:-$1}" && list_attributes "$1")
     [ -n "$output" ] || fail "cannot read ${2:-$1}"
     digest=${output%%  -*}
     output=${output#*  -}
@@ -187,6 +221,6 @@ say_content() {
   local IFS="$newline"
   printf 'content\t'
   # shellcheck disable=SC2046
-  printf %s $(base64 <"$1")
+  printf %s $(encode_file "$1")
   echo
 }

@@ -2,7 +2,7 @@
 # The inspection before an approval (ADR 47). It starts as the login user and changes nothing. InspectionScript sets `library`,
 # and defines `ask_sudo`, `describe_change`, `check_change` and `read_scripts` with the functions here.
 
-rules='' sudo_problem='' shells=''
+rules='' sudo_problem='' shells='' is_unlisted=''
 
 last_line() {
   printf %s "${1##*"$newline"}" | tr -s '[:cntrl:]' ' ' | cut -c -300
@@ -13,7 +13,11 @@ read_rules() {
   if [ -z "$rules" ] && ! rules=$(sudo -n -l 2>&1 </dev/null); then
     sudo_problem=$(last_line "${rules:-sudo fails}")
     has sudo || sudo_problem='sudo is not installed'
-    case $rules in *'must have a tty'*) say terminal ;; esac
+    case $rules in
+      *'must have a tty'*) say terminal ;;
+      # With listpw=always, only the list needs a password.
+      *'password is required'*) if { sudo -n -v || sudo -n true; } >/dev/null 2>&1 </dev/null; then sudo_problem='' is_unlisted=yes; fi ;;
+    esac
   fi
   [ -z "$sudo_problem" ]
 }
@@ -28,6 +32,7 @@ is_allowed() {
   local account="$1" extent="$2" said
   shift 2
   read_rules || { problem=$sudo_problem; return 1; }
+  [ -z "$is_unlisted" ] || return 0
   problem='no sudoers rule allows it'
   if [ "$extent" = program ]; then
     may_cover '' "$1" || return
@@ -41,11 +46,17 @@ is_allowed() {
   may_cover NOPASSWD "$1" || sudo -n -v >/dev/null 2>&1 </dev/null
 }
 
+is_missing_user() {
+  case $1 in '#'*) return 1 ;; esac
+  if id -u -- "$1" >/dev/null 2>&1; then return 1; fi
+  say nouser "$1"
+}
+
 # check_command POSITION ACCOUNT exact|program WORD...
 check_command() {
   local position="$1"
   shift
-  is_allowed "$@" || say denied "$position" "$problem"
+  is_allowed "$@" || is_missing_user "$1" || say denied "$position" "$problem"
 }
 
 # run_as ACCOUNT PROGRAM: fails if the login user cannot start a shell as that user.
@@ -63,7 +74,7 @@ run_as() {
 
 # check_as ACCOUNT PROGRAM
 check_as() {
-  run_as "$@" || say unavailable "$method allows $login no shell as $1"
+  run_as "$@" || is_missing_user "$1" || say unavailable "$method allows $login no shell as $1"
 }
 
 # The request is "diff", "scripts", or the hints for `check`.

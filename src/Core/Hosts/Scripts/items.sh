@@ -19,8 +19,22 @@ visit() {
   fi
   [ -z "$tree_paths" ] || refuse_within_trees "${1%/*}" "$1"
   [ -L "$1" ] && [ -z "${is_tree_path-}" ] || return 0
+  examine_saved "$1"
+}
+
+# Examines a path that the step changes, or a link that leads to one. Either makes the undo an offer if other users can replace it.
+examine_saved() {
   examine "$1"
+  if [ -n "$shared_path" ] && [ "$kind" != blocked ]; then
+    if can_restore_shared; then say offered; else clear_status blocked "$shared_reason"; fi
+  fi
   refuse_if_blocked "$1"
+}
+
+# Such a file comes back as a copy, which would lose its other names, and the content that others write to a file whose mode was changed.
+can_restore_shared() {
+  case $kind/$links/${use-} in absent/* | link/* | file/1/*[cwprxmd]*) ;; *) return 1 ;; esac
+  { setpriv --version && dd --version; } </dev/null >/dev/null 2>&1
 }
 
 refuse_if_blocked() {

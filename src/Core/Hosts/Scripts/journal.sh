@@ -77,13 +77,18 @@ is_private_copy() {
 
 # for_each_record FUNCTION: calls it for each `record` of the entry, last first, so that children come before their parents.
 for_each_record() {
-  local number record
+  local number record allows_shared
   read_step || fail "the saved copies in $entry are missing"
   number=$((count + 1))
   while [ $((number -= 1)) -gt 0 ]; do
-    record=$entry/$number
+    select_record
     "$1"
   done
+}
+
+select_record() {
+  record=$entry/$number allows_shared=''
+  [ ! -e "$record.foreign" ] || allows_shared=yes
 }
 
 # Sets `metadata` to a state without its digest.

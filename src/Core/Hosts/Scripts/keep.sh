@@ -79,6 +79,7 @@ move_file() {
 
 # take_back CHANGE PATH SOURCE KIND MODE OWNER
 take_back() {
+  local allows_shared=''
   if [ "$1" = tree ]; then
     # The rest is a call, whose failure exits with 0.
     shift

@@ -204,7 +204,8 @@ restore_path() {
     return
   fi
   found_as=$state$tab$stamp$tab$details
-  case $old_kind in
+  case ${allows_shared:+shared}$old_kind in
+    shared*) restore_shared ;;
     absent) remove_created_path ;;
     directory) restore_directory ;;
     *) restore_file ;;

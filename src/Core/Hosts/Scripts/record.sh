@@ -44,6 +44,11 @@ is_left_alone() {
   has_same_metadata "$state" "$saved_state" && [ "$state$size" != "$saved_state$saved_size" ]
 }
 
+note_move() {
+  [ "$saved_stamp" = - ] || [ "$kind$inode" = "file${saved_stamp%@*}" ] || departures=$departures$newline$number
+  [ "$kind" != file ] || [ "$inode" = "${saved_stamp%@*}" ] || arrivals=$arrivals$newline$inode$tab$number$tab$state
+}
+
 record_path() {
   read_record "$record"
   read_use
@@ -55,9 +60,9 @@ record_path() {
   if is_left_alone; then mark "$number.same"; return; fi
   is_intact=''
   [ ! -e "$record.live" ] || return 0
-  [ "$saved_stamp" = - ] || [ "$kind$inode" = "file${saved_stamp%@*}" ] || departures=$departures$newline$number
+  # A shared file is restored from its copy, wherever it has moved.
+  [ -n "$allows_shared" ] || note_move
   [ "$kind" = file ] || return 0
-  [ "$inode" = "${saved_stamp%@*}" ] || arrivals=$arrivals$newline$inode$tab$number$tab$state
   if has_other_writer; then
     mark "$number.mixed"
   elif [ "$outcome" = failed ] && ! has_space "${path%/*}" $((1048576 + count * 12288)); then
@@ -93,11 +98,11 @@ trace_departure() {
 
 # record_entry complete|failed|unknown: `complete` means that every part of the command has run.
 record_entry() {
-  local outcome="$1" number=0 record is_intact=yes departures='' arrivals=''
+  local outcome="$1" number=0 record allows_shared is_intact=yes departures='' arrivals=''
   mark reserve
   read_step
   while [ $((number += 1)) -le "$count" ]; do
-    record=$entry/$number
+    select_record
     record_path
   done
   for_each trace_departure "$departures"
@@ -115,6 +120,7 @@ record() {
   open_entry "$1"
   record_entry "$2"
   [ "$2" != failed ] || health_timeout=0
+  if [ "$2" != failed ] && [ -n "${watches_services-}" ] && [ -e "$entry/services" ]; then watch_services; fi
   [ ! -e "$entry/released" ] || [ -n "${defers_health-}" ] || for_each check_release "$(cat -- "$entry/released")"
   while entry=$run/$((number += 1)) && [ -d "$entry" ]; do
     if ! read_step || [ "$entry_step" != "$step" ] || [ -e "$entry/done" ]; then continue; fi

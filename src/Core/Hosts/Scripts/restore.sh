@@ -62,7 +62,7 @@ select_runs() {
   selected=$entries
   for_each add_run "$older_runs"
   entries=$selected
-  [ "$scope" != undo ] || find_superseded_records
+  [ "$scope" != undo ] || { find_superseded_records; find_dangling_links; }
   plan_services
   with_containers plan_containers
 }

@@ -83,6 +83,17 @@ save_file() {
   [ -n "$survivor" ] || [ -e "$record.link" ] || keep_inode "$1" "$record"
 }
 
+# Another user can swap the file at any time, so the copy must prove to be what was examined.
+save_shared_file() {
+  local copied=file
+  check_limits "$1"
+  case $use in [wp]*[!0-9]* | [!wp]*) use=c ;; esac
+  in_parent "$1" timeout 60 cp -P --preserve=all -- "./${1##*/}" "$record.copy" 2>/dev/null || fail "cannot save $1 in $base"
+  [ ! -L "$record.copy" ] || copied='link'
+  [ "$copied $(stat -c '%a %u %g' -- "$record.copy")" = "$kind $mode $uid $gid" ] || fail "$1 was replaced while it was saved"
+  summarize "$1" "$record.copy"
+}
+
 check_access() {
   case $access in *replace*)
     [ ! -e "$record.inexact" ] || fail "$1 has hard links, an owner or attributes that a copy would lose, and cannot be linked into $base"
@@ -102,13 +113,14 @@ save_record() {
   number=$((number + 1))
   record=$entry/$number
   eval "use=\$use_$number access=\$access_$number"
-  examine "$1"
-  refuse_if_blocked "$1"
+  examine_saved "$1"
+  [ -z "$shared_path" ] || mark "$number.foreign"
   case $kind in
     special) fail "$1 is a device, socket or pipe" ;;
-    file | link) save_file "$1" ;;
+    file | link) if [ -n "$shared_path" ]; then save_shared_file "$1"; else save_file "$1"; fi ;;
     *) summarize "$1" ;;
   esac
+  [ "$kind" != link ] || [ -e "$1" ] || mark "$number.dangling"
   check_access "$1"
   write_record "$record" "$1"
   write_lines "$record.use" "${use:-c}"
@@ -165,9 +177,10 @@ prepare_run() {
   run=$base/$run_key
 }
 
-# save HINTS [wait]: with `wait`, it also records when the worker sends the outcome of the step's command.
+# save [shared,]HINTS [wait]: with `wait`, it also records when the worker sends the outcome of the step's command.
 save() {
-  local number=1 hints="$1," outcome
+  local number=1 hints="${1#shared,}," outcome allows_shared=''
+  case $1 in shared,*) allows_shared=${can_save_shared-} ;; esac
   now=$(date +%s) || fail 'cannot read the time'
   prepare_run
   while [ -e "$run/$number" ]; do number=$((number + 1)); done

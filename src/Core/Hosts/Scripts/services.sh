@@ -73,3 +73,23 @@ quiesce() {
   for_each stop_leading_service "$(cat -- "$entry/units")"
   record_entry unknown
 }
+
+# Reports the services that end within a second of their start. systemctl has returned by then, without an error.
+watch_services() {
+  local unit runs=''
+  has_systemd || return 0
+  # shellcheck disable=SC2013
+  for unit in $(awk '{ verb[$1] = $2 } END { for (name in verb) if (verb[name] ~ /^(start|restart|attempt)$/) print name }' "$entry/services"); do
+    read_service_state "$unit"
+    runs=$runs$newline$unit$tab$service_run
+  done
+  [ -n "$runs" ] || return 0
+  sleep 1
+  for_each say_if_stopped "$runs"
+}
+
+# say_if_stopped NAME RUN
+say_if_stopped() {
+  read_service_state "$1"
+  [ "$service_state$service_run" = "active${2-}" ] || say stopped "$1"
+}

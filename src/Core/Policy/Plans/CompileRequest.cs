@@ -113,6 +113,8 @@ public sealed record CompileRequest : PlanningRequest
     internal override bool HasRulesOnUndo =>
         HasExternalPolicy || Policy.Requirements.Any(rule => rule.When.Facts.Any(fact => fact is ("step", "irreversible" or null)));
 
+    internal override bool IsEmergency => Emergency is not null;
+
     internal override ImmutableArray<DeclaredTool> Tools => Policy.Tools;
 
     internal override bool HasCredential(string id) =>

@@ -36,8 +36,9 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
             var (step, source) = steps[number - 1];
             if (step is not { IsChange: true, EnforceReadOnly: false } || ChangeKindRegistry.FindForStep(source) is not { } kind)
                 continue;
-            if (request.IsAdHoc && kind.BindsCommandsToInspection)
-                AddInspection(kind, step, source);
+            var isBound = request.IsAdHoc && kind.BindsCommandsToInspection;
+            if (isBound && kind.PlanInspection(step, CreateScope(step, firstStep: 1, isEstimate: false)) is { } inspected)
+                AddInspection(kind.BindToInspection(inspected, source, request), step, source);
             else if (firstStep <= number && CanEstimate && NeedsEstimate(step, source))
                 AddEstimate(kind, step, firstStep);
         }
@@ -48,11 +49,8 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
         step is { Preview: null, Undo: null, Template: null or { Command: null } }
         && source is { IsCheck: false, Wave: null or { Round: 0 } };
 
-    private void AddInspection(ChangeKind kind, PlannedStep step, RunbookStep source)
+    private void AddInspection(PlannedStep inspected, PlannedStep step, RunbookStep source)
     {
-        if (kind.PlanInspection(step, CreateScope(step, firstStep: 1)) is not { } inspected)
-            return;
-        inspected = kind.BindToInspection(inspected, source, request);
         // A missing password must not refuse a command that sudo allows without one.
         if (!inspected.Credentials.Except(step.Credentials).All(use => request.HasCredential(use.Id)))
             return;
@@ -67,13 +65,14 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
 
     private void AddEstimate(ChangeKind kind, PlannedStep step, int firstStep)
     {
-        if (kind.PlanInspection(step, CreateScope(step, firstStep)) is { Inspection: { IsForbidden: false } inspection } inspected)
+        if (kind.PlanInspection(step, CreateScope(step, firstStep, isEstimate: true)) is { Inspection: { IsForbidden: false } inspection } inspected)
             Estimates.Add(new() { StepNumber = step.Number, Inspection = inspection, HostChange = inspected.HostChange });
     }
 
     /// <param name="firstStep">The first step that has not run when the inspection does.</param>
-    private InspectionScope CreateScope(PlannedStep step, int firstStep) => new()
+    private InspectionScope CreateScope(PlannedStep step, int firstStep, bool isEstimate) => new()
     {
+        IsEstimate = isEstimate,
         Request = request,
         EarlierChanges = steps.Take((firstStep - 1)..(step.Number - 1)).Select(entry => entry.Planned)
             .Where(earlier => earlier is { IsProvenReadOnly: false, Omitted: null }),

@@ -25,8 +25,16 @@ public static class StepEffectAnalyzer
             return new(EffectAction.Change, Reversal.Exact, preview, ListUsers(step, connector));
         var action = GetAction(step, connector);
         var reversal = action == EffectAction.Read ? Reversal.NotNeeded : GetReversal(step);
-        return new(action, reversal, preview, ListUsers(step, connector));
+        var destroysData = (action, reversal) is (EffectAction.Change, Reversal.None) && DestroysData(step);
+        return new(action, reversal, preview, ListUsers(step, connector)) { DestroysData = destroysData };
     }
+
+    /// <summary>Returns whether the step's command is known to delete or overwrite data, whether or not that can be restored.</summary>
+    public static bool DestroysData(PlannedStep step) =>
+        step is { Ask: null, Undo: null } && StepConnectorRegistry.FindForStep(step) is { } connector && GetFacts(step, connector).DestroysData;
+
+    public static bool ReplacesPassword(PlannedStep step) =>
+        step is { Ask: null, Undo: null } && StepConnectorRegistry.FindForStep(step) is { } connector && GetFacts(step, connector).ReplacesPassword;
 
     /// <summary>
     /// Returns false if the step's command only reads, as any user. A manual step can change anything, and so can a step whose author
@@ -82,12 +90,21 @@ public static class StepEffectAnalyzer
             var analysis = CommandAnalyzer.Analyze(command, isOnHosts: true);
             var users = analysis.Commands.Select(FindSudoUser).OfType<string>().Distinct(StringComparer.Ordinal);
             var hasAction = analysis.Commands.Any(SqlActionFinder.HasAction);
-            return new(!hasAction && ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), hasAction, [.. users]);
+            return new(!hasAction && ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), hasAction, [.. users])
+            {
+                DestroysData = DataLossAnalyzer.DestroysData(command, analysis),
+                ReplacesPassword = DataLossAnalyzer.ReplacesPassword(analysis),
+            };
         });
 
     // Policy does not follow options such as `sudo -i`. Naming the login user then would understate the command's rights.
     private static string? FindSudoUser(AnalyzedCommand command) =>
         command.BecomeUser ?? (BecomeInvocation.IsSudoOrDoas(command.Program) && !command.AppearsReadOnly ? "an unknown user" : null);
 
-    private sealed record CommandFacts(bool AppearsReadOnly, bool HasSqlAction, ImmutableArray<string> SudoUsers);
+    private sealed record CommandFacts(bool AppearsReadOnly, bool HasSqlAction, ImmutableArray<string> SudoUsers)
+    {
+        public bool DestroysData { get; init; }
+
+        public bool ReplacesPassword { get; init; }
+    }
 }

@@ -79,6 +79,16 @@ internal sealed class DatabaseChangeKind : ChangeKind
     public override PlannedStep Bind(PlannedStep planned, RunbookStep step, PlanningContext context) =>
         new DatabaseStepPlanner(context.Request, context.Inputs).AddDatabase(planned, step, context.DatabaseProblems);
 
+    /// <summary>An undo that nobody asked for never blocks a command that could also have been submitted without one.</summary>
+    public override PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context)
+    {
+        var request = context.Request;
+        if (step.Rollback is not { IsAutomatic: true, IsOptional: true } || planned.Database is not { } database)
+            return planned;
+        var isOptional = request is { IsAdHoc: true, HasEleventhFormat: true, AcceptsMissingRollback: true, HasRulesOnUndo: false };
+        return isOptional && !request.IsEmergency ? planned with { Database = database with { IsUndoOptional = true } } : planned;
+    }
+
     public override string? AdviseOnMissingRollback(PlannedStep step, PlanningRequest request) => step.Database switch
     {
         { IsPostgres: true, AllowPreviews: false, Name: var name } when IsRowChange(step.Command) =>
@@ -135,6 +145,20 @@ internal sealed class DatabaseChangeKind : ChangeKind
     public override RunbookStep RestrictToPreview(RunbookStep step) => step with { Targets = [] };
 
     public override Reversal GetReversal(PlannedStep step) => Reversal.Exact;
+
+    public override bool IsUndoOptional(PlannedStep step) => step.Database?.IsUndoOptional == true;
+
+    /// <summary>Rows that are inserted from a query may be an archive.</summary>
+    public override bool MayHoldOnlyCopy(PlannedStep step)
+    {
+        var words = SqlTokenizer.Tokenize(step.Command.Argv[0], SqlDialect.Postgres).Items
+            .Where(token => token.Kind == SqlTokenKind.Word).Select(token => token.Text).ToHashSet(StringComparer.Ordinal);
+        return words.Contains("insert") && words.Overlaps(["select", "table", "using"]);
+    }
+
+    public override bool IsMaintenance(PlannedStep step) =>
+        SqlScript.Parse(step.Command, step.Database?.IsPostgres != false, out _) is { IsEmpty: false } statements
+        && statements.All(statement => SqlStatementAnalyzer.KeepsAllRows(statement.Text));
 
     public override string? GetUndoScope(PlannedStep step) => step.Database?.Name;
 

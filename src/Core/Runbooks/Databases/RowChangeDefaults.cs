@@ -43,7 +43,11 @@ internal static class RowChangeDefaults
     private static RunbookStep AddDefaults(RunbookStep step, bool hasPreview) => step with
     {
         Preview = hasPreview ? new(step.Command, []) { IsAuto = true } : null,
-        Rollback = AutomaticRollback.Command with { IsDefault = step.Rollback?.IsDefault ?? true },
+        Rollback = AutomaticRollback.Command with
+        {
+            IsDefault = step.Rollback?.IsDefault ?? true,
+            IsOptional = step.Rollback is null or { IsDefault: true } or { IsOptional: true },
+        },
         RequiresRollback = true,
     };
 }

@@ -38,6 +38,10 @@ public static class SqlStatementAnalyzer
     public static bool AreMaintenance(IEnumerable<string> statements) =>
         statements.All(sql => ListWords(sql, isPostgres: true) is ["vacuum" or "analyze" or "analyse" or "cluster" or "set", ..]);
 
+    /// <summary>Returns whether the statement only builds indexes or statistics, or frees space.</summary>
+    public static bool KeepsAllRows(string sql) => AreMaintenance([sql])
+        || ListWords(sql, isPostgres: true) is ["reindex" or "optimize" or "checkpoint", ..] or ["create", "index", ..];
+
     /// <summary>Returns whether PostgreSQL refuses to run the statement inside a transaction.</summary>
     public static bool IsStandalone(string sql) => ListWords(sql, isPostgres: true)
         is ["vacuum", ..] or ["alter", "system", ..] or ["create" or "drop", "database" or "tablespace", ..]

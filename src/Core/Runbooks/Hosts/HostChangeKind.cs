@@ -177,6 +177,12 @@ internal sealed class HostChangeKind : ChangeKind
         _ => Reversal.Exact,
     };
 
+    public override bool IsUndoOptional(PlannedStep step) => step.AppliedChange is { IsUndoOptional: true };
+
+    public override bool MayHoldOnlyCopy(PlannedStep step) => BackupDetector.MayWriteCopy(step);
+
+    public override bool MayShareObjects(PlannedStep step, PlannedStep other) => BackupDetector.HaveCommonPath(step, other);
+
     public override bool IsRestoredPerHost => true;
 
     public override IEnumerable<string> ListPlaces(PlannedStep step) => step.HostNames;

@@ -18,13 +18,18 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
     private List<(NamedScript Script, string? Account)> Scripts =>
         field ??= Request is { IsAdHoc: true, HasEleventhFormat: true, DeclinesDiff: false } ? NamedScriptFinder.Find(change, Earlier) : [];
 
+    private List<MirrorCall> Mirrors =>
+        field ??= Request is { HasEleventhFormat: true, DeclinesDiff: false } ? MirrorCallFinder.Find(change).FindAll(CanList) : [];
+
     public PlannedStep? Build()
     {
         var hasStableDiff = HasStableDiff();
         var writesText = hasStableDiff || DiffOperations.List(change).Any(DiffOperations.WritesText);
         var hasDiff = writesText && !Request.DeclinesDiff && !change.HasOutsideState;
         var hasList = !hasStableDiff && !Request.DeclinesDiff && HostPreviewRules.CanList(change);
-        if (!hasDiff && !hasList && !HasOtherChecks() && Scripts.Count == 0)
+        // A list of rsync's deletions binds nothing, so by itself it is an estimate.
+        var hasMirrors = scope.IsEstimate && Mirrors.Count > 0;
+        if (!hasDiff && !hasList && !HasOtherChecks() && Scripts.Count == 0 && !hasMirrors)
             return null;
 
         var hasPreviewStep = change.Preview is not null;
@@ -48,6 +53,8 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
 
     private bool HasOtherChecks() => change is { Rollback.Automatic: true } or { Guard: not null } or { Preview: not null }
         || change.Hosts.DistinctBy(host => host.User).Any(host => !SudoCall.List(change, host).IsEmpty);
+
+    private bool CanList(MirrorCall call) => call.Account is null || scope.CheckUserSwitch(change, [call.Account]) == UserSwitch.Allowed;
 
     private bool CanReadOwnFiles() => scope.CanRead(HostPreviewRules.CreateReadCommand(ListOwnItems(change)));
 
@@ -99,6 +106,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
             IsGranted = userSwitch == UserSwitch.Granted,
             ProtectsRootLogins = Request.ProtectsRootLogin(change),
             CredentialFiles = scope.CredentialFiles,
+            Mirrors = Mirrors.Count == 0 ? default : [.. Mirrors],
         };
         return step with { Inspection = AddScripts(inspection) };
     }

@@ -134,6 +134,8 @@ internal sealed class KubernetesChangeKind : ChangeKind
     public override Reversal GetReversal(PlannedStep step) =>
         CommandAnalyzer.Analyze(step.Command, isOnHosts: false).Commands.Any(RestartsWorkload) ? Reversal.State : Reversal.Exact;
 
+    public override bool MayHoldOnlyCopy(PlannedStep step) => ListEditedObjects(step) is null;
+
     public override string? GetUndoScope(PlannedStep step) => step.Cluster?.Name;
 
     public override IEnumerable<string> ListPlaces(PlannedStep step) => [$"cluster {step.Cluster?.Name}"];

@@ -146,6 +146,18 @@ internal abstract class ChangeKind
     /// <summary>Returns how much of the step its automatic rollback takes back.</summary>
     public abstract Reversal GetReversal(PlannedStep step);
 
+    /// <summary>Returns whether the step can run without its automatic rollback if its target cannot save it.</summary>
+    public virtual bool IsUndoOptional(PlannedStep step) => false;
+
+    /// <summary>Returns whether the automatic rollback would remove a copy of data, such as a backup, whose original may be gone.</summary>
+    public virtual bool MayHoldOnlyCopy(PlannedStep step) => true;
+
+    /// <summary>Returns whether two steps on one target may change the same object, so that the older cannot be undone alone.</summary>
+    public virtual bool MayShareObjects(PlannedStep step, PlannedStep other) => true;
+
+    /// <summary>Returns whether a change leaves the target's data as it is, so that it cannot depend on an earlier one.</summary>
+    public virtual bool IsMaintenance(PlannedStep step) => false;
+
     /// <summary>Whether each of a step's hosts keeps and restores its own saved state.</summary>
     public virtual bool IsRestoredPerHost => false;
 

@@ -5,6 +5,9 @@ namespace Cavra.Actors.Runbooks.ReversibleChanges;
 /// <summary>What a <see cref="ChangeKind"/> can ask about the run and the policy while it plans the inspection of one step.</summary>
 internal sealed record InspectionScope
 {
+    /// <summary>Whether the result only informs, and leaves the plan and its digests as they are.</summary>
+    public bool IsEstimate { get; init; }
+
     public required PlanningRequest Request { get; init; }
 
     /// <summary>The changes that run between the inspection and the step, on any target.</summary>

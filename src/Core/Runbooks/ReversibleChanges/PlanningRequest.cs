@@ -78,6 +78,9 @@ public abstract record PlanningRequest
     /// <summary>Whether an organization's own rules can depend on whether a step is irreversible.</summary>
     internal abstract bool HasRulesOnUndo { get; }
 
+    /// <summary>Whether an emergency replaces approvals, which it does only for changes that can be rolled back.</summary>
+    internal abstract bool IsEmergency { get; }
+
     internal abstract ImmutableArray<DeclaredTool> Tools { get; }
 
     internal abstract IReadOnlySet<string> ShellBuiltins { get; }

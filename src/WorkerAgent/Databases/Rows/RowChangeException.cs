@@ -3,8 +3,17 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 /// <summary>Thrown when a change cannot be previewed, committed or undone exactly. The message contains no row values.</summary>
 internal sealed class RowChangeException(string message, Exception? cause = null) : Exception(message, cause)
 {
+    /// <summary>Whether the rows could be restored, but are too many or too large to save.</summary>
+    internal bool IsTooLarge { get; init; }
+
+    /// <summary>Whether the change exceeds its author's limit, so that it must not run without an undo either.</summary>
+    internal bool ExceedsMaxRows { get; init; }
+
     internal static RowChangeException ForTooManyRows() =>
-        new($"the change affects more than {RowCapture.MaxRows:N0} rows. Split it into smaller changes");
+        new($"the change affects more than {RowCapture.MaxRows:N0} rows. Split it into smaller changes") { IsTooLarge = true };
+
+    internal static RowChangeException ForMaxRows(long rows, int limit) =>
+        new($"the SQL changes {RowChangeReporter.FormatCount(rows)}, but max_rows is {limit}") { ExceedsMaxRows = true };
 
     internal static RowChangeException ForTriggerRows(RowTable table) =>
         new($"the change cannot be undone automatically, because that would delete rows that a trigger added to {table.Root}");
@@ -13,5 +22,5 @@ internal sealed class RowChangeException(string message, Exception? cause = null
         new($"the change cannot be undone automatically, because that would overwrite values that a trigger computes in {table.Root}");
 
     internal static RowChangeException ForTooManyBytes() =>
-        new("the changed rows are too large to preview and save. Split the change into smaller changes");
+        new("the changed rows are too large to preview and save. Split the change into smaller changes") { IsTooLarge = true };
 }

@@ -19,7 +19,7 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
         ? key
         : throw new StepStartException(StepReason.CredentialError, "the server has no encryption key for previewing and saving rows");
 
-    internal static string FormatCount(int rows) => rows == 1 ? "1 row" : $"{rows} rows";
+    internal static string FormatCount(long rows) => rows == 1 ? "1 row" : $"{rows} rows";
 
     internal static string FormatCounts(IEnumerable<TableChange> changes) => string.Concat(
         changes.SelectMany(SplitByAction).Select(part => $"{part.Verb} {part.Change.Table.Name}: {FormatCount(part.Change.Rows.Count)}\n"));

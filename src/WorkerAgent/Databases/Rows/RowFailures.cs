@@ -8,6 +8,8 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 /// <summary>Creates the results of row changes that failed. The server's messages can quote values, so they go to the restricted result.</summary>
 internal static class RowFailures
 {
+    private const string UnchangedClause = "; nothing was changed";
+
     internal static StepExecutionResult FromException(Exception error, SqlResultWriter results)
     {
         if (error is OrchestratorClientException)
@@ -35,7 +37,11 @@ internal static class RowFailures
     };
 
     internal static StepExecutionResult MarkUnchanged(StepExecutionResult failure) =>
-        failure with { Detail = failure.Detail + "; nothing was changed", IsUnchanged = true };
+        failure with { Detail = failure.Detail + UnchangedClause, IsUnchanged = true };
+
+    /// <summary>The changes of earlier commands stay, so the failure must not seem to speak for the whole run.</summary>
+    internal static StepExecutionResult LimitToThisCommand(StepExecutionResult result) =>
+        result with { Detail = result.Detail?.Replace(UnchangedClause, "; this command changed nothing", StringComparison.Ordinal) };
 
     private static StepExecutionResult Create(StepReason reason, string detail) =>
         new() { Outcome = StepOutcome.Failed, Reason = reason, Detail = detail };

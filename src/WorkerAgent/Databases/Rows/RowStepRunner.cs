@@ -1,3 +1,4 @@
+using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -34,6 +35,8 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
         // Any exception can quote a value, so none may reach the worker's log.
         catch (Exception error) when (error is not (StepStartException or OutOfMemoryException))
         {
+            if (!session.MayHaveCommitted && UnsavedRowRunner.FindObstacle(error, context.Invocation.Step) is { } obstacle)
+                return new() { Outcome = StepOutcome.NotRun, Unsaved = obstacle };
             var failure = RowFailures.FromException(error, context.Results);
             if (SqlErrorReporter.IsMissingPrivilege(error))
                 context.Results.AddMessage($"HINT:  For a preview or undo, {context.Connections.User} must also read the tables that triggers change.");
@@ -45,7 +48,7 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
 
     private async Task<StepExecutionResult> PreviewAsync()
     {
-        var previewed = _step.PreviewedStep ?? _step.LaterSteps.First(later => later.Preview?.PreviewStepId == _step.Planned!.StepId);
+        var previewed = UnsavedRowRunner.FindChange(_step);
         var preview = await session.PreviewAsync(context.Statements, rehearsesUndo: previewed.Rollback is { Automatic: true });
         CheckRowLimit(preview.Changes);
         var warnings = preview.Exemptions.FormatWarnings().ToList();
@@ -117,11 +120,11 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
         if (context.Database.CountsAllRows && total > context.Database.MaxRows)
         {
             throw new RowChangeException($"the SQL changes {RowChangeReporter.FormatCount(total)}, but max_rows is {context.Database.MaxRows}. "
-                + "Under a standing approval for any value, that limit includes cascades and triggers");
+                + "Under a standing approval for any value, that limit includes cascades and triggers") { ExceedsMaxRows = true };
         }
 
         var rows = changes.Where(change => !change.IsIndirect).Sum(change => change.Rows.Count(row => !row.IsDerived));
         if (rows > context.Database.MaxRows)
-            throw new RowChangeException($"the SQL changes {RowChangeReporter.FormatCount(rows)}, but max_rows is {context.Database.MaxRows}");
+            throw RowChangeException.ForMaxRows(rows, context.Database.MaxRows.Value);
     }
 }

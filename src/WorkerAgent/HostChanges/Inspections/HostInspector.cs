@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -8,6 +9,7 @@ using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Compose;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;
@@ -36,16 +38,18 @@ internal sealed class HostInspector(
         if (!_change.Inspection!.Searches.IsDefault)
             return JudgeSearches(report);
         if (RechecksProject && FindNewUndoObstacle(report) is { } lost)
-            return StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, _step.Redactor.MaskText($"it {UndoChecker.FormatRefusal(lost)}"));
+            return StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, _step.Redactor.MaskText($"it has {UndoChecker.FormatRefusal(lost)}"));
         var diff = _change.Inspection!.Items.IsEmpty ? null : await InspectedDiff.CalculateAsync(report, invocation, contents, cancellationToken);
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var obstacle = _step.IsPreview ? null : await JudgeAsync(report, diff);
+            var (obstacle, isOffered) = _step.IsPreview ? default : await JudgeAsync(report, diff);
             var result = await ShowEffectAsync(report, diff, obstacle, cancellationToken);
-            result = result with { UndoObstacle = obstacle, IsUndoRefused = obstacle is not null };
+            result = result with { UndoObstacle = obstacle, IsUndoRefused = obstacle is not null || isOffered, IsUndoOffered = isOffered };
             result = result with { HasOnlyPublicFiles = diff is { IsPrivate: false, Preview.HasOnlyPublicFiles: true } };
             if (!_step.IsPreview && !_change.Inspection.Scripts.IsDefault && await ShowScriptsAsync(cancellationToken))
+                result = result with { HasPrivateDiff = true };
+            if (!_step.IsPreview && await new MirrorReporter(invocation, _change).ShowAsync(report, cancellationToken))
                 result = result with { HasPrivateDiff = true };
             if (!_step.IsPreview && !_change.Inspection.IsEstimate)
                 cache.Replace(invocation, _change, result);
@@ -89,14 +93,14 @@ internal sealed class HostInspector(
         return StepExecutionResult.CreateNotRun(StepReason.ExitCode, UndoChecker.Shorten(_step.Redactor.MaskText(problem)));
     }
 
-    /// <summary>Reports the host's objections, and returns why the change cannot be undone, or null.</summary>
+    /// <summary>Reports the host's objections, and returns why the change has no undo, or whether that is only offered.</summary>
     /// <exception cref="StepStartException">Nobody should be asked about the change.</exception>
-    private async Task<string?> JudgeAsync(HostReport report, InspectedDiff? diff)
+    private async Task<(string? Obstacle, bool IsOffered)> JudgeAsync(HostReport report, InspectedDiff? diff)
     {
         if (report.HasFailed)
         {
             await invocation.WriteOutputAsync($"Warning: not checked on the host: {report.Result.Detail}".ReplaceLineEndings(" ") + "\n");
-            return null;
+            return default;
         }
 
         var earlier = _step.LaterSteps.Where(step => step.Number < _change.Number && step is { IsProvenReadOnly: false, Hosts.IsDefault: false })
@@ -111,16 +115,26 @@ internal sealed class HostInspector(
 
         foreach (var warning in FileMountWarning.Format(report, diff?.Preview))
             await invocation.WriteOutputAsync(warning);
-        var obstacle = verdict.FindUndoObstacle(diff?.Preview?.Obstacle ?? diff?.Problem);
+        if (diff is null && FindEditedCredentials() is { } credentials)
+            await invocation.WriteOutputAsync($"No diff is shown for {credentials}, because it can contain credentials.\n");
+        var expected = diff?.Preview?.Obstacle ?? diff?.Problem;
+        var obstacle = verdict.FindUndoObstacle(expected);
         if (_change.Inspection!.IsEstimate && verdict.FindObjection() is { } objection)
             await invocation.WriteOutputAsync($"Warning: {objection}\n");
         else if (!_change.Inspection.IsEstimate && verdict.FindRefusal(obstacle) is { } refusal)
             throw new StepStartException(StepReason.ExpectationFailed, refusal);
         if (obstacle is null)
-            return null;
+            return (null, verdict.IsUndoOffered(expected));
         obstacle = UndoChecker.Shorten(_step.Redactor.MaskText(obstacle));
         await invocation.WriteOutputAsync(UndoChecker.FormatRefusal(obstacle) + "\n");
-        return obstacle;
+        return (obstacle, false);
+    }
+
+    private string? FindEditedCredentials()
+    {
+        var detector = new CredentialFileDetector(_change.Inspection!.CredentialFiles);
+        var edited = DiffOperations.List(_change).Where(DiffOperations.WritesText).Select(operation => operation.Target);
+        return edited.FirstOrDefault(path => detector.IsCredentialFile(path));
     }
 
     private async Task<StepExecutionResult> ShowEffectAsync(HostReport report, InspectedDiff? diff, string? obstacle, CancellationToken token)

@@ -1,3 +1,5 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
@@ -14,6 +16,8 @@ internal sealed class InspectionVerdict(HostReport report, PlannedStep step, Pla
     /// <summary>Returns why sudo will refuse the command, or null.</summary>
     internal string? FindSudoDenial()
     {
+        if (FindMissingUser() is { } missing)
+            return missing;
         if (report.GetLines("denied").FirstOrDefault() is not [var position, var reason, ..])
             return null;
         if (SudoCall.List(step, host).ElementAtOrDefault((int)HostReport.ParseNumber(position)) is not { } call)
@@ -35,8 +39,11 @@ internal sealed class InspectionVerdict(HostReport report, PlannedStep step, Pla
             return unavailable;
         if (step.Inspection!.ChecksUndo && !earlier.Exists(PreparesPaths))
             return report.GetValue("unsaved");
-        return expected is { IsUndoRefusal: true } ? expected.Cause ?? expected.Message : null;
+        return expected is { IsUndoRefusal: true } && !IsOffered(expected) ? expected.Cause ?? expected.Message : null;
     }
+
+    /// <summary>Returns whether a change without an obstacle is saved only for a requested undo.</summary>
+    internal bool IsUndoOffered(PreviewException? expected) => report.Has("offered") || (expected is not null && IsOffered(expected));
 
     /// <summary>Returns why the command would fail on the host, or null. An earlier change may still remove the cause.</summary>
     internal string? FindObjection() => earlier.Count == 0 ? report.GetValue("refuse") : null;
@@ -50,8 +57,15 @@ internal sealed class InspectionVerdict(HostReport report, PlannedStep step, Pla
             return $"the change could lock Cavra out, and cannot be guarded: {unguarded}. To run it unguarded, pass --no-rollback REASON";
         if (undoObstacle is null || step.HostChange!.IsUndoOptional)
             return null;
-        return $"the command {UndoChecker.FormatRefusal(undoObstacle)}. Pass --rollback COMMAND or --no-rollback REASON";
+        return $"the command has {UndoChecker.FormatRefusal(undoObstacle)}. Pass --rollback COMMAND or --no-rollback REASON";
     }
+
+    private bool IsOffered(PreviewException expected) => expected.IsInSharedDirectory && HostChangeScript.CanSaveShared(step)
+        && HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations
+            .All(operation => operation.Kind is not (HostOperationKind.ChangeMode or HostOperationKind.ChangeOwner or HostOperationKind.HardLink));
+
+    /// <summary>An earlier command may create the user.</summary>
+    private string? FindMissingUser() => earlier.Count == 0 && report.GetValue("nouser") is { } user ? $"the user {user} does not exist" : null;
 
     /// <summary>Returns whether an earlier command may create, remove or hand over a path of this one, or one of its parents.</summary>
     private bool PreparesPaths(PlannedStep other)

@@ -75,8 +75,9 @@ internal sealed class NamedScriptInspector(StepCommandRunner commands, CommandIn
     {
         if (!script.IsRead || report is not { HasFailed: false } || FindFile(report, script.Path) is not (var path, { Digest: { } digest } file))
             return new(script.Path, null, FormatUncovered(script) + ".\n");
+        var use = script.IsSourced ? $"Sources {script.Path}" : $"Runs {script.Path}, which gets no keyboard input,";
         var review = script.Doubt is null
-            ? new ScriptReview(script.Path, digest, $"{(script.IsSourced ? "Sources" : "Runs")} {script.Path} only if its content stays the same")
+            ? new ScriptReview(script.Path, digest, $"{use} only if its content stays the same")
             : new ScriptReview(script.Path, null, FormatUncovered(script));
         var privacy = new DiffPrivacy(report, _inspection);
         if (!script.IsShown || privacy.IsSecret(path, file))

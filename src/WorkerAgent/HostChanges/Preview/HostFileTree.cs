@@ -137,6 +137,7 @@ internal sealed class HostFileTree
                         + $"{HostPaths.GetParent(child)}. Run the step as a user who owns the files")
                     {
                         IsUndoRefusal = true,
+                        IsInSharedDirectory = true,
                     };
             }
         }

@@ -12,6 +12,9 @@ internal sealed class PreviewException(string message) : Exception(message)
     /// <summary>Whether the command could run, but its host would refuse to save it.</summary>
     internal bool IsUndoRefusal { get; init; }
 
+    /// <summary>Whether the refusal is only that root changes a path which other users can replace.</summary>
+    internal bool IsInSharedDirectory { get; init; }
+
     /// <summary>The reason for that refusal, if the message adds advice for runbooks.</summary>
     internal string? Cause { get; init; }
 

@@ -15,7 +15,7 @@ namespace Cavra.Actors.WorkerAgent.HostChanges.Probes;
 internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocation invocation)
 {
     private const int MaxOutputBytes = 32 * 1024 * 1024;
-    private const string PrivateText = "Listed as another user or from private files, so only approvers see the matches before the approval (cavra run matches).\n";
+    private const string PrivateText = "Not everyone can read these paths, so only approvers see the list (cavra run matches).\n";
     private const string SpaceText = "The host keeps deleted files for the undo, so their space stays in use. To free it, use --no-rollback.\n";
     private static readonly TimeSpan ListTimeout = TimeSpan.FromMinutes(2);
     private static readonly HostMatches Unstored = new([], ["no list is available, because the server could not store it"]);

@@ -127,6 +127,10 @@ public sealed record StepResultFrame : SessionFrame
     [Id(141), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsPreviewComplete { get; init; }
 
+    /// <summary>Set if the step, or the one that it previews, can run only without its undo. Hosts report this for themselves.</summary>
+    [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UnsavedChange? Unsaved { get; init; }
+
     /// <summary>For a rollback that repeated the failed check, whether that passed. Absent otherwise, and from earlier workers.</summary>
     [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? HasCheckPassed { get; init; }

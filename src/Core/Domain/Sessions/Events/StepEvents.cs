@@ -181,6 +181,10 @@ internal abstract record RunEnded : SessionEvent
     /// <summary>The step's changes to shell variables, saved for use by later steps. All values are encrypted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<ShellState> ShellChanges { get; init; }
+
+    /// <summary>Set if the step, or the one that it previews, can run only without its undo.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UnsavedChange? Unsaved { get; init; }
 }
 
 /// <summary>Recorded when a step succeeds.</summary>

@@ -10,11 +10,11 @@ internal static class HostChangeRules
 
     public static bool IsRestoredOnHosts(PlannedStep step) => step is { HostChange: not null, Rollback.Automatic: true };
 
-    /// <summary>Returns what the worker must know about the other steps, or null if the step saves nothing on hosts.</summary>
+    /// <summary>Returns what the worker must know about the other steps and its approval, or null if that is nothing.</summary>
     public static HostChangeScope? CreateScope(Session session, PlannedStep step, bool isRollback)
     {
         if (step is { HostChange: null, Guard: null, Inspection: null })
-            return null;
+            return RefusedUndoRules.CanRunUnsaved(session, step) ? new(GetRunKey(session)) { CanRunUnsaved = true } : null;
         var scope = HealthRules.AddToScope(new(GetRunKey(session)), session, step.Number, isRollback);
         var neighbors = FindStepsOnSameHosts(step, session.Plan.Steps).Where(other => other.HostChange is not null).Select(other => other.Number);
         if (RecheckRules.FindRunning(session.Steps[step.Number - 1]) is { } recheck)
@@ -69,7 +69,11 @@ internal static class HostChangeRules
     }
 
     private static HostChangeScope AddApproval(HostChangeScope scope, Session session, PlannedStep step) =>
-        InspectionFold.AddApproved(scope, session, step) with { CanRunUnsaved = RefusedUndoRules.CanRunUnsaved(session, step) };
+        InspectionFold.AddApproved(scope, session, step) with
+        {
+            CanRunUnsaved = RefusedUndoRules.CanRunUnsaved(session, step),
+            IsUndoOffered = RefusedUndoRules.IsOffered(session, step),
+        };
 
     private static IEnumerable<PlannedStep> ListRemainingRollbacks(Session session, PlannedStep step) =>
         FindStepsOnSameHosts(step, (session.Rollback?.Remaining ?? []).Select(number => session.Plan.Steps[number - 1]));

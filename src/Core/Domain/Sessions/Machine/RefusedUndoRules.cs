@@ -1,26 +1,61 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Rules for a step that may run although a host cannot save its files (<see cref="PlannedHostChange.IsUndoOptional"/>).</summary>
+/// <summary>
+/// Rules for a step that may run although its target cannot save it (<see cref="ChangeKind.IsUndoOptional"/>). A host can also save it only for
+/// a requested undo. Such an undo is <em>offered</em>, and rollbacks treat the step like an unsaved one.
+/// </summary>
 internal static class RefusedUndoRules
 {
     private const string ImpossibleRuleId = "undo.impossible";
     private const string UncheckedRuleId = "inspection.failed";
 
-    /// <summary>Returns whether the step ran unsaved on any host. It then counts as a step without a rollback.</summary>
-    public static bool HasRunUnsaved(Session session, PlannedStep step) =>
-        step.AppliedChange is { IsUndoOptional: true } && HasRefusal(session.Steps[step.Number - 1]);
+    /// <summary>Returns whether the step ran unsaved anywhere. Rollbacks then treat it as a step without one.</summary>
+    public static bool HasRunUnsaved(Session session, PlannedStep step)
+    {
+        if (!IsOptional(step))
+            return false;
+        var progress = session.Steps[step.Number - 1];
+        return HasRefusal(progress) || (!IsUnstarted(progress) && FindUnsaved(session, step) is not null);
+    }
 
     /// <summary>Returns whether the step ran unsaved, or has yet to run and its preview found that it would.</summary>
-    public static bool IsUnsaved(Session session, PlannedStep step) => HasRunUnsaved(session, step)
-        || (step.HostChange is { IsUndoOptional: true } && IsUnstarted(session.Steps[step.Number - 1]) && IsRefusalKnown(session, step));
+    public static bool IsUnsaved(Session session, PlannedStep step) =>
+        HasRunUnsaved(session, step) || (IsOptional(step) && IsUnstarted(session.Steps[step.Number - 1]) && IsRefusalKnown(session, step));
 
-    /// <summary>Returns whether the approvers were told that the step may not be undoable.</summary>
+    /// <summary>Returns whether the step is unsaved, and not even a requested undo can reverse it.</summary>
+    public static bool LacksUndo(Session session, PlannedStep step) => IsUnsaved(session, step) && !IsOffered(session, step);
+
+    public static bool IsOffered(Session session, PlannedStep step)
+    {
+        var own = session.Steps[step.Number - 1];
+        var progress = HasRefusal(own) ? own : InspectionFold.FindProgress(session, step);
+        var refusing = progress?.Hosts.Values.Where(host => host.IsUndoRefused).ToList();
+        return own is { WasUnsavedBefore: false, UndoObstacle: null } && refusing is [_, ..] && refusing.TrueForAll(host => host.IsUndoOffered);
+    }
+
+    /// <summary>Returns whether the approvers were told that the step may not be rolled back.</summary>
     public static bool CanRunUnsaved(Session session, PlannedStep step) =>
-        step.HostChange is { IsUndoOptional: true } && (HostChangeItems.IsUndoUnchecked(step) || IsRefusalKnown(session, step));
+        IsOptional(step) && (HostChangeItems.IsUndoUnchecked(step) || IsRefusalKnown(session, step));
+
+    /// <summary>Returns whether the step did not start only because its approvers expected an undo.</summary>
+    public static bool WasHeldBack(Session session, PlannedStep step)
+    {
+        var progress = session.Steps[step.Number - 1];
+        if (!IsOptional(step) || progress.UndoObstacle is not null)
+            return false;
+        if (progress.Unsaved is not null)
+            return progress is { IsUnchanged: true, WasUnsavedBefore: false };
+        var failed = progress.Hosts.Values.Where(host => host.State == StepState.Failed).ToList();
+        return step.Inspection is not null && failed.Count > 0
+            && failed.TrueForAll(host => host is { Outcome: StepOutcome.NotRun, UndoObstacle: not null });
+    }
 
     /// <summary>Returns the latest reason that a host has given.</summary>
     public static string? FindObstacle(Session session, PlannedStep step)
@@ -32,7 +67,7 @@ internal static class RefusedUndoRules
     public static string? DescribeObstacle(StepProgress? progress) =>
         progress?.Hosts.Values.Where(host => host.UndoObstacle is not null).Select(host => $"{host.Host}: {host.UndoObstacle}").FirstOrDefault();
 
-    /// <summary>Tells approvers which steps cannot be undone, and which were not inspected.</summary>
+    /// <summary>Tells approvers which steps have no undo, and which were not inspected.</summary>
     public static ImmutableArray<RuleHit> AddToApprovalRules(Session session, ImmutableArray<int> numbers, ImmutableArray<RuleHit> rules)
     {
         var reported = new HashSet<(int Line, string Rule)>();
@@ -47,27 +82,40 @@ internal static class RefusedUndoRules
 
     /// <summary>Removes the list of restored files from the fields of a step that restores none.</summary>
     public static ImmutableArray<NamedValue> Apply(ImmutableArray<NamedValue> fields, Session session, PlannedStep step) =>
-        !fields.IsDefault && IsUnsaved(session, step) ? fields.RemoveAll(field => field.Name == HostChangeItems.RestoredField) : fields;
+        !fields.IsDefault && LacksUndo(session, step) ? fields.RemoveAll(field => field.Name == HostChangeItems.RestoredField) : fields;
 
-    /// <summary>Corrects the planned effect with what the hosts have reported.</summary>
+    /// <summary>Corrects the planned effect with what the target has reported.</summary>
     public static StepEffect Apply(StepEffect effect, Session session, PlannedStep step)
     {
-        if (step.AppliedChange is not { IsUndoOptional: true } change)
+        if (!IsOptional(step))
             return effect;
-        if (HasRunUnsaved(session, step))
-            return effect with { Reversal = Reversal.None };
-        if (session.Steps[step.Number - 1].State is StepState.Succeeded or StepState.RolledBack)
-            return effect with { Reversal = change.HasServices ? Reversal.State : Reversal.Exact };
-        return IsRefusalKnown(session, step) ? effect with { Reversal = Reversal.None } : effect;
+        var hasFinished = session.Steps[step.Number - 1].State is StepState.Succeeded or StepState.RolledBack;
+        var isUnsaved = HasRunUnsaved(session, step) || (!hasFinished && IsRefusalKnown(session, step));
+        if (isUnsaved && !IsOffered(session, step))
+            return effect with { Reversal = Reversal.None, DestroysData = DestroysData(session, step) };
+        if (!hasFinished)
+            return effect;
+        return effect with { Reversal = step.HostChange is { HasServices: true } ? Reversal.State : Reversal.Exact };
     }
+
+    /// <summary>Returns whether the step is known to destroy data, unless it is restored.</summary>
+    public static bool DestroysData(Session session, PlannedStep step) =>
+        FindUnsaved(session, step) is { DestroysData: true } || StepEffectAnalyzer.DestroysData(step);
+
+    private static bool IsOptional(PlannedStep step) => ChangeKindRegistry.FindForStep(step)?.IsUndoOptional(step) == true;
+
+    private static UnsavedChange? FindUnsaved(Session session, PlannedStep step) =>
+        session.Steps[step.Number - 1].Unsaved ?? InspectionFold.FindProgress(session, step)?.Unsaved;
 
     private static RuleHit? FindApprovalRule(Session session, PlannedStep step)
     {
         var progress = session.Steps[step.Number - 1];
+        if (FindUnsaved(session, step) is { } unsaved)
+            return new(ImpossibleRuleId, $"`{step.Name}` has no automatic undo: {unsaved.Reason}.");
         if (step.Inspection is null)
             return EstimateRules.ExplainGap(session, progress) is { } gap ? new(UncheckedRuleId, $"`{step.Name}` was not checked: {gap}") : null;
-        if (IsUnsaved(session, step) && FindObstacle(session, step) is { } obstacle)
-            return new(ImpossibleRuleId, $"`{step.Name}` cannot be undone on {obstacle}.");
+        if (LacksUndo(session, step) && FindObstacle(session, step) is { } obstacle)
+            return new(ImpossibleRuleId, $"`{step.Name}` has no automatic undo on {obstacle}.");
         if (progress.Inspection is not { State: StepState.Failed } failed)
             return null;
         return step.Inspection.Searches.IsDefault
@@ -79,7 +127,9 @@ internal static class RefusedUndoRules
         || progress is { IsAhead: true, UndoObstacle: not null };
 
     private static bool IsRefusalKnown(Session session, PlannedStep step) => session.Steps[step.Number - 1].UndoObstacle is not null
+        || FindUnsaved(session, step) is not null
         || (InspectionFold.FindProgress(session, step) is { } inspection && HasRefusal(inspection));
 
-    private static bool HasRefusal(StepProgress progress) => progress.WasUnsavedBefore || progress.Hosts.Values.Any(host => host.IsUndoRefused);
+    private static bool HasRefusal(StepProgress progress) =>
+        progress is { WasUnsavedBefore: true } or { Unsaved: not null } || progress.Hosts.Values.Any(host => host.IsUndoRefused);
 }

@@ -92,7 +92,7 @@ internal static partial class SessionFold
             unlisted = unlisted.RemoveRange(scripts);
             var copies = repetitions[step.Repeat?.First ?? step.Number].ToList();
             var worstPreview = copies.Max(one => RunChangeAnalyzer.GetPreviewCoverage(session, one));
-            var worstUndo = copies.Find(one => RefusedUndoRules.IsUnsaved(session, one)) ?? step;
+            var worstUndo = copies.Find(one => RefusedUndoRules.LacksUndo(session, one)) ?? step;
             var effect = RefusedUndoRules.Apply(StepEffectAnalyzer.Describe(step, worstPreview), session, worstUndo);
             yield return ApprovalStep.FromPlannedStep(step, RefusedUndoRules.Apply(fields, session, worstUndo), effect) with
             {

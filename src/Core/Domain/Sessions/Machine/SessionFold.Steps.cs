@@ -102,6 +102,7 @@ internal static partial class SessionFold
             Outcome = e.Outcome,
             WasReportedUnchanged = e is StepFailed { IsUnchanged: true },
             IsPreviewComplete = (e as StepCompleted)?.IsPreviewComplete,
+            Unsaved = s.WasUnsavedBefore ? s.Unsaved : e.Unsaved,
             ExitCode = e.ExitCode,
             ExecutionMs = e.ExecutionMs,
             CompletedAt = e.OccurredAt,

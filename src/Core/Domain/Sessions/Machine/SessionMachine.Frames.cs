@@ -223,11 +223,13 @@ internal static partial class SessionMachine
                     Reason = reason,
                     IsUnchanged = verdict.IsUnchanged && turn.DecisionContext.HasNinthFormat,
                     ShellChanges = shellChanges,
+                    Unsaved = frame.Unsaved,
                 }
                 : new StepCompleted
                 {
                     Outputs = frame.Outputs.IsDefaultOrEmpty ? default : frame.Outputs,
                     IsPreviewComplete = turn.DecisionContext.HasNinthFormat ? frame.IsPreviewComplete : null,
+                    Unsaved = frame.Unsaved,
                     ShellChanges = shellChanges,
                     KeptFiles = frame.KeptFiles.IsDefaultOrEmpty ? default : frame.KeptFiles,
                     Step = number,

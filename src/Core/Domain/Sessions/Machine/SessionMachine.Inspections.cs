@@ -134,15 +134,10 @@ internal static partial class SessionMachine
         turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = detail });
     }
 
-    /// <summary>Asks again for a step that was approved with an undo, which a host has since found impossible.</summary>
+    /// <summary>Asks again for a step that was approved with an undo, which its target has since found impossible.</summary>
     private static bool TryAskWithoutUndo(SessionTurn turn, int number)
     {
-        var step = turn.Session.Plan.Steps[number - 1];
-        var progress = turn.Session.Steps[number - 1];
-        if (step is not { Inspection: not null, AppliedChange.IsUndoOptional: true } || progress.UndoObstacle is not null)
-            return false;
-        var failed = progress.Hosts.Values.Where(host => host.State == StepState.Failed).ToList();
-        if (failed.Count == 0 || !failed.TrueForAll(host => host is { Outcome: StepOutcome.NotRun, UndoObstacle: not null }))
+        if (!RefusedUndoRules.WasHeldBack(turn.Session, turn.Session.Plan.Steps[number - 1]))
             return false;
         AskAgain(turn, number);
         return true;

@@ -135,6 +135,9 @@ internal sealed record StepProgress
     /// <summary>Why a host could not save its files in an earlier attempt.</summary>
     public string? UndoObstacle { get; init; }
 
+    /// <summary>Set if a target without hosts cannot save the step, or the one that it previews.</summary>
+    public UnsavedChange? Unsaved { get; init; }
+
     /// <summary>Whether the step failed and no attempt left a change. The hosts' results prove this even if the step's result was lost.</summary>
     public bool IsUnchanged => State == StepState.Failed && !ActedBefore && (WasReportedUnchanged || StepHostFold.AreAllUnchanged(Hosts));
 

@@ -1,4 +1,9 @@
+using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
@@ -21,7 +26,26 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
     /// <summary>Whether the undo runs the step's own command again, instead of reversing it.</summary>
     public bool IsRepeated { get; init; }
 
-    public bool IsIrreversible => IrreversibleChangeRules.IsIrreversible(Run, Step.Number);
+    public bool IsIrreversible => IrreversibleChangeRules.IsIrreversible(Run, Step.Number) && !Kind.IsMaintenance(Step);
+
+    /// <summary>Whether the change is irreversible by its nature or its author's word, and not merely because Cavra does not know it.</summary>
+    public bool IsKnownIrreversible
+    {
+        get
+        {
+            if (!IsIrreversible)
+                return false;
+            var isDeclared = Run.Plan.RunbookId != AdHocCommand.RunbookId && Run.Plan.Steps[Step.Number - 1].Irreversible;
+            return isDeclared || RefusedUndoRules.DestroysData(Run, Step) || StepEffectAnalyzer.ReplacesPassword(Step);
+        }
+    }
+
+    /// <summary>Whether reversing the change may remove data that exists nowhere else. Only its author knows what a written rollback does.</summary>
+    public bool MayHoldOnlyCopy =>
+        IsWritten && Step.Action is not StepAction.Edit ? ActivationRules.RestoresContent(Step) : Kind.MayHoldOnlyCopy(Step);
+
+    /// <summary>Identifies the change for a requester. The copies of a queued line on its hosts are selected together.</summary>
+    public string SelectionId => FormattableString.Invariant($"{Run.Id}/{Step.LineNumber}");
 
     /// <summary>Names the change without quoting its command.</summary>
     public string Label => Run.Labels switch
@@ -52,6 +76,9 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
 
     public bool MayRead(RunChange other) =>
         Places.Intersect(other.Places, StringComparer.Ordinal).Any() || ActivationRules.MayConfigure(other.Step, Step);
+
+    public bool MayShareObjects(RunChange other) =>
+        Places.Intersect(other.Places, StringComparer.Ordinal).Any() && Kind.MayShareObjects(Step, other.Step);
 
     public bool SharesHostWith(RunChange other) => Hosts.OfType<string>().Intersect(other.Hosts, StringComparer.Ordinal).Any();
 

@@ -16,11 +16,15 @@ internal sealed class UndoWarningFormatter(List<RunChange> undone)
 
     public IEnumerable<string> ListWarnings(List<RunChange> later)
     {
-        if (later.Where(change => change.IsIrreversible).MaxBy(change => change.Position) is { } irreversible)
+        foreach (var irreversible in later.Where(change => change.IsIrreversible).OrderByDescending(change => change.Position))
         {
             var removed = undone.FindAll(change => irreversible.Follows(change) && !ReloadDetector.IsRestartOrReload(change.Step));
-            if (removed.Count > 0)
-                yield return $"This undo may remove the only copy of data. It reverses {FormatChanges(removed)}, although {FormatChange(irreversible)} cannot be undone and may depend on it.";
+            if (!irreversible.IsKnownIrreversible)
+                removed.RemoveAll(change => !change.MayHoldOnlyCopy);
+            if (removed.Count == 0)
+                continue;
+            yield return $"This undo may remove the only copy of data. It reverses {FormatChanges(removed)}, although {FormatChange(irreversible)} cannot be undone and may depend on it.";
+            break;
         }
 
         if (later.Count > 0)

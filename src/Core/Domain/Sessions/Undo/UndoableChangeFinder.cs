@@ -23,7 +23,7 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
 
     /// <summary>Returns when the first saved copy expires, or null if the run left no automatic changes.</summary>
     public static DateTimeOffset? GetExpiry(Session session) => !session.Ended ? null : session.Plan.Steps
-        .Where(step => IsAutomatic(step) && session.Steps[step.Number - 1].MayHaveActed && !RefusedUndoRules.HasRunUnsaved(session, step))
+        .Where(step => IsAutomatic(step) && session.Steps[step.Number - 1].MayHaveActed && !RefusedUndoRules.LacksUndo(session, step))
         .Min(step => (session.Steps[step.Number - 1].StartedAt ?? session.StartedAt)?.AddSeconds(step.Rollback!.LifetimeSeconds));
 
     /// <summary>Returns until when a finished run can be undone. Written rollbacks expire too, because their targets move on.</summary>
@@ -46,7 +46,7 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
     {
         var step = change.Step;
         if (step.Rollback is null)
-            return "it has no rollback";
+            return "it has no automatic undo";
         if (GetDeadline(change.Run) <= now || (step.Rollback.Automatic && !IsAutomatic(step)))
             return "it is too old to undo";
         if (!change.IsWritten)
@@ -68,7 +68,7 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
            where (run.Steps[step.Number - 1].MayHaveActed || RollbackStepSelector.CanRollBack(run, step.Number)) && IsChange(step)
            let hosts = ListChangedHosts(run, step).Except(ListRestoredHosts(run, step), StringComparer.Ordinal).ToImmutableArray()
            where !hosts.IsEmpty
-           select new RunChange(run, RefusedUndoRules.HasRunUnsaved(run, step) ? step with { Rollback = null, Irreversible = true } : step, hosts),
+           select new RunChange(run, RefusedUndoRules.LacksUndo(run, step) ? step with { Rollback = null, Irreversible = true } : step, hosts),
     ];
 
     /// <summary>Returns the run that reversed the last of this run's automatic changes, or null if some remain.</summary>

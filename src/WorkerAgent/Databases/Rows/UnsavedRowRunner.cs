@@ -1,0 +1,121 @@
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Npgsql;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+/// <summary>Counts the rows of a change that cannot be saved, so that it can be approved without the undo that nobody asked for.</summary>
+internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChange obstacle)
+{
+    /// <summary>Takes the place of a preview's digest, followed by the rows that the statements reported.</summary>
+    private const string EffectPrefix = "unsaved-";
+
+    private const string CountSql = """
+        SELECT pg_catalog.concat_ws(' ', n_tup_del, n_tup_upd, n_tup_ins, relname) FROM pg_catalog.pg_stat_xact_user_tables
+        WHERE n_tup_del + n_tup_upd + n_tup_ins > 0 ORDER BY relname LIMIT 200
+        """;
+
+    private static readonly string[] Verbs = ["delete", "update", "insert"];
+    private static readonly UnsavedChange SlowChange = new("the change takes too long to preview", DestroysData: false);
+
+    private readonly StepExecution _step = context.Invocation.Step;
+
+    /// <summary>Returns the step that makes the change, which is another one during a preview.</summary>
+    internal static PlannedStep FindChange(StepExecution step)
+    {
+        if (step.Planned is not { IsDryRun: true, StepId: var id })
+            return step.Planned!;
+        return step.PreviewedStep ?? step.LaterSteps.First(later => later.Preview?.PreviewStepId == id);
+    }
+
+    /// <summary>Returns null unless the error concerns only a preview or an undo that the change can do without.</summary>
+    internal static UnsavedChange? FindObstacle(Exception error, StepExecution step)
+    {
+        if (step is not { IsRollback: false, Planned.Undo: null } || FindChange(step).Database is not { IsUndoOptional: true })
+            return null;
+        return error switch
+        {
+            RowChangeException { ExceedsMaxRows: false } refusal => new(refusal.Message.Split(". ")[0], refusal.IsTooLarge),
+            _ when SqlErrorReporter.IsMissingPrivilege(error) => new("the write user cannot read all changed rows", DestroysData: false),
+            PostgresException { SqlState: PostgresErrorCodes.QueryCanceled } => SlowChange,
+            _ => null,
+        };
+    }
+
+    /// <summary>Returns the approved result of a repeated preview without an undo, or null. The step compares the count itself.</summary>
+    internal static StepExecutionResult? TryRepeatPreview(StepExecution step) =>
+        step.PreviewedStep is { } change && FindApprovedEffect(change) is { } effect
+            ? new() { Outcome = StepOutcome.Succeeded, ExitCode = 0, Outputs = [new(step.Planned!.Outputs.Single().Name, effect)] }
+            : null;
+
+    /// <summary>Returns the number of rows that approvers saw for a change without an undo, or null.</summary>
+    internal static long? FindApprovedRows(PlannedStep change)
+    {
+        var count = FindApprovedEffect(change)?[EffectPrefix.Length..].Split(';')[0];
+        return long.TryParse(count, CultureInfo.InvariantCulture, out var rows) ? rows : null;
+    }
+
+    /// <summary>Completes a preview, or holds back a change whose approvers expected an undo.</summary>
+    internal async Task<StepExecutionResult> ReportAsync(CancellationToken cancellationToken)
+    {
+        var (direct, tables) = obstacle == SlowChange ? (null, []) : await CountAsync(cancellationToken);
+        if (context.Database.MaxRows is { } limit && direct > limit)
+            throw RowChangeException.ForMaxRows(direct.Value, limit);
+        var total = Math.Max(direct ?? 0, tables.Sum(table => table.Counts.Sum()));
+        var size = direct is null ? "" : $" ({RowChangeReporter.FormatCount(total)})";
+        var unsaved = new UnsavedChange(obstacle.Reason + size, obstacle.DestroysData && tables.Exists(table => table.Counts is not [0, 0, _]));
+        var label = $"{StepEffect.NoUndoLabel}: {unsaved.Reason}";
+        if (!_step.Planned!.IsDryRun)
+            return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, $"not started: it has {label}") with { Unsaved = unsaved };
+
+        var shown = await context.Invocation.WriteOutputAsync($"{string.Concat(tables.SelectMany(FormatCounts))}{label}\n");
+        var digest = FormattableString.Invariant($"{EffectPrefix}{direct}");
+        var effect = direct is null ? digest : SqlEffect.Format(digest, total, tables.Select(table => table.Name));
+        return new()
+        {
+            Outcome = StepOutcome.Succeeded,
+            ExitCode = 0,
+            Outputs = [new(_step.Planned.Outputs.Single().Name, effect)],
+            StdoutTail = shown[..Math.Min(shown.Length, SandboxStepExecutor.ResultTailCharacters)],
+            HasPreviewGap = true,
+            Unsaved = unsaved,
+        };
+    }
+
+    private static string? FindApprovedEffect(PlannedStep change)
+    {
+        if (change is not { Preview: { } preview, Values.IsDefault: false })
+            return null;
+        var effect = change.Values.FirstOrDefault(value => value.Name == preview.Found)?.Value;
+        return effect?.StartsWith(EffectPrefix, StringComparison.Ordinal) == true ? effect : null;
+    }
+
+    private static IEnumerable<string> FormatCounts(TableCount table) => Verbs.Zip(table.Counts)
+        .Where(action => action.Second > 0)
+        .Select(action => $"{action.First} {table.Name}: {RowChangeReporter.FormatCount(action.Second)}\n");
+
+    private static TableCount ParseCount(string line)
+    {
+        var fields = line.Split(' ', 4);
+        return new(fields[3], [.. fields[..3].Select(count => long.Parse(count, CultureInfo.InvariantCulture))]);
+    }
+
+    /// <summary>Runs the statements and rolls them back. The transaction's counters include cascades and triggers.</summary>
+    private async Task<(long? Direct, List<TableCount> Tables)> CountAsync(CancellationToken cancellationToken)
+    {
+        await using var session = await context.OpenSessionAsync(cancellationToken);
+        var runner = new SqlStatementRunner(context, session);
+        await runner.BeginAsync(cancellationToken);
+        foreach (var (index, statement) in context.Statements.Index())
+            await SqlErrorReporter.TrackAsync(index, runner.RunAsync(statement, cancellationToken));
+        await session.CheckDeferredConstraintsAsync(cancellationToken);
+        var lines = await session.QueryAsync(new(CountSql, []), cancellationToken);
+        await session.ExecuteAsync("ROLLBACK", cancellationToken);
+        return (runner.ChangedRows, [.. lines.Select(ParseCount)]);
+    }
+
+    /// <param name="Counts">The deleted, updated and inserted rows.</param>
+    private sealed record TableCount(string Name, long[] Counts);
+}

@@ -1,0 +1,181 @@
+using System.Text.Json.Nodes;
+
+namespace Cavra.Actors.SystemTests.Hosts;
+
+public sealed partial class HostRollbackSystemTests
+{
+    private const string UnknownCheck = "/srv/check-settings";
+
+    [Fact]
+    public async Task UndoOffer_AfterAnUnknownProgram_RestoresEdits_AndLeavesTheBackupToTheRequester()
+    {
+        var folder = await CreateJobFolderAsync("echo workers=5 >app.conf; echo orders >data");
+        await ChangeAsync("signed", [$"sed -i s/5/20/ {folder}/app.conf", $"cp {folder}/data {folder}/data.bak", UnknownCheck]);
+
+        var released = await PostUndoAsync("undo", new());
+        var offer = await PostUndoAsync("undo/preview", new());
+        await UndoAsync();
+
+        $"{released["code"]}".ShouldBe("nothing_to_undo");
+        $"{offer["undone"]!.AsArray().ShouldHaveSingleItem()}".ShouldStartWith("sed");
+        (await _site.RunOnWebAsync($"cd {folder}; cat app.conf data.bak")).Trim().ShouldBe("workers=5\norders");
+        await UndoAsync(ListSelectionIds(offer).ShouldHaveSingleItem());
+        (await _site.RunOnWebAsync($"ls {folder}")).Trim().ShouldBe("app.conf\ndata");
+    }
+
+    [Fact]
+    public async Task UndoOffer_AfterADeletion_SelectsNothing_AndNeverRestoresALinkToAMissingTarget()
+    {
+        var folder = await CreateJobFolderAsync("mkdir 1 2 empty; touch 1/gone-a 1/gone-b; ln -s 1 current; echo old >release");
+        await ChangeAsync("signed", [$"ln -sfn 2 {folder}/current", $"sed -i s/old/new/ {folder}/release"]);
+        var mirror = await StartChangeAsync("signed", [$"rsync -av --delete {folder}/empty/ {folder}/1/ && rmdir {folder}/1"]);
+        await _site.WaitForAsync(mirror, "waiting_for_approval");
+        (await _site.RunCliAsync("approvals", $"{mirror}")).ShouldMatch("(?s)destroys data.*delete 2 entries.*gone-a");
+        await _site.ApproveAsync(mirror, "completed");
+
+        var offer = await PostUndoAsync("undo/preview", new());
+        var undo = await UndoAsync(ListSelectionIds(offer));
+
+        offer["undone"]!.AsArray().ShouldBeEmpty();
+        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldMention("current stays ... missing");
+        (await _site.RunOnWebAsync($"cd {folder}; readlink current; cat release")).Trim().ShouldBe("2\nold");
+    }
+
+    /// <summary>The oracle is the host: every record that exists before the undo must exist after it, outside Cavra's own copies.</summary>
+    [Theory]
+    [InlineData(1)]
+    [NightlyData(2)]
+    [NightlyData(3)]
+    [NightlyData(4)]
+    public async Task UndoOffer_GeneratedJob_LosesNoData_AndWithholdsOnlyCopies(int seed)
+    {
+        var random = new Random(seed);
+        var folder = await CreateJobFolderAsync("for n in 0 1 2 3; do echo record-$n >data$n; echo size=1 >app$n.conf; done");
+        var jobs = Enumerable.Range(0, 4).Select(n => new Queue<string>(
+        [
+            $"sed -i s/1/2/ {folder}/app{n}.conf",
+            random.Next(2) == 0 ? $"cp {folder}/data{n} {folder}/copy{n}" : $"cat {folder}/data{n} > {folder}/copy{n}",
+            random.Next(2) == 0 ? UnknownCheck : $"{UnknownCheck} {folder}/data{n}",
+        ])).ToList();
+        var commands = new List<string>();
+        while (jobs.FindAll(job => job.Count > 0) is [_, ..] open)
+            commands.Add(open[random.Next(open.Count)].Dequeue());
+        await ChangeAsync("signed", [.. commands]);
+
+        var offer = await PostUndoAsync("undo/preview", new());
+        await UndoAsync();
+
+        var state = await _site.RunOnWebAsync($"cat {folder}/* | sort -u");
+        state.Trim().ShouldBe("record-0\nrecord-1\nrecord-2\nrecord-3\nsize=1", string.Join('\n', commands));
+        (offer["undone"]!.AsArray().Count, ListSelectionIds(offer).Length).ShouldBe((4, 4), "undone and withheld");
+    }
+
+    [Fact]
+    public async Task Undo_RootsChangesInAnotherUsersDirectory_RestoresThemExactly_ButNoFailureDoes()
+    {
+        var folder = await CreateJobFolderAsync("""
+            mkdir 1 2; ln -s 1 current; echo port=1 | tee app.conf old.conf rooted.conf .env >inplace.conf; chmod 600 .env
+            """, owner: "nobody");
+        var listState = $"cd {folder} || exit; find . -mindepth 1 -printf '%p %y %m %u:%g %l\\n' | sort; head *.conf .env; stat -c '%i %y' inplace.conf";
+        var start = await _site.RunOnWebAsync(listState);
+        string[] commands =
+        [
+            $"sudo sed -i.bak s/1/2/ {folder}/app.conf", $"sudo sed -i s/1/2/ {folder}/.env {folder}/rooted.conf",
+            $"echo port=2 | sudo tee -a {folder}/inplace.conf", $"sudo rm {folder}/old.conf", $"sudo mkdir {folder}/logs",
+            $"sudo ln -sfn 2 {folder}/current && sudo systemctl reload nginx && false",
+        ];
+        var run = await StartChangeAsync("signed", commands);
+        await _site.WaitForAsync(run, "waiting_for_approval");
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldNotContain("no automatic undo");
+
+        await _site.ApproveAsync(run, "failed");
+
+        (await _site.RunOnWebAsync($"readlink {folder}/current")).Trim().ShouldBe("2");
+        await UndoAsync();
+        (await _site.RunOnWebAsync(listState)).ShouldBe(start);
+    }
+
+    [Theory]
+    [InlineData("rm app/app.conf; ln -s ../victim/app.conf app/app.conf", "completed")]
+    [InlineData("mv app moved; ln -s victim app", "paused")]
+    public async Task Undo_AnotherUserReplacesThePathWithALink_RootDoesNotFollowIt(string swap, string state)
+    {
+        var folder = await CreateJobFolderAsync("mkdir app; echo port=1 >app/app.conf");
+        await _site.RunOnWebAsync($"cd {folder} || exit; mkdir -m 700 victim; echo hidden-text >victim/app.conf");
+        await ChangeAsync("signed", [$"echo port=2 | sudo tee {folder}/app/app.conf"]);
+        await _site.RunOnWebAsync($"cd {folder} || exit; {swap}");
+
+        var undo = (long)(await PostUndoAsync("undo", new()))["session_id"]!;
+        await _site.ApproveAsync(undo, state);
+
+        (await _site.RunOnWebAsync($"cat {folder}/victim/app.conf")).Trim().ShouldBe("hidden-text");
+        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldNotContain("hidden-text");
+        if (state == "paused")
+            await _site.RunCliAsync("run", "cancel", $"{undo}", "--reason", "the path is gone");
+    }
+
+    [Fact]
+    public async Task EditOfACredentialFile_ThatEveryoneCanRead_HasNoDiffInItsUndoEither()
+    {
+        var folder = await CreateJobFolderAsync("printf 'TAG=1\\nREGION=plain-text\\n' >.env");
+
+        var run = await ChangeAsync("signed", [$"sed -i s/1/2/ {folder}/.env"]);
+        var undo = await UndoAsync();
+
+        (await _site.RunCliAsync("run", "logs", $"{run}")).ShouldMention("No diff ... credentials");
+        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldNotContain("plain-text");
+        (await _site.RunOnWebAsync($"cat {folder}/.env")).ShouldStartWith("TAG=1");
+    }
+
+    [Fact]
+    public async Task Restart_ServiceThatDiesAtOnce_IsReported()
+    {
+        await _site.RunOnWebAsync("""
+            printf '[Service]\nExecStart=/bin/sh -c "sleep 0.2; exit 1"\n' >/etc/systemd/system/brief.service; systemctl daemon-reload
+            """);
+
+        var run = await ChangeAsync("signed", ["sudo systemctl restart brief"]);
+
+        (await _site.RunCliAsync("run", "logs", $"{run}")).ShouldMention("brief.service did not stay up");
+        await _site.RunOnWebAsync("systemctl reset-failed brief");
+    }
+
+    [Fact]
+    public async Task Queue_UserThatAnEarlierLineCreates_IsNotRefused()
+    {
+        await ChangeAsync("signed", ["sudo useradd -m newcomer", "sudo -u newcomer touch /home/newcomer/ready"]);
+
+        (await _site.RunOnWebAsync("stat -c %U /home/newcomer/ready")).Trim().ShouldBe("newcomer");
+    }
+
+    private static string[] ListSelectionIds(JsonNode offer) =>
+        [.. offer["not_undone"]!.AsArray().Select(change => (string?)change!["selection_id"]).OfType<string>()];
+
+    /// <summary>Creates a folder, and a program that removes the files in its arguments without Cavra knowing.</summary>
+    private async Task<string> CreateJobFolderAsync(string setup, string owner = "deploy")
+    {
+        var folder = $"/srv/{_ticket}";
+        await _site.RunOnWebAsync($$"""
+            set -e; mkdir -p {{folder}}; cd {{folder}}
+            printf '#!/bin/sh\nrm -f "$@"\n' >{{UnknownCheck}}; chmod 755 {{UnknownCheck}}
+            {{setup}}
+            find {{folder}} ! -name rooted.conf -exec chown -h {{owner}}: {} +
+            """);
+        return folder;
+    }
+
+    private async Task<long> UndoAsync(params string[] selectionIds)
+    {
+        var started = await PostUndoAsync("undo", new() { ["also_undo"] = new JsonArray([.. selectionIds.Select(id => JsonValue.Create(id))]) });
+        var undo = started["session_id"].ShouldNotBeNull(started.ToJsonString()).GetValue<long>();
+        await _site.ApproveAsync(undo, "completed");
+        return undo;
+    }
+
+    private async Task<JsonNode> PostUndoAsync(string route, JsonObject body)
+    {
+        body["ticket_id"] = _ticket;
+        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{route}", body);
+        return JsonNode.Parse(await response.Content.ReadAsStringAsync())!;
+    }
+}
