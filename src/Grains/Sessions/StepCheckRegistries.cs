@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
@@ -20,12 +21,14 @@ internal sealed class StepCheckRegistries(
     IRegistryDirectory<InventoryHost> hosts,
     IRegistryDirectory<KubernetesCluster> clusters,
     IRegistryDirectory<InventoryDatabase> databases,
-    bool isShared) : IStepCheckSource
+    bool isShared,
+    IOnCallDirectory? onCall = null) : IStepCheckSource
 {
     public DecisionContext AddToContext(DecisionContext context, TenantId tenant) => context with
     {
         Policy = policy.GetForTenant(tenant),
         Inventory = new(hosts.GetItems(tenant), clusters.GetItems(tenant)) { Databases = databases.GetItems(tenant) },
+        OnCall = onCall,
     };
 
     public async ValueTask<bool> TryCatchUpAsync(SessionCommand command)

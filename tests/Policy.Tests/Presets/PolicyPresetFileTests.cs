@@ -19,7 +19,7 @@ public sealed class PolicyPresetFileTests
         strict.Settings.ShouldBe(PolicySettings.Strict);
         PolicySettingCatalog.ListValues(team.Settings).Intersect(PolicySettingCatalog.ListValues(strict.Settings))
             .Select(setting => setting.Name)
-            .ShouldBe(WrittenPresetSettings.All.Select(setting => setting.Name).Append("slack_approvals"), ignoreOrder: true);
+            .ShouldBe(WrittenPresetSettings.All.Select(setting => setting.Name).Concat(["slack_approvals", "on_call_reads"]), ignoreOrder: true);
         (team.Settings.ShouldGenerateTickets, team.Settings.IsCriticalProfileExplicit).ShouldBe((true, true));
     }
 

@@ -22,6 +22,8 @@ public static class PolicySettingCatalog
             s => s.AllowsSlackApprovals, (s, value) => s with { AllowsSlackApprovals = value }),
         new("read_grants", "never", "offer", "Whether one approval can cover a period of reads as another user or in a database.",
             s => s.ShouldOfferReadGrants, (s, value) => s with { ShouldOfferReadGrants = value }),
+        new("on_call_reads", "approval", "granted", "Whether a person who is on call has the read grant in advance.",
+            s => s.GrantsReadsOnCall, (s, value) => s with { GrantsReadsOnCall = value }),
         new("standing_approvals", "never", "offer", "Whether one approval can cover future runs of a runbook.",
             s => s.AllowsStandingApprovals, (s, value) => s with { AllowsStandingApprovals = value }),
         new("approvals", "per_step_in_prod", "once_per_run", "How often a run asks for approval if it requests no approval mode.",

@@ -24,6 +24,9 @@ public sealed record PolicySettings
     /// <summary>Whether an approver can grant a period of privileged reads. Only servers apply this setting.</summary>
     public bool ShouldOfferReadGrants { get; init; }
 
+    /// <summary>Whether a person who is on call needs no approval for the reads that a grant can cover. Only servers apply this setting.</summary>
+    public bool GrantsReadsOnCall { get; init; }
+
     /// <summary>Whether approvers can approve future runs of a runbook. Only servers apply this setting.</summary>
     public bool AllowsStandingApprovals { get; init; }
 

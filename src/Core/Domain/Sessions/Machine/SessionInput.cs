@@ -1,6 +1,7 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
+using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Targets;
@@ -78,6 +79,9 @@ internal readonly record struct DecisionContext(
 
     /// <summary>The requester's grants, read for this decision. Null if they were not read, in which case none applies.</summary>
     public IReadOnlyList<Grant>? Grants { get; init; }
+
+    /// <summary>Who is on call, from memory. If null, nobody is.</summary>
+    public IOnCallDirectory? OnCall { get; init; }
 
     /// <summary>Whether an external policy engine must evaluate commands whose values are resolved during the session.</summary>
     public bool HasExternalPolicy { get; init; }

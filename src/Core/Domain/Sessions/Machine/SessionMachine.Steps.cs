@@ -71,11 +71,14 @@ internal static partial class SessionMachine
 
         var canBeGranted = !gate.Gate.Automatic && check is not StepCheckResult.NeedsApproval;
         var grant = canBeGranted ? GrantRules.FindGrant(turn.Session, next, turn.DecisionContext) : null;
-        if (TryStartInspection(turn, gate.Gate, grant is null ? null : next)) return false;
+        var onCallGate = canBeGranted ? OnCallReadRules.FindGate(turn.Session, next, turn.DecisionContext) : null;
+        var isGranted = grant is not null || onCallGate is not null;
+        if (TryStartInspection(turn, gate.Gate, isGranted ? next : null)) return false;
         if (FillKnownValues(turn, gate.Gate.StepNumbers, next)) return true;
         gate.Gate = ApprovalGateEvaluator.RemoveIncompleteSteps(turn.Session, gate.Gate, next);
         if (grant is not null && GrantRules.HasPassedSearches(turn.Session, next))
             return TryPassGate(turn, (gate.At, GrantRules.CreateGate(turn.Session.Plan.Steps[next - 1], grant)), grant);
+        if (onCallGate is not null && GrantRules.HasPassedSearches(turn.Session, next)) return TryPassGate(turn, (gate.At, onCallGate));
         if (!gate.Gate.Automatic && turn.Session.Plan.GrantMatch is not null) return TryPassGateUnderGrant(turn, gate, check);
         return TryPassGate(
             turn, check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
