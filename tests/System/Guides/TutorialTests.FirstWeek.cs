@@ -40,6 +40,8 @@ public sealed partial class TutorialTests
         await RunNextAsync(line => $"echo {receiver.Address}/alerts | {line}");
         await RunNextAsync();
         (await RunNextAsync()).ShouldContain("alerts");
+        await RunNextAsync();
+        (await _client.WaitForEndAsync(await GetLatestRunAsync()))[^1]["event"]!.ToString().ShouldBe("session.completed");
         (await hosts.RunCommandAsync("web-2", "sudo service web stop")).ExitCode.ShouldBe(0);
         await RunNextAsync();
 
