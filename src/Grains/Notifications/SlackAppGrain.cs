@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Notifications;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Notifications;
 
@@ -15,6 +16,8 @@ internal sealed class SlackAppGrain(ISlackAppRunner runner) : Grain, ISlackApp, 
         if (_running.IsCompleted) _running = runner.RunAsync(new(this.GetPrimaryKeyString()), _stopSource.Token);
         return Task.CompletedTask;
     }
+
+    public Task<ImmutableArray<NamedValue>> ListProblemsAsync() => runner.ListProblemsAsync(new(this.GetPrimaryKeyString()), _stopSource.Token);
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) => _stopSource.CancelAsync();
 

@@ -262,6 +262,9 @@ internal sealed partial class NotificationSender(
             notice = RestrictedNoticeBuilder.Build(notice);
         else if (provider.SlackChannel is not null && notice.Payload.TryGetProperty("session_id", out _))
             return await getSlack().PostAsync(notification.Tenant, provider, redactor.RedactNotice(notice), cancellationToken);
+        var isAppTest = notification.EventType == NotificationEventTypes.Test && provider.SlackAppToken is not null;
+        if (isAppTest && await getSlack().TestButtonsAsync(provider, cancellationToken) is { } failure)
+            return failure;
         return provider.Provider.BuildRequest(provider, redactor.RedactNotice(notice)) is { } request
             ? await client.DeliverAsync(provider, request, cancellationToken, isRetry: notification.Attempt > 1, progress: notification.Progress)
             : new DeliveryOutcome(true, null, null, MayRetry: false);

@@ -3,6 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Notifications.Slack;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Notifications;
 using Microsoft.Extensions.Logging;
 
@@ -11,13 +12,21 @@ namespace Cavra.Actors.Silo.Slack;
 /// <inheritdoc cref="ISlackAppRunner"/>
 internal sealed partial class SlackAppRunner(
     NotificationChannelDirectory channels, ChannelSettingsLoader settings, SlackApiClient client, SlackPublisher publisher,
-    SlackEnvelopeHandler envelopes, SlackVoter voter, TimeProvider time, ILogger<SlackAppRunner> log) : ISlackAppRunner
+    SlackEnvelopeHandler envelopes, SlackVoter voter, SlackButtonChecker buttons, TimeProvider time, ILogger<SlackAppRunner> log)
+    : ISlackAppRunner
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(30);
 
     public Task RunAsync(TenantId tenant, CancellationToken cancellationToken) =>
         Task.Run(() => TryRunAsync(tenant, () => RunAppsAsync(tenant, cancellationToken), cancellationToken), CancellationToken.None);
+
+    public async Task<ImmutableArray<NamedValue>> ListProblemsAsync(TenantId tenant, CancellationToken cancellationToken)
+    {
+        var apps = await settings.LoadAllAsync(tenant, cancellationToken);
+        var results = await Task.WhenAll(apps.Select(async app => (app.Name, Problem: await buttons.FindProblemAsync(app, cancellationToken))));
+        return [.. results.Where(result => result.Problem is not null).Select(result => new NamedValue(result.Name, result.Problem!))];
+    }
 
     private async Task RunAppsAsync(TenantId tenant, CancellationToken cancellationToken)
     {

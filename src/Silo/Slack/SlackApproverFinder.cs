@@ -14,12 +14,16 @@ namespace Cavra.Actors.Silo.Slack;
 
 /// <summary>Finds the people to mention. A match by email address gives a mention, and never a vote.</summary>
 internal sealed class SlackApproverFinder(
-    ISubjectDirectory subjects, RunAuthorizer access, IRegistryDirectory<BuiltInUser> users, ISlackStore store, SlackApiClient client)
+    ISubjectDirectory subjects, RunAuthorizer access, IRegistryDirectory<BuiltInUser> users, ISlackStore store, SlackApiClient client,
+    TimeProvider time)
 {
     private const int MaxLookups = 20;
     private const int MaxCachedAddresses = 10_000;
 
-    private readonly ConcurrentDictionary<(TenantId, string Channel, string Address), string> _idsByAddress = new();
+    // Each rendering of a message needs the same addresses, including those that Slack does not know.
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromHours(1);
+
+    private readonly ConcurrentDictionary<(TenantId, string Channel, string Address), (string? Id, DateTimeOffset Until)> _idsByAddress = new();
 
     public async Task<(string Person, string? SlackId)[]> ListAsync(
         TenantId tenant, NotificationProviderSettings app, ApprovalItem item, CancellationToken cancellationToken)
@@ -37,11 +41,12 @@ internal sealed class SlackApproverFinder(
     private async Task<string?> LookUpAsync(TenantId tenant, NotificationProviderSettings app, string person, CancellationToken cancellationToken)
     {
         if (!person.Contains('@', StringComparison.Ordinal)) return null;
-        if (_idsByAddress.TryGetValue((tenant, app.Name, person), out var cached)) return cached;
+        if (_idsByAddress.TryGetValue((tenant, app.Name, person), out var cached) && cached.Until > time.GetUtcNow()) return cached.Id;
         var reply = await client.CallAsync(app, "users.lookupByEmail", new() { ["email"] = person }, cancellationToken);
-        if (reply.Body.ReadText("user", "id") is not { Length: > 0 } id) return null;
+        if (reply.Outcome.MayRetry) return null;
+        var id = reply.Body.ReadText("user", "id") is { Length: > 0 } found ? found : null;
         if (_idsByAddress.Count >= MaxCachedAddresses) _idsByAddress.Clear();
-        _idsByAddress[(tenant, app.Name, person)] = id;
+        _idsByAddress[(tenant, app.Name, person)] = (id, time.GetUtcNow() + CacheLifetime);
         return id;
     }
 }

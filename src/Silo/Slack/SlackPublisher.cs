@@ -14,7 +14,7 @@ namespace Cavra.Actors.Silo.Slack;
 
 /// <summary>Posts one message for each request, and updates it when the request or its run changes.</summary>
 internal sealed class SlackPublisher(
-    ISlackStore store, SlackRequestReader requests, SlackMessageBuilder builder, SlackApiClient client, TimeProvider time)
+    ISlackStore store, SlackRequestReader requests, SlackMessageBuilder builder, SlackApiClient client, SlackButtonChecker buttons, TimeProvider time)
 {
     private static readonly TimeSpan DefaultRetryDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(10);
@@ -44,6 +44,10 @@ internal sealed class SlackPublisher(
 
         return (await client.PostMessageAsync(app, content, cancellationToken)).Outcome;
     }
+
+    /// <summary>Returns the failure of a channel's test if its buttons are dead, or null.</summary>
+    public async Task<DeliveryOutcome?> TestButtonsAsync(NotificationProviderSettings app, CancellationToken cancellationToken) =>
+        await buttons.FindProblemAsync(app, cancellationToken) is { } problem ? new(false, null, problem, MayRetry: false) : null;
 
     public async Task UpdateAsync(TenantId tenant, NotificationProviderSettings app, CancellationToken cancellationToken)
     {

@@ -16,7 +16,8 @@ namespace Cavra.Actors.Silo.Slack;
 /// <summary>Loads an approval request and its run for one channel.</summary>
 internal sealed class SlackRequestReader(
     IApprovalReader approvals, IGrainFactory grains, UndoHistoryReader undos, RunAudience audience, ShellStateProtector shellState,
-    PolicyDataProvider policy, SinglePersonMode singlePerson, ServiceAccountAuthorizer accounts, PrivateEditReader privateEdits)
+    PolicyDataProvider policy, SinglePersonMode singlePerson, ServiceAccountAuthorizer accounts, PrivateEditReader privateEdits,
+    SlackButtonChecker buttons)
 {
     /// <summary>Returns the request or its latest renewal, or null if its run is gone.</summary>
     public async Task<SlackRequest?> ReadAsync(TenantId tenant, NotificationProviderSettings app, ApprovalId id, CancellationToken cancellationToken)
@@ -37,9 +38,9 @@ internal sealed class SlackRequestReader(
             IsVisible = isVisible,
             PrivateSteps = await privateEdits.ListStepsAsync(tenant, run.SessionId, item.ApprovalId, cancellationToken) ?? [.. item.StepNumbers],
             ShowsDetails = isVisible && app.IncludesDetails && !await audience.IsPrivateAsync(tenant, run.SessionId, cancellationToken),
-            IsVotingEnabled = app.SlackAppToken is not null
-                && policy.GetForTenant(tenant).Settings.AllowsSlackApprovals
-                && !await singlePerson.IsActiveAsync(tenant),
+            IsVotingEnabled = policy.GetForTenant(tenant).Settings.AllowsSlackApprovals
+                && !await singlePerson.IsActiveAsync(tenant)
+                && await buttons.AreButtonsWorkingAsync(app, cancellationToken),
         };
     }
 }

@@ -16,6 +16,7 @@ internal static class SlackServiceExtensions
         services.TryAddSingleton<UndoHistoryReader>();
         return services
             .AddSingleton(s => s.GetRequiredKeyedService<NotificationClient>(nameof(NotificationSender)).Slack)
+            .AddSingleton<SlackButtonChecker>()
             .AddSingleton<SlackRequestReader>()
             .AddSingleton<SlackApproverFinder>()
             .AddSingleton<SlackMessageBuilder>()

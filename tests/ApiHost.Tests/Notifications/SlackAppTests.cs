@@ -47,6 +47,23 @@ public sealed class SlackAppTests(SlackServerFixture fixture) : IClassFixture<Sl
     }
 
     [Fact]
+    public async Task AppToken_RejectedBySlack_IsReportedAndLeavesNoButtons()
+    {
+        await using var scenario = await StandingScenario.CreateAsync(_tenant, StandingScenario.Restart, Policy);
+        var request = JsonSerializer.SerializeToNode(Slack.CreateChannelRequest(Channel, hasDetails: true, "payments"))!;
+        request["app_token"] = "xapp-revoked";
+        await AddChannelAsync("slack", request);
+
+        await scenario.StartAsync();
+        await TwoTeams.Expect(_tenant.Admin.PostAsync("/api/v1/notification-channels/slack/test", new { }));
+
+        SlackStandIn.FindButtonValue(await WaitAsync(Post, "Approval requested")).ShouldBeNull();
+        (await _tenant.Admin.GetAsync("/api/v1/diagnostics")).Text.ShouldMention("slack ... failed ... invalid_auth");
+        await TwoTeams.Wait.UntilAsync(
+            async () => (await _tenant.Admin.GetAsync("/api/v1/notifications")).Text.Contains("invalid_auth", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Click_WithoutAuthority_ChangesNothingAndIsExplained()
     {
         await using var scenario = await CreateAsync();

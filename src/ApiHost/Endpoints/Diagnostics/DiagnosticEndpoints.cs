@@ -7,7 +7,9 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Notifications;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
@@ -58,11 +60,28 @@ internal sealed class DiagnosticEndpoints(
         else
             checks.Add(new("workers", DiagnosticStatus.Skipped, "runs use the server's built-in worker"));
         if (actor.HasRole(Roles.Admin)) checks.Add(await _approvers.RunCheckAsync(actor.Tenant));
+        if (actor.HasRole(Roles.Admin)) checks.AddRange(await CheckSlackAsync(actor.Tenant));
         if (actor.HasRole(Roles.Admin) && SuggestPresetSettings(policy.GetForTenant(actor.Tenant)) is { } suggestion)
             checks.Add(suggestion);
         // Token validation uses the machine's clock, not the server's steady one.
         return new DiagnosticReport(
             TimeProvider.System.GetUtcNow(), [.. checks.Select(c => new DiagnosticCheckView(c.Name, c.Subject, c.StatusName, c.Detail, c.Fix))]);
+    }
+
+    private async Task<IEnumerable<DiagnosticCheck>> CheckSlackAsync(TenantId tenant)
+    {
+        if (format.Level < FormatLevel.Eleventh)
+            return [];
+        try
+        {
+            var problems = await grains.GetGrain<ISlackApp>(tenant.Value).ListProblemsAsync();
+            return problems.Select(problem => new DiagnosticCheck(
+                "slack", DiagnosticStatus.Failed, $"channel {problem.Name}: {problem.Value}", "cavra notification channel edit --help"));
+        }
+        catch (Exception error) when (TransientErrorDetector.IsTransient(error))
+        {
+            return [new("slack", DiagnosticStatus.Skipped, "the channels could not be checked")];
+        }
     }
 
     private DiagnosticCheck? SuggestPresetSettings(PolicyData active)

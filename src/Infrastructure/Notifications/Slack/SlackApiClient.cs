@@ -50,10 +50,14 @@ public sealed class SlackApiClient(HttpClient http, TimeSpan timeout)
         static string Format(JsonNode? value) => value is JsonArray list ? list.ToJsonString() : $"{value}";
     }
 
+    /// <summary>Asks for the URL of a Socket Mode connection, which tests the app token.</summary>
+    public Task<SlackReply> RequestConnectionAsync(NotificationProviderSettings app, CancellationToken cancellationToken) =>
+        CallAsync(app with { Token = app.SlackAppToken }, "apps.connections.open", [], cancellationToken);
+
     /// <summary>Opens a Socket Mode connection. Its URL is a secret, and passes the same egress guard.</summary>
     public async Task ConnectAsync(NotificationProviderSettings app, ClientWebSocket socket, CancellationToken cancellationToken)
     {
-        var reply = await CallAsync(app with { Token = app.SlackAppToken }, "apps.connections.open", [], cancellationToken);
+        var reply = await RequestConnectionAsync(app, cancellationToken);
         var scheme = app.Url.Scheme == Uri.UriSchemeHttp ? Uri.UriSchemeWs : Uri.UriSchemeWss;
         if (!Uri.TryCreate(reply.Body.ReadText("url"), UriKind.Absolute, out var url) || url.Scheme != scheme)
             throw new WebSocketException(reply.Outcome.Error ?? "Slack returned no valid URL");
