@@ -18,6 +18,7 @@ internal sealed class LargeHistoryScenario : IScenario
     private static readonly (string Name, string Path)[] Queries =
     [
         ("newest runs", "executions?limit=50"),
+        ("newest changes", "executions?limit=50&changes=true"),
         ("failed runs", "executions?limit=50&state=failed"),
         ("running runs", "executions?limit=50&state=executing"),
         ("runs of an environment", "executions?limit=50&environment=prod"),

@@ -32,9 +32,10 @@ internal sealed class DatabaseTools(InProcessApiClient api, McpSessionWaiter wai
         [Description("Commit nothing if more rows change.")] long? max_rows = null,
         [Description("An idempotency key that you choose.")] string? request_id = null,
         [Description("How many seconds to wait.")] long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress,
-        [Description("Set this for every change. A statement that would fail is then refused before anyone is asked.")] bool diff = false)
+        [Description("Set this for every change. A statement that would fail is then refused before anyone is asked.")] bool diff = false,
+        [Description("The time limit, e.g. 10m. Default: 30s.")] string? timeout = null)
     {
-        var body = new CommandToRun { Command = sql, Rollback = rollback, NoRollback = no_rollback }.ToJson();
+        var body = new CommandToRun { Command = sql, Rollback = rollback, NoRollback = no_rollback, Timeout = timeout }.ToJson();
         body["database"] = database;
         body["reason"] = reason;
         if (diff) body["diff"] = true;
@@ -67,14 +68,14 @@ internal sealed class DatabaseTools(InProcessApiClient api, McpSessionWaiter wai
         var started = await api.PostAsync("/api/v1/commands", body);
         if (!started.IsSuccess) return ToolResultFactory.FromErrorResponse(started);
         var run = started.Json["session_id"]!.GetValue<long>();
-        var status = await waiter.WaitForStatusAsync(run, waitSeconds, waitThroughApprovals: true, call);
+        var status = await waiter.WaitAsync(run, waitSeconds, waitThroughApprovals: true, call);
         foreach (var step in Enumerable.Range(1, started.Json["steps"]!.AsArray().Count))
         {
             if (await GetSqlResultAsync(run, step) is { IsError: not true } result)
-                status.Content = [.. status.Content, .. result.Content];
+                status.Outputs.Add(result);
         }
 
-        return status;
+        return status.ToResult();
     }
 
     [McpServerTool(Name = "get_sql_result", Title = "Get a SQL result", ReadOnly = true, OpenWorld = false)]

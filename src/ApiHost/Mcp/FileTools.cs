@@ -24,19 +24,19 @@ internal sealed class FileTools(InProcessApiClient api, McpSessionWaiter waiter,
         [Description("Its replacement.")] string new_text,
         [Description("Why, for the approvers.")] string reason,
         [Description("The ticket ID.")] string? ticket_id = null,
-        [Description("The user who can read a private file, e.g. root.")] string? become = null,
-        [Description("A command to run afterward under the same approval, e.g. a reload.")] string? then = null,
+        [Description("The user who can read a private file, e.g. root. Cavra tries without it first.")] string? become = null,
+        [Description("A command to run afterward under the same approval, e.g. a reload. It runs as the login user, so write sudo.")] string? then = null,
         [Description("An idempotency key that you choose.")] string? request_id = null,
         [Description("How many seconds to wait.")] long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress)
     {
         var startedAt = time.GetTimestamp();
         var key = string.IsNullOrEmpty(request_id) ? RandomNumberGenerator.GetHexString(16, lowercase: true) : request_id;
-        var opening = await api.PostAsync(CommandsPath, CreateBody("open", new() { ["path"] = path }, become));
-        if (!opening.IsSuccess) return ToolResultFactory.FromErrorResponse(opening);
-        var read = opening.Json["session_id"]!.GetValue<long>();
-        var status = await waiter.WaitForStatusAsync(read, Math.Max(wait_seconds, MinOpenWaitSeconds), waitThroughApprovals: true, call);
-        var state = status.StructuredContent?.GetProperty("state").GetString();
-        if (state != "completed") return ExplainUnopened(status, state, key);
+        var opening = CreateBody("open", new() { ["path"] = path }, become);
+        var openWaitSeconds = Math.Max(wait_seconds, MinOpenWaitSeconds);
+        var status = await TryOpenAsLoginUserAsync(opening, openWaitSeconds, call) ?? await OpenAsync(opening, openWaitSeconds, call);
+        if (status.State != "completed") return ExplainUnopened(status, key);
+
+        var read = status.Summary["run"]!.GetValue<long>();
         if (await ReadFileAsync(read) is not { } file) return ToolResultFactory.ForInvalidArgument("path", "could not be read intact");
         if (MaskedTextReplacer.Replace(file.Text, old_text, new_text, out var problem) is not { } text)
             return ToolResultFactory.ForInvalidArgument("old_text", problem);
@@ -72,14 +72,37 @@ internal sealed class FileTools(InProcessApiClient api, McpSessionWaiter waiter,
         ["undo"] = file.ShouldUndoWithPatch ? "patch" : null,
     };
 
-    private static CallToolResult ExplainUnopened(CallToolResult status, string? state, string key)
+    private static CallToolResult ExplainUnopened(McpRunStatus status, string key)
     {
-        if (status.StructuredContent is not { } content) return status;
-        var summary = JsonObject.Create(content)!;
-        summary["next"] = state is "failed" or "cancelled"
-            ? "The file was not opened, so nothing was edited. If permission was denied, set become and use a new request_id."
-            : $"This run only opens the file. To make the edit, call edit_file again with request_id {key}.";
-        return ToolResultFactory.FromJson(summary, [new() { Content = [.. status.Content.Skip(1)] }]);
+        if (status.State is "failed" or "cancelled")
+            status.Summary["next"] = "The file was not opened, so nothing was edited. If permission was denied, set become and use a new request_id.";
+        else if (!status.Summary.ContainsKey("rejection"))
+            status.Summary["next"] = $"This run only opens the file. To make the edit, call edit_file again with request_id {key}.";
+        return status.ToResult();
+    }
+
+    /// <summary>Reading as another user needs an approval, which most files can do without. Returns null if this file cannot.</summary>
+    private async Task<McpRunStatus?> TryOpenAsLoginUserAsync(JsonObject opening, long waitSeconds, RequestContext<CallToolRequestParams> call)
+    {
+        if (opening["become"] is null) return null;
+        var plain = opening.DeepClone().AsObject();
+        plain["become"] = null;
+        plain["idempotency_key"] = $"{opening["idempotency_key"]}"[..^"open".Length] + "read";
+
+        var preview = await api.PostAsync(CommandsPath + "/preview", plain);
+        if (!preview.IsSuccess || !RunsUnasked(preview.Json)) return null;
+        var status = await OpenAsync(plain, waitSeconds, call);
+        return status.State is null or "failed" ? null : status;
+    }
+
+    private static bool RunsUnasked(JsonObject preview) =>
+        preview["startable"]!.GetValue<bool>() && preview["steps"]!.AsArray().All(step => step!["gate"]?["automatic"]?.GetValue<bool>() == true);
+
+    private async Task<McpRunStatus> OpenAsync(JsonObject body, long waitSeconds, RequestContext<CallToolRequestParams> call)
+    {
+        var started = await api.PostAsync(CommandsPath, body);
+        if (!started.IsSuccess) return McpRunStatus.FromError(started);
+        return await waiter.WaitAsync(started.Json["session_id"]!.GetValue<long>(), waitSeconds, waitThroughApprovals: true, call);
     }
 
     private async Task<OpenedFile?> ReadFileAsync(long run)

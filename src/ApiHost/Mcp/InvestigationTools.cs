@@ -102,6 +102,9 @@ internal sealed record CommandToRun
     [JsonPropertyName("guard"), Description("For firewall and network changes: the host runs the rollback unless a new login works.")]
     public bool? IsGuarded { get; init; }
 
+    [JsonPropertyName("timeout"), Description("The time limit, e.g. 20m, which approvers see. By default, the command is terminated after 5m.")]
+    public string? Timeout { get; init; }
+
     /// <summary>Converts the command to the API's request format.</summary>
     public JsonObject ToJson()
     {
@@ -109,6 +112,7 @@ internal sealed record CommandToRun
         if (Hosts is { Length: > 0 }) json["hosts"] = new JsonArray([.. Hosts.Select(h => JsonValue.Create(h))]);
         if (!string.IsNullOrEmpty(Cluster)) json["cluster"] = Cluster;
         if (Rollback is not null) json["rollback"] = Rollback;
+        if (!string.IsNullOrEmpty(Timeout)) json["timeout"] = Timeout;
         if (IsGuarded == true) json["guard"] = true;
         if (NoRollback is not null) json["no_rollback"] = NoRollback;
         return json;

@@ -7,7 +7,7 @@ using ModelContextProtocol.Server;
 namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>Waits until a session finishes or needs a person, and reports its status to an MCP client.</summary>
-internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotReader snapshots, TimeProvider time)
+internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotReader snapshots, McpNextStepAdvisor advisor, TimeProvider time)
 {
     /// <summary>The maximum wait for a client that receives no progress notifications. Most clients time out after one minute.</summary>
     public const int MaxWaitSeconds = 50;
@@ -26,11 +26,16 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>Waits until the session finishes, newly requires a person or the wait times out, and returns the session's status.</summary>
+    /// <summary>Waits until the session finishes, is rejected, newly requires a person or the wait times out, and returns its status.</summary>
     /// <param name="waitSeconds">The maximum time to wait.</param>
     /// <param name="waitThroughApprovals">Whether to keep waiting when the session newly requires an approval or is paused.</param>
     /// <param name="full">Whether to return the full form of the session instead of the brief form.</param>
     public async Task<CallToolResult> WaitForStatusAsync(
+        long sessionId, long waitSeconds, bool waitThroughApprovals, RequestContext<CallToolRequestParams> call, bool full = true) =>
+        (await WaitAsync(sessionId, waitSeconds, waitThroughApprovals, call, full)).ToResult();
+
+    /// <summary>Like <see cref="WaitForStatusAsync"/>, for a tool that adds to the status.</summary>
+    public async Task<McpRunStatus> WaitAsync(
         long sessionId, long waitSeconds, bool waitThroughApprovals, RequestContext<CallToolRequestParams> call, bool full = true)
     {
         var (startedAt, lastProgressAt) = (time.GetTimestamp(), time.GetTimestamp());
@@ -43,12 +48,12 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
         {
             // The full form of a large run has megabytes, so only the result uses it.
             var response = await GetSessionAsync(sessionId, full: false);
-            if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+            if (!response.IsSuccess) return McpRunStatus.FromError(response);
             var session = response.Json;
             var remaining = timeout - time.GetElapsedTime(startedAt);
             var pendingKey = GetPendingActionKey(session);
             var hasNewRequest = previousKey is not null && pendingKey.Length > 0 && pendingKey != previousKey && !waitThroughApprovals;
-            if (remaining <= TimeSpan.Zero || pendingKey == EndedKey || hasNewRequest) break;
+            if (remaining <= TimeSpan.Zero || pendingKey == EndedKey || hasNewRequest || McpNextStepAdvisor.IsRejected(session)) break;
             // An owner who works alone learns of the request from their agent, so waiting would only delay the link.
             if (waitThroughApprovals && pendingKey.Length > 0 && pendingKey != previousKey && await NeedsConfirmationAsync(sessionId)) break;
             previousKey = pendingKey;
@@ -61,12 +66,18 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
             await snapshots.WaitForEndAsync(new(sessionId), remaining < PollInterval ? remaining : PollInterval);
         }
 
+        return await ReadStatusAsync(sessionId, full);
+    }
+
+    private async Task<McpRunStatus> ReadStatusAsync(long sessionId, bool full)
+    {
         var result = await GetSessionAsync(sessionId, full);
-        if (!result.IsSuccess) return ToolResultFactory.FromErrorResponse(result);
+        if (!result.IsSuccess) return McpRunStatus.FromError(result);
         var status = result.Json;
         var summary = McpSessionSummarizer.SummarizeSession(status);
         if (GetPendingActionKey(status) is not (EndedKey or "paused")) await AddWaitDetailsAsync(sessionId, summary);
-        return ToolResultFactory.FromJson(summary, await GetStepOutputAsync(sessionId, status));
+        advisor.AddTo(summary, status);
+        return new(summary, [.. await GetStepOutputAsync(sessionId, status)]);
     }
 
     private async Task<JsonObject> ExplainWaitAsync(long sessionId)
@@ -122,12 +133,12 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, SessionSnapshotRe
     };
 
     /// <summary>
-    /// Returns the step output to include in the result: the last lines for a finished session, or the output that approvers see for a
-    /// session that awaits approval.
+    /// Returns the step output to include in the result: the last lines for a finished or paused session, or the output that approvers
+    /// see for a session that awaits approval.
     /// </summary>
     private async Task<IEnumerable<CallToolResult>> GetStepOutputAsync(long sessionId, JsonObject session)
     {
-        if (GetPendingActionKey(session) == EndedKey)
+        if (GetPendingActionKey(session) is EndedKey or "paused")
         {
             await PrefixOutputWithHostNamesAsync(sessionId, session);
             return OutputTailFormatter.FormatStepTails(sessionId, session);

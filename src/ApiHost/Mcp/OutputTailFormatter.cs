@@ -5,12 +5,12 @@ namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>
 /// Formats the last output lines of a session's steps, so that an AI agent does not need a call for each step. The total is limited to
-/// about one page, and the latest steps take priority.
+/// about two pages, and the latest steps take priority.
 /// </summary>
 internal static class OutputTailFormatter
 {
-    private const int MaxCharsPerStep = 1500;
-    private const int MaxCharsPerSession = 4500;
+    private const int MinCharsPerStep = 1500;
+    private const int MaxCharsPerSession = 8000;
     private static readonly string[] TailFields = ["stdout_tail", "stderr_tail"];
 
     /// <summary>Returns the last output lines of each step, in step order, marked as untrusted data.</summary>
@@ -19,16 +19,17 @@ internal static class OutputTailFormatter
         var remainingChars = MaxCharsPerSession;
         var results = new Stack<CallToolResult>();
         var outputs = session["outputs"] as JsonObject ?? [];
+        var maxCharsPerStep = Math.Max(MinCharsPerStep, MaxCharsPerSession / Math.Max(1, outputs.Count));
         foreach (var (step, output) in outputs.OrderByDescending(o => int.Parse(o.Key, CultureInfo.InvariantCulture)))
         {
             var tails = TailFields.Select(n => output?[n]?.ToString().TrimEnd());
             var text = string.Join('\n', tails.Where(t => !string.IsNullOrEmpty(t)));
             if (text.Length == 0) continue;
-            var tail = GetTail(text, Math.Min(remainingChars, MaxCharsPerStep));
+            var tail = GetTail(text, Math.Min(remainingChars, maxCharsPerStep));
             remainingChars -= tail.Length;
             var description = tail.Length < text.Length ? "last lines only; call read_output for the full output" : "all recent output";
             results.Push(ToolResultFactory.FromProgramOutput($"Step {step} of run {sessionId}, {description}.", tail));
-            if (remainingChars < MaxCharsPerStep / 10) break;
+            if (remainingChars < MinCharsPerStep / 10) break;
         }
 
         return results;

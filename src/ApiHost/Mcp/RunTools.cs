@@ -8,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>MCP tools for previewing, starting, monitoring and cancelling runs.</summary>
 [McpServerToolType]
-internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
+internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter, McpNextStepAdvisor advisor)
 {
     private const string SessionsPath = "/api/v1/executions";
     private const int MaxOutputBytes = 32 * 1024;
@@ -62,9 +62,11 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter)
         if (!string.IsNullOrEmpty(security_effect)) request["security_effect"] = security_effect;
         if (!string.IsNullOrEmpty(request_id)) request["idempotency_key"] = request_id;
         var response = await api.PostAsync(SessionsPath, request, McpSessionWaiter.SelectView(full));
-        return response.IsSuccess
-            ? ToolResultFactory.FromJson(McpSessionSummarizer.SummarizeSession(response.Json))
-            : ToolResultFactory.FromErrorResponse(response);
+        if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+        var started = response.Json;
+        var summary = McpSessionSummarizer.SummarizeSession(started);
+        advisor.AddTo(summary, started);
+        return ToolResultFactory.FromJson(summary);
     }
 
     [McpServerTool(Name = "get_run", Title = "Follow a run", ReadOnly = true, OpenWorld = false)]

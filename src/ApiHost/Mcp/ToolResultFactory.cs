@@ -96,16 +96,39 @@ internal static class ToolResultFactory
         );
     }
 
-    /// <summary>Creates a successful result that contains the JSON, followed by separate blocks of program output.</summary>
-    public static CallToolResult FromJson(JsonNode json, IEnumerable<CallToolResult> outputs)
+    /// <summary>
+    /// Creates a successful result that contains the JSON, followed by separate blocks of program output. Many clients give the model only
+    /// the structured content, so its <c>output</c> has the same blocks.
+    /// </summary>
+    public static CallToolResult FromJson(JsonObject json, IEnumerable<CallToolResult> outputs)
     {
         var result = FromJson(json);
-        result.Content = [.. result.Content, .. outputs.SelectMany(p => p.Content)];
+        var blocks = outputs.SelectMany(output => output.Content).OfType<TextContentBlock>().ToList();
+        if (blocks.Count == 0) return result;
+
+        result.Content = [.. result.Content, .. blocks];
+        result.StructuredContent = AddOutput(result.StructuredContent!.Value, blocks);
         return result;
     }
 
     /// <summary>Returns a deep copy of a property's value, which can be added to another JSON node.</summary>
     public static JsonNode? CloneProperty(JsonObject source, string name) => source[name]?.DeepClone();
+
+    private static JsonElement AddOutput(JsonElement json, List<TextContentBlock> blocks)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer, new() { Encoder = ReadableJsonOptions.Encoder }))
+        {
+            writer.WriteStartObject();
+            foreach (var property in json.EnumerateObject()) property.WriteTo(writer);
+            writer.WriteStartArray("output");
+            foreach (var block in blocks) writer.WriteStringValue(block.Text);
+            writer.WriteEndArray();
+            writer.WriteEndObject();
+        }
+
+        return JsonElement.Parse(buffer.WrittenSpan);
+    }
 
     private static CallToolResult FromText(string text) => new() { Content = [new TextContentBlock { Text = text }] };
 }

@@ -27,7 +27,7 @@ internal sealed class ToolResultRedactor(ApiSettings settings) : IDisposable
         var blocks = result.Content.OfType<TextContentBlock>();
         if (result.StructuredContent is { } structured)
         {
-            // The first block is the same JSON as the structured content (ToolResultFactory.FromJson), so one check covers both.
+            // The structured content includes the JSON of the first block (ToolResultFactory.FromJson), so one check covers both.
             if (_redactor.WouldMaskJson(structured)) result.StructuredContent = _redactor.MaskJson(structured);
             else blocks = blocks.Skip(1);
         }

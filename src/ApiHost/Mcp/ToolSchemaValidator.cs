@@ -18,7 +18,7 @@ internal static class ToolSchemaValidator
     private const string SessionSchema = """
         {"type":"object","properties":{"run":{"type":"integer","description":"The run ID to pass to get_run"},"state":{"type":"string"},
         "steps":{"type":"array","items":{"type":"object"}},"waits_for":{"type":"array","items":{"type":"object"},"description":"Pending approvals"},
-        "next":{"type":"string"}},"required":["run","state","steps"]}
+        "next":{"type":"string"},"output":{"type":"array","items":{"type":"string"}}},"required":["run","state","steps"]}
         """;
 
     private const string ListSchema = """{"type":"object","properties":{"items":{"type":"array","items":{"type":"object"}}},"required":["items"]}""";

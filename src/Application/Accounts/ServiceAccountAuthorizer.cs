@@ -67,13 +67,22 @@ public sealed class ServiceAccountAuthorizer(IAccountDirectory directory, IAccou
     /// <summary>
     /// Checks the actor's scope against the plan, or against the request if there is no plan. Returns null if the request is allowed.
     /// </summary>
-    public Refusal? CheckScope(PlanRequest request, SessionPlan? plan) => CheckScope(
-        request.Actor,
-        plan?.RunbookId ?? request.RunbookId,
+    public Refusal? CheckScope(PlanRequest request, SessionPlan? plan)
+    {
         // Check the requested environment even without a plan, because the planning error would reveal that environment's hosts,
         // credentials and policy.
-        plan?.Environment
-            ?? (request.DerivesProfile ? request.Environment : EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment));
+        var environment = plan?.Environment
+            ?? (request.DerivesProfile ? request.Environment : EnvironmentProfileCatalog.GetRules(request.EnvironmentProfile).Environment);
+        if (CheckScope(request.Actor, plan?.RunbookId ?? request.RunbookId, environment) is { } refusal)
+            return refusal;
+        if (plan is null || !IsReadOnly(request.Actor) || ServiceAccountRules.FindUnprovenStep(plan) is not { } step)
+            return null;
+        return Refusal.Create(ApiError.AccountScope, $"This service account can only read, and Cavra cannot prove that `{step.Name}` only reads.");
+    }
+
+    /// <summary>Returns whether the actor is a service account that is limited to reads.</summary>
+    public bool IsReadOnly(Actor actor) =>
+        ServiceAccount.GetAccountName(actor) is { } name && directory.GetItems(actor.Tenant).GetValueOrDefault(name) is { ReadOnly: true };
 
     /// <summary>Limits the environments that a request can infer to those of its service account.</summary>
     public PlanRequest LimitInference(PlanRequest request) =>
@@ -102,11 +111,18 @@ public sealed class ServiceAccountAuthorizer(IAccountDirectory directory, IAccou
         if (name is null) return default;
         if (!directory.GetItems(actor.Tenant).TryGetValue(name, out var account))
             return (null, CreateDeletedRefusal(name));
-        var start = await store.ReserveSessionStartAsync(account, GetTargetHostNames(plan), clock.Time.GetUtcNow());
+        // An account must always be able to take its changes back.
+        if (plan.RunbookId == PlannedUndo.RunbookId) return default;
+
+        var now = clock.Time.GetUtcNow();
+        var isRead = account.ReadsPerDay is not null && ServiceAccountRules.FindUnprovenStep(plan) is null;
+        var start = await (isRead ? store.ReserveReadAsync(account, now) : store.ReserveSessionStartAsync(account, GetTargetHostNames(plan), now));
         if (start.Id is not null) return (start.Id, null);
         if (start.AvailableAt is not { } availableAt)
             return (null, CreateDeletedRefusal(name));
+
         var limitText = start.Host is null ? $"{account.StartsPerDay} runs" : $"{account.StartsPerHostPerDay} runs on {start.Host}";
+        if (isRead) limitText = $"{account.ReadsPerDay} reads";
         return (
             null,
             Refusal

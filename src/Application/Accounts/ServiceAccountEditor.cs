@@ -2,12 +2,13 @@ using Cavra.Actors.Accounts;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Domain.Accounts;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Accounts;
 
 /// <summary>Creates, updates and removes service accounts and their tokens.</summary>
-public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory directory, WallClock clock)
+public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory directory, WallClock clock, IClusterFormat format)
     : RegistryEditor<ServiceAccount>(store, directory, clock.Time, Messages)
 {
     // Expired and revoked tokens are retained, up to this total, so that an attempt to use one can be attributed to its account.
@@ -22,15 +23,29 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
 
     /// <summary>Adds an account or replaces its admin-defined settings. Its tokens and enabled state are preserved.</summary>
     /// <param name="account">The account, already validated by <see cref="ServiceAccountRules"/>.</param>
-    public Task<EditResult<ServiceAccount>> PutAccountAsync(ServiceAccount account, ChangeAuthor author) =>
-        PutItemAsync(account.Name, author, "account.put", (before, _) => new(account with
+    /// <param name="isReadOnly">Null keeps the present setting, so that a client that does not know it cannot lift it.</param>
+    public Task<EditResult<ServiceAccount>> PutAccountAsync(ServiceAccount account, ChangeAuthor author, bool? isReadOnly = null)
+    {
+        // An older server would ignore both limits.
+        var hasReadLimits = format.Level >= FormatLevel.Eleventh;
+        if (!hasReadLimits && (isReadOnly == true || account.ReadsPerDay is not null))
+        {
+            return Task.FromResult(EditResult<ServiceAccount>.FromRefusal(
+                ApiError.ClusterUpgrading, "'read_only' and 'reads_per_day' are unavailable until all servers and workers are upgraded."));
+        }
+
+        var defaultReads = hasReadLimits ? ServiceAccountRules.GetDefaultReadsPerDay(account) : null;
+        return PutItemAsync(account.Name, author, "account.put", (before, _) => new(account with
         {
             Tokens = before?.Tokens ?? [],
             Enabled = before?.Enabled ?? true,
             DisabledReason = before?.DisabledReason,
+            ReadOnly = isReadOnly ?? before?.ReadOnly ?? false,
+            ReadsPerDay = account.ReadsPerDay ?? (before is null ? defaultReads : before.ReadsPerDay),
             CreatedAt = before?.CreatedAt ?? Time.GetUtcNow(),
             CreatedBy = before?.CreatedBy ?? author.Actor.Subject,
         }), (_, after) => ServiceAccountFormatter.FormatPermissions(after));
+    }
 
     /// <summary>Removes an account and its tokens.</summary>
     public Task<EditResult<ServiceAccount>> RemoveAccountAsync(string name, ChangeAuthor author) =>

@@ -12,7 +12,9 @@ internal static class ServiceAccountFormatter
         var environments = account.Environments.IsEmpty ? "all environments" : string.Join(", ", account.Environments.Select(e => e.ToWireName()));
         var budget = account.StartsPerDay is { } starts ? $"; {starts} runs per day" : "";
         var host = account.StartsPerHostPerDay is { } perHost ? $", {perHost} per host" : "";
+        var reads = account.ReadsPerDay is { } count ? $"; {count} reads per day" : "";
+        var readOnly = account.ReadOnly ? "; read-only" : "";
         var end = account.ExpiresAt is { } expires ? $"; until {expires:u}" : "";
-        return $"{string.Join(", ", account.Roles)}, owned by {account.Owner}; {runbooks}; {environments}{budget}{host}{end}";
+        return $"{string.Join(", ", account.Roles)}, owned by {account.Owner}; {runbooks}; {environments}{budget}{host}{reads}{readOnly}{end}";
     }
 }

@@ -1,6 +1,8 @@
+using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Grants;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -11,11 +13,12 @@ namespace Cavra.Actors.Application.Evidence;
 internal sealed class ArchiveRunTable : IAsyncDisposable
 {
     private const int MaxCharactersInMemory = 4 << 20;
+    private const int MaxCommandLength = 4000;
 
     private static readonly string[] Columns =
     [
         "session", "ticket", "runbook", "version", "environment", "requested_by", "requested_at", "ended_at", "state", "approved_by",
-        "record", "file", "hosts",
+        "record", "file", "hosts", "command", "target", "reason", "outcome", "kind",
     ];
 
     private readonly SpooledTextBuffer _text = new(MaxCharactersInMemory);
@@ -24,11 +27,14 @@ internal sealed class ArchiveRunTable : IAsyncDisposable
 
     /// <summary>Adds a run's row.</summary>
     /// <param name="emergencyId">The ID of the emergency declaration, if the run was an emergency change.</param>
-    internal Task AddRowAsync(ExportedBundle bundle, string? emergencyId, CancellationToken cancellationToken)
+    /// <param name="outcome">The outcome that lists show, which includes later undos.</param>
+    internal Task AddRowAsync(ExportedBundle bundle, string? emergencyId, RunOutcome? outcome, CancellationToken cancellationToken)
     {
         var session = bundle.Session;
-        // Hosts are replayed from the events, so they are listed only if the hash chain is intact.
-        var steps = bundle is { Break: null, Replayed: { } replayed } ? replayed.Steps : [];
+        // Hosts and commands are replayed from the events, so they are listed only if the hash chain is intact.
+        var steps = bundle.Trusted?.Steps ?? [];
+        var run = bundle.Trusted ?? session;
+        outcome ??= run.Recap?.Outcome;
         CsvFormatter.AppendRow(
             _text.Pending,
             $"{session.SessionId}",
@@ -43,7 +49,12 @@ internal sealed class ArchiveRunTable : IAsyncDisposable
             FormatApprovers(bundle.Approvals, emergencyId, bundle.Replayed?.Grant),
             bundle.Break is { } broken ? $"broken at event {broken.EventId}: {broken.Reason}" : "intact",
             bundle.File,
-            string.Join(' ', steps.SelectMany(s => s.Hosts.IsDefault ? [] : s.Hosts).Select(h => h.Host).Distinct(StringComparer.Ordinal)));
+            string.Join(' ', steps.SelectMany(s => s.Hosts.IsDefault ? [] : s.Hosts).Select(h => h.Host).Distinct(StringComparer.Ordinal)),
+            FormatCommand(run),
+            RunDescriber.FormatTargets(run),
+            run.Origin?.Reason?.ReplaceLineEndings(" "),
+            outcome?.ToWireName() ?? session.State.ToWireName(),
+            bundle.Trusted is null ? "" : RunDescriber.GetKind(run));
         return _text.SpoolIfFullAsync(cancellationToken);
     }
 
@@ -52,6 +63,14 @@ internal sealed class ArchiveRunTable : IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _text.DisposeAsync();
+
+    /// <summary>Each row stays on one line, for programs that read the table by lines. An edit's patch is in its bundle.</summary>
+    private static string FormatCommand(SessionView run)
+    {
+        var commands = RunDescriber.ListCommands(run).Select(command => FileEditCommand.Parse(command)?.Label ?? command.Trim());
+        var text = string.Join('\n', commands.DefaultIfEmpty(run.Title));
+        return RunDescriber.Shorten(text.ReplaceLineEndings(" ↵ "), MaxCommandLength);
+    }
 
     private static string FormatApprovers(IEnumerable<ApprovalView> approvals, string? emergencyId, Grant? grant)
     {

@@ -18,7 +18,11 @@ namespace Cavra.Actors.Application.Evidence;
 /// <param name="Break">Where the run's event chain is broken, if it is.</param>
 /// <param name="Replayed">The run as replayed from its events, if they are available.</param>
 internal sealed record ExportedBundle(
-    SessionView Session, string File, ChainBreak? Break, IReadOnlyList<ApprovalItem> Approvals, SessionView? Replayed);
+    SessionView Session, string File, ChainBreak? Break, IReadOnlyList<ApprovalItem> Approvals, SessionView? Replayed)
+{
+    /// <summary>The replayed run, unless its hash chain is broken.</summary>
+    public SessionView? Trusted => Break is null ? Replayed : null;
+}
 
 /// <summary>Exports evidence bundles. The chain's head is anchored and the read is audited before the first byte is sent.</summary>
 public sealed class EvidenceExporter(
@@ -107,7 +111,7 @@ public sealed class EvidenceExporter(
         var chain = await chains.VerifyAsync(head, cancellationToken);
         var bundle = new ExportedBundle(
             session, archived.Location, chain.Break, await approvals.ListBySessionAsync(tenant, id, cancellationToken),
-            chain.Intact && head.NeedsReplay ? await sessions.GetViewAtEventAsync(tenant, id, lastEvent, cancellationToken) : null);
+            chain.Intact ? await sessions.GetViewAtEventAsync(tenant, id, lastEvent, cancellationToken) : null);
         await using var stored = await archive.OpenBundleAsync(archived.Location, cancellationToken);
         if (stored is null) return bundle;
         await AuditReadAsync(author, id, lastEvent, cancellationToken);

@@ -1,5 +1,7 @@
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
@@ -29,6 +31,7 @@ public sealed class EvidenceReportBuilder(
     IEvidenceSigner signer,
     ServiceAccountAuthorizer accounts,
     RunAuthorizer access,
+    UndoHistoryReader undos,
     IBreakGlassReader breakGlasses,
     IProposalStore<PolicyProposal> policies)
 {
@@ -65,21 +68,19 @@ public sealed class EvidenceReportBuilder(
         var outOfScope = environments.Select(e => accounts.CheckScope(actor, null, e)).FirstOrDefault(r => r is not null);
         if (outOfScope is not null) return outOfScope;
 
-        return await CountSessionsAsync(actor.Tenant, filter, cancellationToken) <= MaxSessions
-            ? await RefuseIfRunsHiddenAsync(actor, filter, cancellationToken)
-            : FieldRefusalFactory.Create("since",
+        if (await CountSessionsAsync(actor.Tenant, filter, cancellationToken) is not <= MaxSessions)
+        {
+            return FieldRefusalFactory.Create("since",
                 $"matches {MaxSessions:N0} or more runs, which is too many for one archive; choose a shorter time range or a single environment");
-    }
+        }
 
-    /// <summary>Returns a refusal if the archive would lack another team's runs, because its manifest claims to be complete.</summary>
-    public async Task<Refusal?> RefuseIfRunsHiddenAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
-    {
-        if (!await access.CanHideRunsAsync(actor, cancellationToken)) return null;
-        var total = await CountSessionsAsync(actor.Tenant, filter, cancellationToken);
-        var visible = await CountSessionsAsync(actor.Tenant, await access.RestrictAsync(actor, filter, cancellationToken), cancellationToken);
-        if (visible >= total) return null;
+        if (await CountHiddenAsync(actor, filter, cancellationToken) == 0) return null;
         return Refusal.Create(ApiError.AccessDenied, "Only an auditor can export this, because it includes other teams' runs or private reads. Export your runs one by one.");
     }
+
+    /// <summary>Counts the matching runs that an archive for the actor would lack.</summary>
+    public Task<int> CountHiddenAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken) =>
+        access.CountHiddenAsync(actor, sessions, filter, cancellationToken);
 
     /// <summary>Returns the number of matching runs, or null if there are too many to count.</summary>
     public async Task<int?> CountSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken) =>
@@ -109,6 +110,7 @@ public sealed class EvidenceReportBuilder(
             Since = filter.Since!.Value,
             Until = filter.Until!.Value,
             Environment = filter.Environment is { } environment ? WireNames<TargetEnvironment>.GetName(environment) : null,
+            OnlyChanges = filter.OnlyChanges,
             Runs = runs,
             Members = [],
         };
@@ -126,13 +128,16 @@ public sealed class EvidenceReportBuilder(
             var page = await evidence.ListSizedSessionsAsync(tenant, filter, cancellationToken);
             var emergencies = await breakGlasses.FindByIdsAsync(
                 tenant, [.. page.Items.Select(r => ApprovalAuthorityFormatter.CreateEmergencyChangeId(r.Session.SessionId))], cancellationToken);
+            var marked = await undos.MarkUndoneAsync([.. page.Items.Select(run => run.Session)], cancellationToken);
+            var outcomes = marked.ToDictionary(run => run.SessionId, run => run.Recap?.Outcome);
             foreach (var batch in EvidenceBatchPlanner.CreateBatches(page.Items))
             {
                 await foreach (var bundle in exporter.AddBundlesAsync(author, archive, batch, cancellationToken))
                 {
-                    runs.Add(new(bundle.Session.SessionId.Value, bundle.File));
+                    var isProbe = bundle.Trusted is { } run && RunDescriber.IsProbe(run);
+                    runs.Add(new(bundle.Session.SessionId.Value, bundle.File) { IsProbe = isProbe });
                     var emergency = emergencies.GetValueOrDefault(ApprovalAuthorityFormatter.CreateEmergencyChangeId(bundle.Session.SessionId));
-                    await table.AddRowAsync(bundle, emergency?.BreakGlassId, cancellationToken);
+                    await table.AddRowAsync(bundle, emergency?.BreakGlassId, outcomes[bundle.Session.SessionId], cancellationToken);
                 }
             }
 

@@ -28,6 +28,7 @@ public sealed class InvestigationService(
 {
     private const int MaxUpdateAttempts = 5;
     private const int PageSize = 200;
+    private const int MaxNamedRuns = 5;
 
     /// <summary>An implicit investigation is replaced after this time, or once it has as many commands as a draft can include.</summary>
     private static readonly TimeSpan ImplicitLifetime = TimeSpan.FromDays(1);
@@ -138,17 +139,17 @@ public sealed class InvestigationService(
     public Task AddParticipantAsync(Actor actor, StoredInvestigation open, CancellationToken cancellationToken) =>
         UpdateWithRetryAsync(actor.Tenant, open, investigation => AddParticipant(investigation, actor), null, cancellationToken);
 
-    /// <summary>Closes an investigation once all of its commands have ended.</summary>
+    /// <summary>Closes an investigation once each of its commands has ended, or was rejected before it changed anything.</summary>
     public async Task<EditResult<Investigation>> CloseInvestigationAsync(
         ChangeAuthor author, StoredInvestigation open, string outcome, CancellationToken cancellationToken)
     {
         var (actor, id) = (author.Actor, open.Investigation.InvestigationId);
-        var runs = await sessions.CountByStateAsync(actor.Tenant, new() { ParentId = id }, cancellationToken);
-        var active = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled))
-            .Sum(s => s.Count);
-        if (active > 0)
+        if (await ListActiveCommandsAsync(actor.Tenant, id, cancellationToken) is [_, ..] active)
+        {
+            var named = string.Join(", ", active.Take(MaxNamedRuns).Select(run => $"run {run}"));
             return EditResult<Investigation>.FromRefusal(ApiError.CommandsRunning,
-                $"The investigation has {active} running or waiting command(s). Cancel them or wait for them to finish.");
+                $"The investigation has {active.Count} running or waiting command(s), such as {named}. Cancel them or wait for them to finish.");
+        }
 
         var entry = CreateAuditEntry(author, "investigation.close", open.Investigation);
         var closed = await UpdateWithRetryAsync(
@@ -159,6 +160,22 @@ public sealed class InvestigationService(
         return current is null
             ? EditResult<Investigation>.FromRefusal(ApiError.NotFound, "The investigation was not found.")
             : new(null, RefuseIfClosed(current.Investigation));
+    }
+
+    private async Task<List<SessionId>> ListActiveCommandsAsync(TenantId tenant, SessionId investigation, CancellationToken cancellationToken)
+    {
+        List<SessionId> active = [];
+        var filter = new SessionFilter { ParentId = investigation, Limit = InvestigationRunFinder.MaxRuns, IncludeSteps = false };
+        do
+        {
+            var page = await sessions.ListRowsAsync(tenant, filter, cancellationToken);
+            var live = page.Items.Where(run => run.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled));
+            active.AddRange(live.Where(run => !RunDescriber.IsRejectedCommand(run)).Select(run => run.SessionId));
+            filter = filter with { Cursor = page.NextCursor };
+        }
+        while (filter.Cursor is not null);
+
+        return active;
     }
 
     private async Task<EditResult<Investigation>> JoinInvestigationAsync(

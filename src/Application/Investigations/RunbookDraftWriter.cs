@@ -41,10 +41,12 @@ public sealed class RunbookDraftWriter(
             timeline.Add((DateTimeOffset.MinValue, new DraftComment("Cavra", $"This draft covers only the last {MaxCommands} commands.")));
         foreach (var session in listed.OrderBy(s => s.SessionId.Value))
         {
-            if (await sessions.GetViewAtEventAsync(tenant, session.SessionId, session.LastEventSeq, cancellationToken) is { } fullView)
-                timeline.AddRange(ListCommands(await sessions.AttachOutputTailsAsync(fullView, cancellationToken))
-                    .SelectMany(entry => entry is DraftCommand command ? ToEntries(command) : [entry])
-                    .Select(entry => (session.CreatedAt, entry)));
+            var run = await sessions.GetViewAtEventAsync(tenant, session.SessionId, session.LastEventSeq, cancellationToken);
+            if (run is null || RunDescriber.IsProbe(run))
+                continue;
+            timeline.AddRange(ListCommands(await sessions.AttachOutputTailsAsync(run, cancellationToken))
+                .SelectMany(entry => entry is DraftCommand command ? ToEntries(command) : [entry])
+                .Select(entry => (session.CreatedAt, entry)));
         }
 
         var commentPage = await comments.ListCommentsAsync(tenant, investigation.InvestigationId, RunComment.MaxPerSession, null, cancellationToken);
@@ -80,15 +82,23 @@ public sealed class RunbookDraftWriter(
             .ToDictionary(i => i.Key, i => i.Value!, StringComparer.Ordinal);
     }
 
-    /// <summary>An edit fits only one version of its file, so a runbook cannot repeat it.</summary>
     private static IEnumerable<object> ToEntries(DraftCommand command) => FileEditCommand.Parse(command.Text) switch
     {
-        null when command.Text?.EndsWith(AdHocCommand.HelperComment, StringComparison.Ordinal) == true => [],
         null => [command],
-        { Action: FileEditAction.Edit } edit when command.Succeeded =>
-            [new DraftComment("Cavra", $"{edit.Subject} was edited by hand here. Add a step that makes this change.")],
+        { Action: FileEditAction.Edit } edit when command.Succeeded => [ConvertEdit(command, edit)],
         _ => [],
     };
+
+    /// <summary>An edit fits only one version of its file, so the draft has a script that changes the same lines.</summary>
+    private static object ConvertEdit(DraftCommand command, FileEditCommand edit)
+    {
+        if (DraftEditScript.Build(edit) is not { } script)
+            return new DraftComment("Cavra", $"{edit.Subject} was edited by hand here. Add a step that makes this change.");
+
+        // A reversed patch is bound to the same version.
+        var rollback = FileEditCommand.Parse(command.Rollback) is null ? command.Rollback : null;
+        return command with { Text = script, Title = $"Edit `{edit.Path}`", Rollback = rollback };
+    }
 
     private static IEnumerable<object> ListCommands(SessionView session)
     {
@@ -129,6 +139,7 @@ public sealed class RunbookDraftWriter(
         {
             Runbook = isCommand ? null : session.RunbookId,
             Become = GetInput("become"),
+            Shell = isCommand ? step.Shell : null,
             Timeout = GetInput("timeout"),
             Cluster = GetInput("cluster"),
             Database = isCommand ? GetInput("database") : null,

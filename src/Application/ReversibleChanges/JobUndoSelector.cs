@@ -1,10 +1,13 @@
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.People;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -37,7 +40,7 @@ public sealed class JobUndoSelector(
 
     private async Task<UndoSelection> SelectChangesAsync(Actor actor, List<Session> loaded, bool isSelected, CancellationToken cancellationToken)
     {
-        var runs = loaded.FindAll(run => run.Plan.RunbookId != PlannedUndo.RunbookId && ListChangeSteps(run).Any());
+        var runs = loaded.FindAll(run => run.Plan.RunbookId != PlannedUndo.RunbookId && ListChangeSteps(run).Any() && !IsRejectedCommand(run));
         var finder = await history.CreateFinderAsync(runs, cancellationToken);
         if ((finder.ActiveUndo ?? runs.Find(IsMakingChanges)?.Id) is { } active)
             return UndoSelection.RefuseAsBusy(active);
@@ -89,6 +92,9 @@ public sealed class JobUndoSelector(
         + $"To undo it anyway, run `cavra run undo --all {ShellQuoting.Quote(change.Run.TicketId)} --only {change.Run.Id}`";
 
     private static IEnumerable<PlannedStep> ListChangeSteps(Session run) => run.Plan.Steps.Where(UndoableChangeFinder.IsChange);
+
+    private static bool IsRejectedCommand(Session run) =>
+        run.Plan.RunbookId == AdHocCommand.RunbookId && RunRecapBuilder.FindOutcome(run) is { Outcome: RunOutcome.Rejected };
 
     private static bool IsMakingChanges(Session run) => !run.Ended && ListChangeSteps(run).Any(step => run.Steps[step.Number - 1].Dispatched);
 

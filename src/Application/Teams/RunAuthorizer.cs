@@ -73,6 +73,15 @@ public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, Ru
     public async ValueTask<SessionFilter> RestrictAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken) =>
         filter with { VisibleScopes = await ListVisibleScopesAsync(actor, cancellationToken) };
 
+    /// <summary>Counts the matching runs that the actor may not see.</summary>
+    public async Task<int> CountHiddenAsync(Actor actor, ISessionReader sessions, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        if (!await CanHideRunsAsync(actor, cancellationToken)) return 0;
+        var all = await sessions.CountByStateAsync(actor.Tenant, filter, cancellationToken);
+        var visible = await sessions.CountByStateAsync(actor.Tenant, await RestrictAsync(actor, filter, cancellationToken), cancellationToken);
+        return Math.Max(0, all.Items.Sum(state => state.Count) - visible.Items.Sum(state => state.Count));
+    }
+
     /// <summary>
     /// Returns a refusal for each investigation that belongs to another team, because its opener has run something there that is hidden from the
     /// actor. Other people's runs do not count, so that joining an incident locks nobody out.

@@ -49,6 +49,14 @@ internal sealed class AccountAddCommand(CliContext context)
         HelpName = "N",
     };
 
+    private readonly Option<int?> _readsPerDay = new("--reads-per-day")
+    {
+        Description = "Maximum number of proven reads in 24 hours, which do not count as starts (default: 20 times --starts-per-day)",
+        HelpName = "N",
+    };
+
+    private readonly Option<bool?> _readOnly = new("--read-only") { Description = "Allow only runs that are proven to change nothing" };
+
     private readonly Option<TimeSpan?> _expires =
         LifetimeOptionHelper.CreateDurationOption("--expires-in", "Account lifetime, such as 30d or 12h (default: never expires)");
 
@@ -67,7 +75,8 @@ internal sealed class AccountAddCommand(CliContext context)
         _environments.AcceptOnlyFromAmong("dev", "staging", "prod");
         var command = new Command("add", "Add a service account for a script, pipeline or AI agent")
         {
-            _name, _kind, _owner, _team, _description, _roles, _runbooks, _environments, _startsPerDay, _startsPerHost, _expires, _replace,
+            _name, _kind, _owner, _team, _description, _roles, _runbooks, _environments, _startsPerDay, _startsPerHost, _readsPerDay,
+            _readOnly, _expires, _replace,
         };
         return command.WithApiHandler(context, "admin", AddAccountAsync);
     }
@@ -85,6 +94,8 @@ internal sealed class AccountAddCommand(CliContext context)
             Environments = NullIfEmpty(call.GetValue(_environments)),
             StartsPerDay = call.GetValue(_startsPerDay),
             StartsPerHostPerDay = call.GetValue(_startsPerHost),
+            ReadsPerDay = call.GetValue(_readsPerDay),
+            ReadOnly = call.GetValue(_readOnly),
             ExpiresAt = LifetimeOptionHelper.FormatExpiry(context, call.GetValue(_expires)),
             Version = call.GetValue(_replace) ? null : 0,
         };

@@ -38,10 +38,11 @@ internal static class AccountCommands
             ("kind", account.Kind),
             ("for", account.Description),
             ("owner", account.Owner + team),
-            ("roles", account.Roles.ToText()),
+            ("roles", FormatRoles(account)),
             ("runbooks", FormatListOrAll(account.Runbooks)),
             ("environments", FormatListOrAll(account.Environments)),
             ("starts", FormatStartUsage(account)),
+            ("reads", account.ReadsPerDay is { } reads ? $"up to {reads} in 24 h" : ""),
             ("expires", account.ExpiresAt.ToLocalTimeText()),
             ("state", FormatAccountState(account, call.Context.Time.GetUtcNow()))
         );
@@ -62,7 +63,7 @@ internal static class AccountCommands
                 new("ACCOUNT", account => account.Name),
                 new("KIND", account => account.Kind) { IsOptional = true },
                 new("OWNER", account => account.Owner),
-                new("ROLES", account => account.Roles.ToText()),
+                new("ROLES", FormatRoles),
                 new("RUNBOOKS", account => FormatListOrAll(account.Runbooks)),
                 new("ENVIRONMENTS", account => FormatListOrAll(account.Environments)),
                 new("STARTS", FormatStartUsage) { IsOptional = true },
@@ -120,6 +121,8 @@ internal static class AccountCommands
         };
 
     private static string FormatListOrAll(IReadOnlyList<string> values) => values.Count > 0 ? values.ToText() : "all";
+
+    private static string FormatRoles(ServiceAccount account) => account.Roles.ToText() + (account.ReadOnly ? " (read-only)" : "");
 
     private static string FormatStartUsage(ServiceAccount account)
     {

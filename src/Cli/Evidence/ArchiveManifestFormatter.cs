@@ -8,7 +8,17 @@ internal static class ArchiveManifestFormatter
     internal static string FormatSummary(ArchiveManifest archive) =>
         $"{archive.Runs.Length} runs for tenant {archive.TenantId}, requested from {FormatTimestamp(archive.Since)} to {FormatTimestamp(archive.Until)} "
             + $"UTC{(archive.Environment is { } environment ? $" in {environment}" : "")}, created {FormatTimestamp(archive.CreatedAt)} UTC for "
-            + $"{archive.CreatedBy}";
+            + $"{archive.CreatedBy}{DescribeCoverage(archive)}";
+
+    private static string DescribeCoverage(ArchiveManifest archive)
+    {
+        if (archive.OnlyChanges)
+            return "; changes only";
+        if (archive is not { Investigation: { } investigation, HiddenRuns: { } hidden })
+            return "";
+        var coverage = $"; complete for {investigation.TicketId} until {FormatTimestamp(archive.Until)} UTC";
+        return hidden == 0 ? coverage : $"{coverage}, except for {hidden} that {archive.CreatedBy} may not see";
+    }
 
     private static string FormatTimestamp(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
 }

@@ -17,6 +17,7 @@ internal static class EvidenceArchiveCommand
         since.Required = true;
         var until = TimeArgumentParser.CreateOption(context, "--until", "Include runs requested before this time (default: now)");
         var environment = CreateEnvironmentOption();
+        var changes = new Option<bool>("--changes") { Description = "Include only runs that made or requested a change" };
         var output = new Option<FileInfo?>("--output", "-o")
         {
             Description = "File to create (default: a file in the current directory, named after the date range). It must not already exist.",
@@ -29,13 +30,15 @@ internal static class EvidenceArchiveCommand
             since,
             until,
             environment,
+            changes,
             output,
         };
         return command.WithRawApiHandler(context, "auditor", async call =>
         {
             var range = ResolveTimeRange(context, call.GetValue(since)!.Value, call.GetValue(until));
             var name = call.GetValue(output)?.ToString() ?? $"evidence-{FormatDate(range.Since)}-{FormatDate(range.Until)}.zip";
-            var path = await EvidenceDownloader.SaveToNewFileAsync(call, name, GetArchivePath(call.Client, range, call.GetValue(environment)));
+            var request = GetArchivePath(call.Client, range, call.GetValue(environment), call.GetValue(changes));
+            var path = await EvidenceDownloader.SaveToNewFileAsync(call, name, request);
             await context.Out.WriteLineAsync(
                 TerminalTextEscaper.EscapeMultiline($"{path}\n{DescribeArchive(path)}\nverify it with: {CliExecutable.Name} evidence verify {path}"));
             return ExitCodes.Ok;
@@ -50,12 +53,14 @@ internal static class EvidenceArchiveCommand
     }
 
     /// <summary>Returns the API path that downloads the archive for a time range.</summary>
-    internal static string GetArchivePath(CavraClient client, (DateTimeOffset Since, DateTimeOffset Until) range, string? environment) =>
+    internal static string GetArchivePath(
+        CavraClient client, (DateTimeOffset Since, DateTimeOffset Until) range, string? environment, bool onlyChanges = false) =>
         client.Evidence.Archive.GetPath(new()
         {
             Since = WireTimeFormatter.FormatTimestamp(range.Since),
             Until = WireTimeFormatter.FormatTimestamp(range.Until),
             Environment = environment,
+            Changes = onlyChanges ? true : null,
         });
 
     /// <summary>Creates the <c>--environment</c> filter option.</summary>

@@ -28,28 +28,28 @@ internal static class InvestigateCommand
         var page = CreatePageOption();
         var cluster = CreateClusterOption();
         var close = new Option<string?>("--close") { Description = "Close the investigation with this summary", HelpName = "TEXT" };
-        var evidence = new Option<string?>("--evidence")
-        {
-            Description = "Save the evidence for all commands in the investigation to a file",
-            HelpName = "FILE",
-        };
+        var evidence = new Option<string?>("--evidence") { Description = "Save the evidence for all runs of the ticket to a file", HelpName = "FILE" };
+        var timeline = new Option<bool>("--timeline") { Description = "Print the timeline as Markdown, for a postmortem" };
         var command = new Command(
             "investigate",
             "Open, join, view or close an investigation\n"
                 + "An investigation is a record of the ad hoc commands that you run to troubleshoot a ticket. To run a command in an investigation, "
                 + "use `cavra do`.")
         {
-            ticket, environment, profile, cluster, reason, page, close, evidence,
+            ticket, environment, profile, cluster, reason, page, close, evidence, timeline,
         };
         var guided = new GuidedOptions();
         guided.AddTo(command);
         AddValidator(command, ticket, guided.Guided, [environment, profile, cluster, reason, page], [close, evidence]);
+        AddTimelineValidator(command, ticket, timeline, [environment, profile, cluster, reason, page, close, evidence, guided.Guided]);
         return command.WithApiHandler(context, "operator", async call =>
         {
             if (call.GetValue(ticket) is not { Length: > 0 } ticketId)
                 return await ListOpenInvestigationsAsync(call);
             if (call.GetValue(evidence) is { } evidenceFile)
                 return await InvestigationEvidenceDownloader.SaveEvidenceAsync(call, ticketId, evidenceFile);
+            if (call.GetValue(timeline))
+                return await InvestigationTimelinePrinter.PrintMarkdownAsync(call, ticketId);
             var outcome = call.GetValue(close);
             if (outcome is not null) return await CloseInvestigationAsync(call, ticketId, outcome);
             var profileName = call.GetValue(profile)
@@ -70,6 +70,17 @@ internal static class InvestigateCommand
                 result.AddError("Specify a TICKET.");
             if (result.GetValue(guided) && Array.Find(otherActions, o => result.GetResult(o) is not null) is { } other)
                 result.AddError($"--guided cannot be combined with {other.Name}.");
+        });
+
+    private static void AddTimelineValidator(Command command, Argument<string?> ticket, Option<bool> timeline, Option[] others) =>
+        command.Validators.Add(result =>
+        {
+            if (!result.GetValue(timeline))
+                return;
+            if (result.GetValue(ticket) is null)
+                result.AddError("Specify a TICKET.");
+            if (Array.Find(others, option => result.GetResult(option) is { Implicit: false }) is { } other)
+                result.AddError($"--timeline cannot be combined with {other.Name}.");
         });
 
     private static Option<string?> CreateClusterOption() => new("--cluster")

@@ -7,7 +7,7 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary>Prints an investigation's commands, their results and its comments in chronological order.</summary>
+/// <summary>Prints an investigation's runs, their results and its comments in chronological order.</summary>
 internal static class InvestigationTimelinePrinter
 {
     /// <summary>The number of output lines shown per command. <c>cavra run output</c> shows the full output.</summary>
@@ -22,11 +22,11 @@ internal static class InvestigationTimelinePrinter
         printer.PrintLine($"since {investigation.OpenedAt.ToLocalTimeText()}, {investigation.People.ToText()}"
             + (investigation.PageName is { Length: > 0 } page ? $", with {page}" : ""));
         var id = investigation.InvestigationId;
-        var sessions = await call.Client.Executions.GetAllAsync(new() { Limit = 200, Steps = false, ParentId = id }, call.CancellationToken);
+        var sessions = await ListRunsAsync(call, investigation);
         var comments = await call.Client.Investigations[id.ToText()].Comments.GetAllAsync(call.CancellationToken);
         (DateTimeOffset? At, ApiModel Entry)[] timeline =
         [
-            .. sessions.Items.Select(session => (session.CreatedAt, (ApiModel)session)),
+            .. sessions.Select(session => (session.CreatedAt, (ApiModel)session)),
             .. comments.Items.Select(comment => (comment.CreatedAt, (ApiModel)comment)),
         ];
         foreach (var (at, entry) in timeline.OrderBy(item => item.At))
@@ -41,6 +41,29 @@ internal static class InvestigationTimelinePrinter
                 $"closed {investigation.ClosedAt.ToLocalTimeText()} by {call.Printer.Names.Format(investigation.ClosedBy)}: {investigation.Outcome}");
     }
 
+    internal static async Task<int> PrintMarkdownAsync(ApiCommandContext call, string ticket)
+    {
+        var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
+        var markdown = await call.Client.Investigations[investigation.InvestigationId.ToText()].Timeline.GetAsync(call.CancellationToken);
+        foreach (var line in Encoding.UTF8.GetString(markdown).TrimEnd('\n').Split('\n'))
+            call.Printer.PrintLine(line);
+        return ExitCodes.Ok;
+    }
+
+    private static async Task<IReadOnlyList<SessionView>> ListRunsAsync(ApiCommandContext call, Investigation investigation)
+    {
+        var id = investigation.InvestigationId;
+        try
+        {
+            return (await call.Client.Investigations[id.ToText()].Runs.GetAllAsync(call.CancellationToken)).Items;
+        }
+        catch (CliFailureException error) when (error.Code == "not_found")
+        {
+            // An older server lists only the investigation's own commands.
+            return (await call.Client.Executions.GetAllAsync(new() { Limit = 200, Steps = false, ParentId = id }, call.CancellationToken)).Items;
+        }
+    }
+
     private static async Task PrintSessionEntryAsync(ApiCommandContext call, long sessionId)
     {
         // List responses omit hosts and output, so fetch the full session.
@@ -50,6 +73,7 @@ internal static class InvestigationTimelinePrinter
         var copies = step.LineStep is null ? [step] : session.Steps.Where(other => other.LineStep == step.LineStep);
         var hosts = string.Join(", ", copies.SelectMany(copy => copy.Hosts).Select(h => h.Host));
         var isCommand = session.RunbookId == AdHocCommand.RunbookId;
+        var hasTypedTitle = isCommand || session.RunbookId == Actors.Sessions.PlannedUndo.RunbookId;
         var state = session.State switch
         {
             _ when session.Recap.Outcome is not ("" or "applied") =>
@@ -59,7 +83,7 @@ internal static class InvestigationTimelinePrinter
                 StateNameFormatter.FormatSessionState(other) + (step.ExitCode is { } code ? $", exit code {code}" : ""),
         };
         call.Printer.PrintLine(
-            $"{FormatTimeOfDay(session.CreatedAt)}  {(hosts.Length > 0 ? hosts + "  " : "")}{(isCommand ? session.Title : session.RunbookId)}  "
+            $"{FormatTimeOfDay(session.CreatedAt)}  {(hosts.Length > 0 ? hosts + "  " : "")}{(hasTypedTitle ? session.Title : session.RunbookId)}  "
             + $"{state}  ({call.Printer.Names.Format(session.RequestedBy)}, run {session.SessionId})");
         if (!isCommand) return;
         foreach (var sessionStep in session.Steps)

@@ -18,7 +18,8 @@ internal sealed class HostLookups(HostShell shell)
     internal async Task<string?> FindHomeAsync(ApiCommandContext call, string? user)
     {
         var command = user is null ? "pwd" : $"getent passwd {ShellQuoting.Quote(user)} | cut -d: -f6";
-        var homes = await new OutputReader(call, shell.Submitter).TryReadUnaskedAsync(new() { Command = command, Hosts = [shell.Settings.Target] });
+        var request = new CommandOfHandRequest { Command = command, Hosts = [shell.Settings.Target] };
+        var homes = await new OutputReader(call, shell.Submitter).TryReadUnaskedAsync(MarkAsProbe(request));
         return homes?.Distinct(StringComparer.Ordinal).ToList() is [['/', ..] home] ? home.TrimEnd('\n') : null;
     }
 
@@ -31,7 +32,7 @@ internal sealed class HostLookups(HostShell shell)
             return ShellQuoting.Quote(path);
         if (word.Contains('$', StringComparison.Ordinal) && queue.Items.Any(item => item.Plan.Shell.ChangesState))
             throw new CliFailureException($"{word} may depend on the queued lines. Use :submit first, or write the path.");
-        var request = CreateRequest("ls -d -- " + word, shell.Current.Fork(shell.GetKnownDirectory(queue)));
+        var request = MarkAsProbe(CreateRequest("ls -d -- " + word, shell.Current.Fork(shell.GetKnownDirectory(queue))));
         return string.Join(' ', SplitLines(await new OutputReader(call, shell.Submitter).ReadAsync(request)).Select(ShellQuoting.Quote));
     }
 
@@ -90,15 +91,20 @@ internal sealed class HostLookups(HostShell shell)
     private static IEnumerable<string> SplitLines(List<string> outputs) =>
         outputs.SelectMany(output => output.Split('\n', StringSplitOptions.RemoveEmptyEntries)).Distinct(StringComparer.Ordinal);
 
+    private static CommandOfHandRequest MarkAsProbe(CommandOfHandRequest request)
+    {
+        request.Command += Actors.Runbooks.AdHocCommand.HelperComment;
+        return request;
+    }
+
     private CommandOfHandRequest CreateRequest(string command, UserShell user) => QueuedChange.Combine([shell.CreateLine(command, user)]);
 
     /// <summary>Returns no output if the read would need an approval, or fails.</summary>
     private async Task<List<string>> TryReadAsync(ApiCommandContext call, CommandOfHandRequest request)
     {
-        request.Command += Actors.Runbooks.AdHocCommand.HelperComment;
         try
         {
-            return await new OutputReader(call, shell.Submitter) { IsQuiet = true }.TryReadUnaskedAsync(request) ?? [];
+            return await new OutputReader(call, shell.Submitter) { IsQuiet = true }.TryReadUnaskedAsync(MarkAsProbe(request)) ?? [];
         }
         catch (CliFailureException)
         {

@@ -95,7 +95,7 @@ public sealed partial class PostgresStorage : IAsyncDisposable
         Sessions = new SessionReader(Database, histories, plans, replay, new(Database, _planIndexer));
         Recovery = new RecoveryReader(Database);
         ChainVerifier = new(Database);
-        Evidence = new EvidenceReader(Database, histories, plans, replay);
+        Evidence = new EvidenceReader(Database, histories, replay, Sessions);
         Targets = new TargetStore(Database);
         ChainHeads = new ChainHeadReader(Database);
         Approvals = new ApprovalStore(Database);

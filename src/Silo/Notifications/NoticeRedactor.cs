@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Wire;

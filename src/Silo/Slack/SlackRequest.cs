@@ -1,8 +1,8 @@
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Silo.Notifications;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Slack;

@@ -61,11 +61,12 @@ public sealed class ServiceAccountLimitTests(ApiFixture fixture)
     public async Task StartSession_ConcurrentRequests_StayWithinDailyBudget()
     {
         var tenant = fixture.CreateTenant();
-        var harmless = await tenant.SaveHarmlessRunbookAsync();
+        await tenant.IntroduceApproversAsync();
+        var change = await tenant.SaveRunbookAsync("rb-flag", "  - {name: Flag, command: [touch, flag]}\n");
         var agent = await tenant.CreateAccountClientAsync("triage", "agent", ("starts_per_day", 3));
-        (await agent.StartSessionAsync(harmless, profile: "no-such-profile")).Status.ShouldBe(400);
+        (await agent.StartSessionAsync(change, profile: "no-such-profile")).Status.ShouldBe(400);
 
-        var responses = await Task.WhenAll(Enumerable.Range(1, 8).Select(n => agent.StartSessionAsync(harmless, $"INC-{n}")));
+        var responses = await Task.WhenAll(Enumerable.Range(1, 8).Select(n => agent.StartSessionAsync(change, $"INC-{n}")));
 
         responses.Count(a => a.Status == 201).ShouldBe(3, string.Join('\n', responses.Select(a => a.Text)));
         foreach (var refused in responses.Where(a => a.Status != 201))

@@ -53,6 +53,8 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/investigations/{id}/evidence"] = null,
         ["GET /api/v1/investigations/{id}/draft"] = null,
         ["GET /api/v1/investigations/{id}/findings"] = null,
+        ["GET /api/v1/investigations/{id}/runs"] = null,
+        ["GET /api/v1/investigations/{id}/timeline"] = null,
         ["GET /api/v1/investigations/{id}/notebook"] = null,
         ["POST /api/v1/investigations/{id}/notebook"] = """{"reset_shell":true}""",
         ["GET /api/v1/investigations/{id}/comments"] = null,

@@ -58,7 +58,8 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
         string[] expected =
         [
             "executions", "executions/{id}/events", "executions/{id}/steps/{step}/output", "executions/{id}/files/{sha256}", "approvals",
-            "executions/{id}/evidence", "evidence/archive", "investigations/{id}/draft", "hosts/{id}/history", "account-requests", "schedules", "hooks",
+            "executions/{id}/evidence", "evidence/archive", "investigations/{id}/draft", "investigations/{id}/runs",
+            "investigations/{id}/timeline", "hosts/{id}/history", "account-requests", "schedules", "hooks",
         ];
         expected.Select(path => "GET /api/v1/" + path).Except(shown).ShouldBeEmpty();
         // The second round of reads comes after the outsider has joined the investigation.

@@ -57,7 +57,7 @@ public sealed class FirstDayTests(ConsoleFixture fixture)
         await alice.WaitForStateAsync("Completed");
         await alice.OutputRows.GetByText("hello from the host").First.WaitForAsync();
 
-        await alice.Page.GotoAsync("/audit?tab=report");
+        await alice.Page.GotoAsync("/audit?tab=report&show=all");
         await alice.Page.GetByRole(AriaRole.Region, new() { Name = $"Run {run}", Exact = true }).GetByText("Succeeded on web-1").WaitForAsync();
         await alice.Page.GotoAsync("/hosts");
         await alice.Page.Locator("[data-host=web-1]").GetByText("Succeeded").WaitForAsync();

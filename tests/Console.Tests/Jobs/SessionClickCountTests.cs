@@ -111,6 +111,7 @@ public sealed class SessionClickCountTests(ConsoleFixture fixture)
         await person.Page.GetByRole(AriaRole.Region, new() { Name = "Latest runs" }).GetByText(FailureSummary).WaitForAsync();
         (await clicks.GetCountAsync()).ShouldBe(0);
         await GetLink(person, "Runs").ClickAsync();
+        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Changes only" }).ClickAsync();
         await person.Page.Locator($"[data-session='{id}']").GetByText(FailureSummary).WaitForAsync();
         sessionRequested.ShouldBeFalse("the lists have it");
     }

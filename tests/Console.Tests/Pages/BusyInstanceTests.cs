@@ -23,7 +23,7 @@ public sealed class BusyInstanceTests(ConsoleFixture fixture)
         {
             foreach (var n in Enumerable.Range(1, 22)) waiting.Add(await ConsoleTestRunbooks.StartSessionAsync(operators, "rb-gated", $"{LongTicketPrefix}{n}"));
             await using var person = await fixture.SignInAsync("all_roles", 1440, 900);
-            foreach (var (path, rowSelector, minRows) in new[] { ("/", ".line", 20), ("/executions", "[data-session]", 10) })
+            foreach (var (path, rowSelector, minRows) in new[] { ("/", ".line", 20), ("/executions?show=all", "[data-session]", 10) })
             {
                 await person.Page.GotoAsync(path);
                 await person.Page.Locator(rowSelector).Nth(minRows).WaitForAsync();
@@ -49,7 +49,7 @@ public sealed class BusyInstanceTests(ConsoleFixture fixture)
     {
         using var operators = fixture.Installation.CreateClient("operator");
         await using var person = await fixture.SignInAsync("viewer");
-        await person.Page.GotoAsync("/executions");
+        await person.Page.GotoAsync("/executions?show=all");
         await person.WaitUntilLoadedAsync();
         // A browser shares one event stream among its tabs, so each connection represents a separate browser.
         var tabs = await Task.WhenAll(Enumerable.Range(0, TabCount).Select(n => OpenEventStreamAsync(fixture.CreateToken($"viewer-{n % 20}", "viewer"))));

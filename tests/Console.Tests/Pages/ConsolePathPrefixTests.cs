@@ -62,6 +62,7 @@ public sealed class ConsolePathPrefixTests(ChromiumFixture browser)
 
         await page.ReloadAsync();
         await navigation.GetByRole(AriaRole.Link, new() { Name = "Runs" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Changes only" }).ClickAsync();
         await page.GetByText("INC-PATH").First.WaitForAsync();
         new Uri(page.Url).AbsolutePath.ShouldBe("/cavra/executions");
 

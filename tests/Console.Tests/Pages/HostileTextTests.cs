@@ -30,7 +30,7 @@ public sealed class HostileTextTests(ConsoleFixture fixture)
 
         await operators.WaitForStateAsync("Completed");
         (await operators.OutputRows.First.InnerTextAsync()).ShouldStartWith("<script>document.title='owned'</script><img src=x onerror=alert(2)>");
-        await operators.Page.GotoAsync("/executions");
+        await operators.Page.GotoAsync("/executions?show=all");
         await operators.Page.GetByRole(AriaRole.Link, new() { Name = Ticket }).WaitForAsync();
         await approver.Page.GotoAsync("/approvals?show=decided");
         await approver.OpenRequestAsync(Ticket);

@@ -41,6 +41,12 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await clicks.ClickButtonAsync("Run Audit Worker");
         (await clicks.GetCountAsync()).ShouldBe(10);
 
+        await person.Page.GetByText("Dry run recorded:").WaitForAsync();
+        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Send accepted retries" }).ClickAsync();
+        var live = await person.Page.RunAndWaitForResponseAsync(
+            () => dialog.GetByRole(AriaRole.Button, new() { Name = "Send", Exact = true }).ClickAsync(), "**/worker-run");
+        (await live.JsonAsync())!.Value.GetProperty("run").GetProperty("dry_run").GetBoolean().ShouldBeFalse();
+
         var rows = await client.GetFromJsonAsync<JsonElement>($"{DrillsPath}?acknowledgement_state=deferred");
         var acknowledgement = rows.GetProperty("items")[0].GetProperty("retry_acknowledgement");
         (acknowledgement.GetProperty("acknowledged_by").GetString(), acknowledgement.GetProperty("notes").GetString()).ShouldBe(("operator", "after the freeze"));

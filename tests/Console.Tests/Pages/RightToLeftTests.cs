@@ -50,9 +50,9 @@ public sealed class RightToLeftTests(ConsoleFixture fixture)
         var problems = new List<string>();
         foreach (var address in new[]
         {
-            "/", "/executions", $"/executions/{run}?step=1", $"/executions/{run}?tab=timeline", $"/executions/{run}?tab=plan", "/approvals",
+            "/", "/executions?show=all", $"/executions/{run}?step=1", $"/executions/{run}?tab=timeline", $"/executions/{run}?tab=plan", "/approvals",
             "/runbooks", "/runbooks/rb-rtl", "/runbooks/rb-rtl?tab=versions", "/hosts", "/hosts/rtl-1", "/schedules", "/schedules?name=rtl",
-            "/accounts", "/accounts?name=rtl", "/audit", "/audit?tab=report",
+            "/accounts", "/accounts?name=rtl", "/audit", "/audit?tab=report&show=all",
         })
         {
             await person.NavigateAsync(address);

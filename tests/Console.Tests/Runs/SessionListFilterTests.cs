@@ -15,7 +15,7 @@ public sealed class SessionListFilterTests(ConsoleFixture fixture)
         using var operatorClient = fixture.Installation.CreateClient("operator");
         await ConsoleTestRunbooks.StartSessionAsync(operatorClient, "rb-lines", "INC-7102");
         await using var person = await fixture.SignInAsync("viewer");
-        await person.Page.GotoAsync("/executions");
+        await person.Page.GotoAsync("/executions?show=all");
 
         await person.Page.GetByLabel("Command, target or ticket").FillAsync("inc-710");
         await AssertListedTicketsAsync(person, ["INC-7101", "INC-7102"], "text=inc-710");

@@ -39,7 +39,7 @@ public sealed class BreakGlassVoteTests(ConsoleFixture fixture)
         await adminApprover.Page.GetByText($"both approved using break-glass access {breakGlassId}").WaitForAsync();
         await using (var reader = await fixture.SignInAsync("auditor"))
         {
-            await reader.Page.GotoAsync("/audit?tab=report&environment=dev");
+            await reader.Page.GotoAsync("/audit?tab=report&environment=dev&show=all");
             await reader.Page.GetByRole(AriaRole.Region, new() { Name = $"Run {session}", Exact = true }).GetByText(voteSummary).WaitForAsync();
         }
 

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
@@ -71,6 +73,49 @@ public sealed class DraftShellTests
 
         step.Rollback!.IsAutomatic.ShouldBeTrue();
         HostCommandAnalyzer.CanRestoreEverything(step.Command, "/work").ShouldBeTrue();
+    }
+
+    [Fact]
+    public void GenerateMarkdown_AfterConstantDirectories_EachStepHasItsOwn()
+    {
+        var (_, runbook) = Generate(
+            CreateLine("cd /srv/shop", "/srv/shop"), CreateLine("cd cache", "/srv/shop/cache"), CreateLine("rm -f ./*.db", "/srv/shop/cache"),
+            CreateLine("cd \"$(cat next)\"", "/srv/b"), CreateLine("cd logs", "/srv/b/logs"), CreateLine("ls", "/srv/b/logs"));
+
+        runbook.Steps.Select(step => step.Cwd).ShouldBe(["/work", "/srv/shop", "/srv/shop/cache", "/srv/shop/cache", "/work", "/work"]);
+        runbook.Steps[2].Name.ShouldBe("rm -f ./*.db");
+
+        static DraftCommand CreateLine(string text, string directory) =>
+            new(text, ["web-1"]) { Shell = new() { Scope = "a", Directory = directory }, NoRollbackReason = "none" };
+    }
+
+    [Theory]
+    [InlineData("a\nport 1\nport 1\nz\n", "a\nport 1\nport 2\nz\n")]
+    [InlineData("a\nb\nc\n", "first\na\nc\nlast\n")]
+    [InlineData("a\n<Host>\n", "a\n<Host x>\n\t{{name}} & \\1 | 'q' $HOME\n\n")]
+    [InlineData(null, "<new>\n%s \\n\n")]
+    public async Task Edit_BecomesAScriptThatMakesTheSameChangeOnce(string? before, string after)
+    {
+        var folder = Directory.CreateTempSubdirectory("cavra-draft-");
+        var file = Path.Combine(folder.FullName, "app.conf");
+        if (before is not null) await File.WriteAllTextAsync(file, before);
+        var edit = new FileEditCommand(FileEditAction.Edit, EditedKind.File, file) { Version = before is null ? "new" : "0123456789abcdef" };
+        edit = new OpenedFile(edit, before ?? "") { IsPublic = true }.CreateEdit(after);
+
+        var step = Generate(new DraftCommand(DraftEditScript.Build(edit), ["web-1"])).Runbook.Steps.ShouldHaveSingleItem();
+
+        step.Rollback!.IsAutomatic.ShouldBeTrue();
+        (await RunAsync()).ShouldBe(0);
+        (await RunAsync()).ShouldNotBe(0);
+        (await File.ReadAllTextAsync(file)).ShouldBe(after);
+        folder.Delete(recursive: true);
+
+        async Task<int> RunAsync()
+        {
+            using var shell = Process.Start("/bin/sh", ["-c", step.Command.Argv[0]]);
+            await shell.WaitForExitAsync();
+            return shell.ExitCode;
+        }
     }
 
     private static (string Page, Runbook Runbook) Generate(params DraftCommand[] commands)

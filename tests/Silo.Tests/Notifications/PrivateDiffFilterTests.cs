@@ -1,4 +1,4 @@
-using Cavra.Actors.Silo.Notifications;
+using Cavra.Actors.Application.Notifications;
 
 namespace Cavra.Actors.Silo.Tests.Notifications;
 

@@ -78,6 +78,28 @@ public sealed partial class HostRollbackSystemTests
         (await _site.RunOnWebAsync(Show)).ShouldBe(start);
     }
 
+    [Fact]
+    public async Task EditFile_PublicFileWithBecome_AsksOnceAndReachesTheRecord()
+    {
+        await _site.RunOnWebAsync("seq 9 >/etc/listed; chmod 644 /etc/listed");
+        using var http = _site.Installation.CreateClient();
+        http.DefaultRequestHeaders.Add("Accept", "application/json, text/event-stream");
+        await _site.RunCliAsync("investigate", "EDIT-2", "--environment", "prod");
+        using var body = new StringContent("""
+            {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "edit_file", "_meta": {"progressToken": 1}, "arguments": {
+              "host": "web-1", "path": "/etc/listed", "become": "root", "old_text": "5", "new_text": "five", "reason": "x", "ticket_id": "EDIT-2"}}}
+            """, Encoding.UTF8, "application/json");
+
+        var call = http.PostAsync(new Uri("/mcp", UriKind.Relative), body);
+        await _site.ApproveAsync(await FindWaitingRunAsync(call, "edit /etc/listed"), "completed");
+        using var response = await call;
+
+        await _site.RunOnWebAsync("seq 9 | sed s/5/five/ | cmp - /etc/listed");
+        var timeline = await _site.RunCliAsync("investigate", "EDIT-2", "--timeline");
+        timeline.ReplaceLineEndings(" ").ShouldMention("edit /etc/listed ... +five ... Approved by ... Applied");
+        (await _site.RunCliAsync("runbook", "draft", "EDIT-2")).ReplaceLineEndings(" ").ShouldMention("rollback: auto ... sed -i ... five");
+    }
+
     private async Task<(int Code, string Output)> EditAsync(string editor, params string[] arguments)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);

@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 internal static class AccountRequestParser
 {
     /// <summary>Reads a service account and the version that it replaces. Validation errors are added to <paramref name="body"/>.</summary>
-    public static (ServiceAccount Account, long? Version) ReadAccount(string name, JsonBody body, Actor caller, DateTimeOffset now)
+    public static (ServiceAccount Account, bool? IsReadOnly, long? Version) ReadAccount(string name, JsonBody body, Actor caller, DateTimeOffset now)
     {
         var kind = body.OneOf<AccountKind>("kind", "The account type: 'account' for a script or service, or 'agent' for an AI agent", required: true);
         var account = new ServiceAccount
@@ -40,9 +40,13 @@ internal static class AccountRequestParser
                 ?? (kind == AccountKind.Agent ? ServiceAccount.DefaultAiAgentStartsPerDay : null),
             StartsPerHostPerDay = body.ReadInt32(
                 "starts_per_host_per_day", "Maximum number of runs per host per 24 hours", 1, ServiceAccountRules.MaxStarts),
+            ReadsPerDay = body.ReadInt32(
+                "reads_per_day", "Maximum number of proven reads per 24 hours (default: unchanged, or 20 times starts_per_day for a new account)", 1,
+                ServiceAccountRules.MaxStarts),
         };
+        var isReadOnly = body.Flag("read_only", "Allow only runs that are proven to change nothing (default: unchanged, or false for a new account)");
         foreach (var (field, message) in ServiceAccountRules.GetValidationErrors(account, now)) body.Fail(field, message);
-        return (account, body.ReadExpectedVersion());
+        return (account, isReadOnly, body.ReadExpectedVersion());
     }
 
     /// <summary>Reads the expiry time for a new token. Validation errors are added to <paramref name="body"/>.</summary>

@@ -62,7 +62,7 @@ internal sealed class ServiceAccountEndpoints(
                     Body = new(
                         "AccountRequest", body => AccountRequestParser.ReadAccount("", body, Actor.ForSystem(new("")), clock.Time.GetUtcNow())),
                     BodyExample = """{"kind":"agent","owner":"olga","runbooks":["rb-disk-*"],"environments":["dev"],"starts_per_day":20}""",
-                    ErrorCodes = [ApiError.VersionConflict, ApiError.AccountsFull],
+                    ErrorCodes = [ApiError.VersionConflict, ApiError.AccountsFull, ApiError.ClusterUpgrading],
                 }
             )
             .RequireAuthorization(AccessPolicies.Admin);
@@ -142,11 +142,11 @@ internal sealed class ServiceAccountEndpoints(
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
-        var (account, version) = AccountRequestParser.ReadAccount(
+        var (account, isReadOnly, version) = AccountRequestParser.ReadAccount(
             NamedResourceHelper.GetResourceName(context), body, AuthenticatedCaller.FromContext(context).Actor, clock.Time.GetUtcNow());
         if (await body.ValidateOrWriteProblemAsync(context))
             await NamedResourceHelper.WriteEditResultAsync(
-                context, await editor.PutAccountAsync(account, NamedResourceHelper.GetAuthor(context, version)));
+                context, await editor.PutAccountAsync(account, NamedResourceHelper.GetAuthor(context, version), isReadOnly));
     }
 
     private async Task DeleteAccountAsync(HttpContext context) =>

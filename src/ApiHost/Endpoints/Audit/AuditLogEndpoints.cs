@@ -2,14 +2,17 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Subjects;
+using Cavra.Actors.Telemetry.Logging;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 
 /// <summary>Handles <c>GET /api/v1/audit</c>. Lets auditors search the audit log, newest first, and export it as CSV.</summary>
-internal sealed class AuditLogEndpoints(IAuditSearch auditSearch, RunAuthorizer access, ServiceAccountAuthorizer accounts, IPersonNames names)
+internal sealed class AuditLogEndpoints(
+    IAuditSearch auditSearch, RunAuthorizer access, ServiceAccountAuthorizer accounts, IPersonNames names, AuditRunDescriber runs)
 {
     private static readonly ImmutableArray<QueryParameterDoc> FilterParameters =
     [
@@ -53,8 +56,12 @@ internal sealed class AuditLogEndpoints(IAuditSearch auditSearch, RunAuthorizer 
         var filter = ReadFilter(query) with { SearchesRuns = await CanReadAllRunsAsync(context) };
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        await PaginationHelper.WritePageAsync(context,
-            () => _search.SearchAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, filter, limit, cursor, context.RequestAborted));
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            var page = await _search.SearchAsync(actor.Tenant, filter, limit, cursor, context.RequestAborted);
+            return page with { Items = await runs.AddRunsAsync(actor, page.Items, context.RequestAborted) };
+        });
     }
 
     private async Task ExportCsvAsync(HttpContext context)

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -14,13 +15,16 @@ namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 /// Handles <c>GET /api/v1/evidence</c>. Lists the sessions in a time range with their hash chain status, and exports their evidence bundles
 /// as one archive.
 /// </summary>
-internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, UndoHistoryReader undos, TimeProvider time)
+internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, UndoHistoryReader undos, RunAuthorizer access, TimeProvider time)
 {
     internal static readonly ImmutableArray<QueryParameterDoc> FilterParameters =
     [
         new("since", "Include only runs requested at or after this time", true), new("until", "Include only runs requested before this time"),
         new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All)),
     ];
+
+    private static readonly QueryParameterDoc ChangesParameter =
+        new("changes", "Include only runs that made or requested a change", Schema: QueryParameterDoc.BooleanSchema);
 
     public static ResponseHeaderDoc RunCountHeader { get; } = new(
         ArchiveProgressCounter.RunCountHeader, "The number of runs in the archive, if it is known in advance", QueryParameterDoc.IntegerSchema);
@@ -31,7 +35,7 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Und
         group.MapGet("", ListSessionEvidenceAsync, new RouteDoc("List runs in a time range with their hash chain status, newest first")
         {
             ResponseType = typeof(Page<EvidenceRun>),
-            QueryParameters = [.. FilterParameters, .. QueryParameterDoc.PagingParameters],
+            QueryParameters = [.. FilterParameters, ChangesParameter, .. QueryParameterDoc.PagingParameters],
         });
         group.MapGet("/archive", ExportArchiveAsync, new RouteDoc(
             "Export evidence for a time range. The archive contains a bundle for each run, "
@@ -39,14 +43,14 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Und
         {
             ResponseMediaType = "application/zip",
             ResponseHeaders = [RunCountHeader],
-            QueryParameters = FilterParameters,
+            QueryParameters = [.. FilterParameters, ChangesParameter],
         });
     }
 
     private async Task ListSessionEvidenceAsync(HttpContext context)
     {
         var query = new QueryParameterReader(context);
-        var filter = ReadFilter(query) with { Limit = query.Limit, Cursor = query.Cursor };
+        var filter = ReadFilter(query) with { OnlyChanges = query.GetBoolean("changes"), Limit = query.Limit, Cursor = query.Cursor };
         if (!await query.ValidateOrWriteProblemAsync()) return;
         await PaginationHelper.WritePageAsync(context, async () =>
         {
@@ -62,7 +66,7 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Und
     {
         var query = new QueryParameterReader(context);
         var now = time.GetUtcNow();
-        var filter = ReadFilter(query);
+        var filter = ReadFilter(query) with { OnlyChanges = query.GetBoolean("changes") };
         if (!await query.ValidateOrWriteProblemAsync()) return;
         // End the time range no later than now, so that sessions started during the export are excluded and the export terminates.
         filter = filter with { Until = filter.Until is { } until && until < now ? until : now };
@@ -84,8 +88,9 @@ internal sealed class EvidenceReportEndpoints(EvidenceReportBuilder builder, Und
         HttpContext context, SessionFilter filter, DateTimeOffset now, string fileName, Func<ArchiveManifest, ArchiveManifest> extendManifest)
     {
         var author = NamedResourceHelper.GetAuthor(context);
+        var visible = await access.RestrictAsync(author.Actor, filter, context.RequestAborted);
         // The size of the archive is not known in advance, so clients show progress by counting bundles.
-        if (await builder.CountSessionsAsync(author.Actor.Tenant, filter, context.RequestAborted) is { } count)
+        if (await builder.CountSessionsAsync(author.Actor.Tenant, visible, context.RequestAborted) is { } count)
             context.Response.Headers[ArchiveProgressCounter.RunCountHeader] = count.ToString(CultureInfo.InvariantCulture);
         context.Response.ContentType = "application/zip";
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"{fileName}\"";

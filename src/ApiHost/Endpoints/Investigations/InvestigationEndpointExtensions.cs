@@ -10,6 +10,7 @@ internal static class InvestigationEndpointExtensions
     public static void MapInvestigationEndpoints(this IEndpointRouteBuilder routes)
     {
         routes.GetOrCreateEndpoints<InvestigationEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<InvestigationRecordEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<AdHocCommandEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<NotebookEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<RunbookDraftEndpoints>().Map(routes);

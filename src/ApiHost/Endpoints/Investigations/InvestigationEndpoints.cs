@@ -1,13 +1,10 @@
-using Cavra.Actors.ApiHost.Endpoints.Evidence;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
-using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Teams;
-using Cavra.Actors.Comments;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Pages;
@@ -27,13 +24,9 @@ internal sealed class InvestigationEndpoints(
     IInvestigationStore investigations,
     InvestigationRouteResolver resolver,
     InvestigationService service,
-    ISessionCommentStore comments,
-    EvidenceReportEndpoints evidence,
     ServiceAccountAuthorizer accounts,
     RunAuthorizer access,
-    EvidenceReportBuilder reports,
-    RedactionRules redaction,
-    TimeProvider time
+    RedactionRules redaction
 )
 {
     private const int MaxTicketIdLength = 200;
@@ -71,11 +64,6 @@ internal sealed class InvestigationEndpoints(
             BodyExample = """{"outcome":"old logs compressed"}""",
             ErrorCodes = [ApiError.InvestigationClosed, ApiError.CommandsRunning],
         }).RequireAuthorization(AccessPolicies.Operator);
-        group.MapGet("/{id}/evidence", DownloadEvidenceAsync, new RouteDoc("Download signed evidence for all commands in an investigation")
-        {
-            ResponseMediaType = "application/zip",
-            ResponseHeaders = [EvidenceReportEndpoints.RunCountHeader],
-        }).RequireAuthorization(AccessPolicies.ExportEvidence);
     }
 
     private static InvestigationRequest ReadOpenRequest(JsonBody body) => new(
@@ -161,25 +149,5 @@ internal sealed class InvestigationEndpoints(
             return;
         await NamedResourceHelper.WriteEditResultAsync(
             context, await service.CloseInvestigationAsync(NamedResourceHelper.GetAuthor(context), stored, outcome, context.RequestAborted));
-    }
-
-    private async Task DownloadEvidenceAsync(HttpContext context)
-    {
-        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation })
-            return;
-        var now = time.GetUtcNow();
-        var commentPage = await comments.ListCommentsAsync(
-            AuthenticatedCaller.FromContext(context).Actor.Tenant, investigation.InvestigationId, RunComment.MaxPerSession, null,
-            context.RequestAborted);
-        var filter = new SessionFilter { ParentId = investigation.InvestigationId, Since = investigation.OpenedAt, Until = now };
-        if (await reports.RefuseIfRunsHiddenAsync(AuthenticatedCaller.FromContext(context).Actor, filter, context.RequestAborted) is { } refusal)
-        {
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-            return;
-        }
-
-        await evidence.WriteArchiveResponseAsync(
-            context, filter, now, $"evidence-{investigation.InvestigationId}.zip",
-            manifest => manifest with { Investigation = investigation, Comments = commentPage.Items });
     }
 }

@@ -92,7 +92,7 @@ internal sealed class TeamAccessGuard(
         return request.Action switch
         {
             "/commands" or "/commands/preview" => null,
-            "" or "/findings" or "/notebook" or "/comments" when request.IsRead => null,
+            "" or "/runs" or "/findings" or "/notebook" or "/comments" when request.IsRead => null,
             _ => foreign,
         };
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.Wire;
@@ -97,6 +98,7 @@ internal static class DocumentedRouteExtensions
         var route = routes.MapMethods(pattern, [method], handler).WithMetadata(doc);
         route.Add(SessionEnvironmentGuard.ApplyToEndpoint);
         route.Add(TeamAccessGuard.ApplyToEndpoint);
+        route.Add(ReadOnlyAccountGuard.ApplyToEndpoint);
         return route;
     }
 }

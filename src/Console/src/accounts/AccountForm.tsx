@@ -17,7 +17,7 @@ interface More {
 }
 
 const kinds = [['account', 'Automation (script or pipeline)'], ['agent', 'AI agent']] as const
-const roles = [['operator', 'Start and manage runs'], ['viewer', 'Read-only']] as const
+const roles = [['operator', 'Start and manage runs'], ['reader', 'Run only commands that read'], ['viewer', 'View only']] as const
 
 /** Adds an account, or changes the one that is given. What the API refuses is said at its field. */
 export function AccountForm({ account, onClose, onDone }: { account?: ServiceAccount; onClose: () => void; onDone: (account: ServiceAccount) => void }) {
@@ -58,6 +58,7 @@ export function AccountForm({ account, onClose, onDone }: { account?: ServiceAcc
       <div className="pair">
         {field('starts_per_day', 'Max runs per 24 hours', fields.kind === 'agent' ? 'Default: 50' : 'Default: no limit')}
         {field('starts_per_host_per_day', 'Max runs per host per 24 hours', 'Default: no limit')}
+        {field('reads_per_day', 'Max reads per 24 hours', account ? 'Default: unchanged' : 'Default: 20 times the runs')}
       </div>
       {field('expires_at', 'Expiration date (optional)', 'Default: never expires', { type: 'date' })}
     </FormDialog>

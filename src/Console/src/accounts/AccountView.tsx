@@ -14,8 +14,10 @@ import { ThingPage } from '../shell/ThingPage'
 import { UserText } from '../workspace/UserText'
 import { AccountForm } from './AccountForm'
 import { Kind, State } from './AccountsPage'
-import { startsOf } from './fields'
+import { roleOf, startsOf } from './fields'
 import { Tokens } from './Tokens'
+
+const permissions = { operator: 'Start and manage runs (cannot approve)', reader: 'Run only commands that read', viewer: 'View only' }
 
 /** One account: what it may do, and its tokens. */
 export function AccountView({ name }: { name: string }) {
@@ -125,7 +127,7 @@ function Facts({ account }: { account: ServiceAccount }) {
         )}
       </dd>
       <dt>Permissions</dt>
-      <dd>{account.roles.includes('operator') ? 'Start and manage runs (cannot approve)' : 'Read-only'}</dd>
+      <dd>{permissions[roleOf(account)]}</dd>
       <dt>Runbooks</dt>
       <dd className={account.runbooks.length > 0 ? 'mono' : ''}>{account.runbooks.join(', ') || 'all'}</dd>
       <dt>Environments</dt>
@@ -134,6 +136,7 @@ function Facts({ account }: { account: ServiceAccount }) {
       <dd>
         {startsOf(account)}
         {account.starts_per_host_per_day !== null && <span className="muted">, at most {account.starts_per_host_per_day} per host</span>}
+        {account.reads_per_day && <span className="muted">, and up to {account.reads_per_day} reads</span>}
       </dd>
       <dt>Expires</dt>
       <dd>{account.expires_at?.slice(0, 10) ?? 'never'}</dd>

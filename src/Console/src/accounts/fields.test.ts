@@ -31,6 +31,7 @@ describe('an account as typed', () => {
     expect(bodyOf(typed)).toEqual({
       kind: 'agent',
       roles: ['operator'],
+      read_only: false,
       runbooks: ['rb-disk-*', 'rb-x'],
       environments: [],
       starts_per_day: 20,

@@ -13,10 +13,17 @@ export interface AccountFields {
   environments: string[]
   starts_per_day: string
   starts_per_host_per_day: string
+  reads_per_day: string
   expires_at: string
 }
 
 export const environments = ['dev', 'staging', 'prod'] as const
+
+/** `reader` stands for an operator that is limited to reads. */
+export function roleOf(account?: ServiceAccount): 'operator' | 'reader' | 'viewer' {
+  if (account && !account.roles.includes('operator')) return 'viewer'
+  return account?.read_only ? 'reader' : 'operator'
+}
 
 export const fieldsOf = (account?: ServiceAccount): AccountFields => ({
   name: account?.name ?? '',
@@ -24,11 +31,12 @@ export const fieldsOf = (account?: ServiceAccount): AccountFields => ({
   owner: account?.owner ?? '',
   team: account?.team ?? '',
   description: account?.description ?? '',
-  role: !account || account.roles.includes('operator') ? 'operator' : 'viewer',
+  role: roleOf(account),
   runbooks: (account?.runbooks ?? []).join('\n'),
   environments: [...(account?.environments ?? [])],
   starts_per_day: account?.starts_per_day?.toString() ?? '',
   starts_per_host_per_day: account?.starts_per_host_per_day?.toString() ?? '',
+  reads_per_day: account?.reads_per_day?.toString() ?? '',
   expires_at: account?.expires_at?.slice(0, 10) ?? '',
 })
 
@@ -40,11 +48,13 @@ export const bodyOf = (fields: AccountFields, before?: ServiceAccount): BodyOf<'
   owner: fields.owner.trim() || undefined,
   team: fields.team.trim() || undefined,
   description: fields.description.trim() || undefined,
-  roles: [fields.role],
+  roles: [fields.role === 'reader' ? 'operator' : fields.role],
+  read_only: fields.role === 'reader',
   runbooks: fields.runbooks.split(/[\s,]+/).filter((r) => r !== ''),
   environments: fields.environments,
   starts_per_day: numberOf(fields.starts_per_day),
   starts_per_host_per_day: numberOf(fields.starts_per_host_per_day),
+  reads_per_day: numberOf(fields.reads_per_day),
   expires_at: endOf(fields.expires_at, before),
   version: before?.version ?? 0,
 })

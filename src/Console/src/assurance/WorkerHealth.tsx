@@ -20,6 +20,7 @@ const remedies: Record<string, { verb: string; action: ActionName }> = {
   disabled_schedule: { verb: 'Dry-run the worker', action: 'Run Audit Worker' },
   stale_retry_plan: { verb: 'Create retry plan', action: 'Plan Audit Retry' },
   retryable_deliveries: { verb: 'Review retries', action: 'Ack Retry' },
+  accepted_retries: { verb: 'Run in live mode', action: 'Send accepted retries' },
 }
 
 /** The retry worker's health: each alert with the API's advice and a way to follow it. */
@@ -39,6 +40,7 @@ export function WorkerHealth({ health, actions }: { health: Health; actions: rea
         {health.alerts.map((a, n) => (
           <li key={a.category}>
             {a.message} <span className="muted">{health.recommendations[n]}</span> <Remedy category={a.category} actions={actions} />
+            {a.category === 'retryable_deliveries' && <> <Remedy category="accepted_retries" actions={actions} /></>}
           </li>
         ))}
       </ul>

@@ -22,6 +22,7 @@ export type ActionName =
   | 'Run Audit Worker'
   | 'Send Worker Alert'
   | 'Ack Retry'
+  | 'Send accepted retries'
 
 export interface Action {
   name: ActionName
@@ -73,6 +74,11 @@ export function useActions(health: Health | undefined): Action[] {
   }
   const undecided = withoutRetry(retryPlans, health?.connector_delivery_failure_count ?? 0, Date.now())
   const none = routes.length === 0 && 'All notifications are already acknowledged'
+  const runWorker = async (isDryRun: boolean) => {
+    const { data, response } = await api.POST(`${audit}/worker-run`, { body: { ...by, dry_run: isDryRun } })
+    const result = runResult(data as unknown as RunAnswer, response.headers.get('Idempotent-Replayed') === 'true')
+    await say(result.tone, result.text)
+  }
   const acknowledge = (state: string, done: string) => async (notes: string) => {
     const body = { routes: routes.slice(0, 100).map((r) => ({ ...r, notes })), acknowledged_by: me.subject, acknowledgement_state: state }
     await post(`${base}/acknowledgements/bulk`, { body })
@@ -143,11 +149,7 @@ export function useActions(health: Health | undefined): Action[] {
         verb: 'Start dry run',
         needsReason: false,
         effect: 'Runs the retry worker once and records what it would send. Nothing is sent.',
-        run: async () => {
-          const { data, response } = await api.POST(`${audit}/worker-run`, { body: { ...by, dry_run: true } })
-          const result = runResult(data as unknown as RunAnswer, response.headers.get('Idempotent-Replayed') === 'true')
-          await say(result.tone, result.text)
-        },
+        run: () => runWorker(true),
       },
     },
     {
@@ -164,6 +166,16 @@ export function useActions(health: Health | undefined): Action[] {
           if (told?.length === 0) await say('calm', 'No alert was sent. The connectors received the same status within the last hour.')
           else await sayDelivered(answer, 'Alert sent')
         },
+      },
+    },
+    {
+      name: 'Send accepted retries',
+      icon: 'running',
+      ask: {
+        verb: 'Send',
+        needsReason: false,
+        effect: 'Runs the retry worker once in live mode, which sends the retries that were accepted or resolved.',
+        run: () => runWorker(false),
       },
     },
     {

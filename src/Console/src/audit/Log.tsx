@@ -16,6 +16,7 @@ import { useSaving } from '../shell/save'
 import { UserText } from '../workspace/UserText'
 import { Day } from './Day'
 import { dayStart, stamp, zone } from './entries'
+import { type Action, groupActions } from './groups'
 import { describeAction, describeObject, toStoredObject } from './actions'
 
 const route = getRouteApi('/audit')
@@ -65,7 +66,7 @@ export function Log() {
       </div>
       <section className="panel" aria-label="Entries">
         {audit.isPending && <p className="empty">Loading…</p>}
-        {entries.length > 0 && <Table label="Audit entries" id={(e, n) => `${e.at}-${n}`} rows={entries} columns={columns} className="audit-table" />}
+        {entries.length > 0 && <Table label="Audit entries" id={({ entry }, n) => `${entry.at}-${n}`} rows={groupActions(entries)} columns={columns} className="audit-table" />}
         {!audit.isPending && entries.length === 0 && (
           <Empty icon="audit" title={isFiltered ? 'No matching entries' : 'No audit entries yet'}>
             {audit.hasNextPage && <p>Older entries have not been searched yet.</p>}
@@ -114,32 +115,46 @@ function Download({ filter, isEmpty }: { filter: Filter; isEmpty: boolean }) {
   )
 }
 
-const columns: Column<AuditEntry>[] = [
+/** What the action was about. The state changes of a run are shown only on request. */
+function Subject({ action: { entry, rows } }: { action: Action<AuditEntry> }) {
+  const detail = rows.length === 0 && entry.detail
+  return (
+    <>
+      <span title={entry.object}>
+        <UserText>{[describeObject(entry.object), entry.run_summary].filter(Boolean).join(': ')}</UserText>
+      </span>
+      {detail && (
+        <div className="muted small">
+          <UserText>{detail}</UserText>
+        </div>
+      )}
+      {rows.length > 0 && (
+        <details className="muted small">
+          <summary>{count(rows.length + 1, 'entry', 'entries')}</summary>
+          {[entry, ...rows].map((row, n) => (
+            <div key={n}>
+              <UserText>{[stamp(row.at), row.actor, row.action, row.detail].filter(Boolean).join(' ')}</UserText>
+            </div>
+          ))}
+        </details>
+      )}
+    </>
+  )
+}
+
+const columns: Column<Action<AuditEntry>>[] = [
   {
     name: `Time (${zone})`,
     look: 'audit-time',
-    cell: (e) => (
+    cell: ({ entry: e }) => (
       <time dateTime={e.at} title={e.at}>
         {stamp(e.at)}
       </time>
     ),
   },
-  { name: 'Actor', cell: (e) => <span title={e.actor}><UserText>{formatPerson(e.actor, e.actor_name)}</UserText></span> },
-  { name: 'Action', cell: (e) => <span title={e.action}>{describeAction(e.action)}</span> },
-  {
-    name: 'Object',
-    look: 'mono',
-    cell: (e) => (
-      <>
-        <span title={e.object}><UserText>{describeObject(e.object)}</UserText></span>
-        {e.detail && (
-          <div className="muted small">
-            <UserText>{e.detail}</UserText>
-          </div>
-        )}
-      </>
-    ),
-  },
-  { name: 'Outcome', cell: (e) => (e.outcome === 'ok' ? <span className="muted">ok</span> : <Chip tone="bad">{plain(e.outcome)}</Chip>) },
-  { name: 'IP address', className: 'audit-address', look: 'mono faint small', cell: (e) => <span title={e.trace_id ? `trace ${e.trace_id}` : undefined}>{e.ip}</span> },
+  { name: 'Actor', cell: ({ entry: e }) => <span title={e.actor}><UserText>{formatPerson(e.actor, e.actor_name)}</UserText></span> },
+  { name: 'Action', cell: ({ entry: e }) => <span title={e.action}>{describeAction(e.action)}</span> },
+  { name: 'Object', look: 'mono', cell: (action) => <Subject action={action} /> },
+  { name: 'Outcome', cell: ({ entry: e }) => (e.outcome === 'ok' ? <span className="muted">ok</span> : <Chip tone="bad">{plain(e.outcome)}</Chip>) },
+  { name: 'IP address', className: 'audit-address', look: 'mono faint small', cell: ({ entry: e }) => <span title={e.trace_id ? `trace ${e.trace_id}` : undefined}>{e.ip}</span> },
 ]

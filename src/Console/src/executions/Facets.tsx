@@ -7,7 +7,8 @@ import { lookOf, sentence, sessionLooks } from '../design/states'
 import { Typed } from '../design/Typed'
 import { useNames } from '../people/names'
 import { askerOf, sourceNames } from '../workspace/origin'
-import { periods } from './filters'
+import { ChangesToggle } from './ChangesToggle'
+import { periods, showsOnlyChanges, withFilters } from './filters'
 import { RunbookFilter } from './RunbookFilter'
 
 const route = getRouteApi('/executions')
@@ -21,8 +22,9 @@ const environments = { prod: 'prod', staging: 'staging', dev: 'dev' }
 
 /** How many sessions are in each state, as links to them. They follow the other filters. */
 export function StateCounts({ query }: { query: CountQuery }) {
-  const { state: chosen } = route.useSearch()
-  const counts = useStateCounts(query).data
+  const { state: chosen, show } = route.useSearch()
+  // A read that waits or has failed matters too, so the default of the plain list does not apply.
+  const counts = useStateCounts({ ...query, changes: show === 'changes' || undefined }).data
   return (
     <nav className="state-counts" aria-label="By state">
       {states.map((state) => {
@@ -53,16 +55,17 @@ export function StateCounts({ query }: { query: CountQuery }) {
 export function Facets() {
   const filter = route.useSearch()
   const navigate = route.useNavigate()
-  const set = (change: Partial<typeof filter>) => void navigate({ search: (s) => ({ ...s, ...change }), replace: true })
+  const set = (change: Partial<typeof filter>) => void navigate({ search: (s) => withFilters(s, change), replace: true })
   const people = usePeople(filter.by)
   // On a telephone the list comes first, the filters when they are asked for.
   const [open, setOpen] = useState(false)
   const { text, state, ...chosen } = filter
-  const count = Object.entries(chosen).filter(([name, value]) => value !== undefined && name !== 'from' && name !== 'to').length
+  const count = Object.entries(chosen).filter(([name, value]) => value !== undefined && !['from', 'to', 'show'].includes(name)).length
   const sources = Object.fromEntries(Object.entries(sourceNames).map(([id, name]) => [id, sentence(name)]))
   return (
     <div className={`row wrap facets ${open ? 'open' : ''}`}>
       <Typed label="Command, target or ticket" value={text} onChange={(text) => set({ text })} search />
+      <ChangesToggle isOn={showsOnlyChanges(filter)} onChange={(isOn) => set({ show: isOn ? 'changes' : 'all' })} />
       <button type="button" className="button more-filters" aria-expanded={open} aria-controls="filters" onClick={() => setOpen(!open)}>
         Filters{count > 0 && ` (${count})`} <Icon name={open ? 'up' : 'down'} size={12} />
       </button>

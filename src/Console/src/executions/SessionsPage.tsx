@@ -31,7 +31,9 @@ export function SessionsPage() {
   const me = useMe()
   const query = queryOf(filter, me.subject)
   const sessions = useSessions({ ...query, state: filter.state })
-  const isFiltered = Object.values(filter).some((v) => v !== undefined)
+  const isFiltered = Object.values(query).some((v) => v !== undefined) || filter.state !== undefined
+  const isDefault = Object.values(filter).every((v) => v === undefined)
+  const emptyTitle = isFiltered ? 'No runs match these filters' : 'No runs yet'
   return (
     <ListPage
       title="Runs"
@@ -56,9 +58,9 @@ export function SessionsPage() {
       }
       table={(items) => <Runs sessions={items} />}
       empty={
-        <Empty icon="sessions" title={sessions.hasNextPage ? 'No recent runs match these filters' : isFiltered ? 'No runs match these filters' : 'No runs yet'}>
+        <Empty icon="sessions" title={sessions.hasNextPage ? 'No recent runs match these filters' : isDefault ? 'No changes yet' : emptyTitle}>
           {isFiltered ? (
-            <Link to="/executions" className="button">
+            <Link to="/executions" search={{ show: 'all' }} className="button">
               Show all
             </Link>
           ) : (

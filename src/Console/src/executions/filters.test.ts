@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { queryOf } from './filters'
+import { queryOf, type RunFilters, withFilters } from './filters'
 
 const now = new Date(2026, 2, 1, 15, 30)
 const midnight = (month: number, day: number) => new Date(2026, month - 1, day).toISOString()
@@ -18,4 +18,12 @@ it('leaves out what is no date, and knows who "me" is', () => {
   const query = queryOf({ when: 'range', from: 'yesterday', by: 'me', runbook: 'rb-disk', text: 'disk' }, 'olga', now)
   expect(query).toMatchObject({ requested_by: 'olga', runbook_id: 'rb-disk', text: 'disk' })
   expect([query.since, query.until]).toEqual([undefined, undefined])
+})
+
+it('lists only changes by default, until the person searches or follows a link to particular runs', () => {
+  expect(queryOf({}, 'ada').changes).toBe(true)
+  expect(queryOf({ ticket: 'INC-1' }, 'ada').changes).toBeUndefined()
+  expect(queryOf({ show: 'all' }, 'ada').changes).toBeUndefined()
+  expect(queryOf(withFilters<RunFilters>({}, { environment: 'prod' }), 'ada').changes).toBe(true)
+  expect(queryOf(withFilters<RunFilters>({}, { text: 'uptime' }), 'ada').changes).toBeUndefined()
 })

@@ -13,12 +13,26 @@ export interface RunFilters {
   worker?: string | undefined
   /** A host on which it did something. */
   host?: string | undefined
+  /** `changes` or `all`. */
+  show?: string | undefined
   when?: string | undefined
   from?: string | undefined
   to?: string | undefined
 }
 
 export const periods = { today: 'Today', yesterday: 'Yesterday', '7d': 'Last 7 days', range: 'Custom range' } as const
+
+/** The plain list has only changes. A link or search for particular runs also finds reads. */
+export function showsOnlyChanges({ show, ...others }: RunFilters): boolean {
+  if (show !== undefined) return show === 'changes'
+  return Object.values(others).every((value) => value === undefined)
+}
+
+/** Applies a choice of the person. Only a search text brings reads into a list of changes. */
+export function withFilters<T extends RunFilters>(filters: T, change: Partial<T>): T {
+  const keepsChanges = showsOnlyChanges(filters) && !change.text
+  return { ...filters, ...(keepsChanges && { show: 'changes' }), ...change }
+}
 
 /** What the API is asked for; the state stands apart, for the counts are of all states. */
 export const queryOf = (filters: RunFilters, me: string, now = new Date()): CountQuery => ({
@@ -30,6 +44,7 @@ export const queryOf = (filters: RunFilters, me: string, now = new Date()): Coun
   runbook_id: filters.runbook,
   worker_id: filters.worker,
   host: filters.host,
+  changes: showsOnlyChanges(filters) || undefined,
   ...periodOf(filters, now),
 })
 

@@ -17,7 +17,7 @@ import { Line, Part, Pressed, RunLine } from './Line'
 import { useCommandsOf } from './useBoard'
 
 interface Props {
-  /** Those that this person may decide first. */
+  /** Those that this person may decide. */
   approvals: readonly ApprovalItem[]
   /** Runs that ask something. */
   questions: readonly Session[]
@@ -32,14 +32,14 @@ const most = 100
 /** So many have two lines each. */
 const few = 8
 
-/** What waits for a decision, of this person first: what would run, who asks, and why. */
+/** What waits for this person's decision: what would run, who asks, and why. */
 export function Decisions({ approvals, questions, glass, policies, users }: Props) {
   const shown = approvals.slice(0, most)
   const known = useCommandsOf(shown)
   const lines = [
-    ...shown.map((a) => ({ environment: a.environment, isMine: a.eligible, line: <DecisionLine key={a.approval_id} item={a} commands={known.get(a.approval_id)?.commands ?? []} /> })),
-    ...questions.map((q) => ({ environment: q.environment, isMine: true, line: <QuestionLine key={q.session_id} run={q} /> })),
-  ].sort((a, b) => Number(b.isMine) - Number(a.isMine) || byEnvironment(a, b))
+    ...shown.map((a) => ({ environment: a.environment, line: <DecisionLine key={a.approval_id} item={a} commands={known.get(a.approval_id)?.commands ?? []} /> })),
+    ...questions.map((q) => ({ environment: q.environment, line: <QuestionLine key={q.session_id} run={q} /> })),
+  ].sort(byEnvironment)
   return (
     <Part
       title="Action required"
@@ -88,15 +88,7 @@ function DecisionLine({ item, commands }: { item: ApprovalItem; commands: Approv
           </span>
         )
       }
-      action={
-        item.eligible ? (
-          <Pressed>Review</Pressed>
-        ) : (
-          <span className="small muted clip" title={item.may_decide.join(', ')}>
-            {item.may_decide[0] ? <>for <PersonName subject={item.may_decide[0]} />{item.may_decide.length > 1 && ` + ${item.may_decide.length - 1}`}</> : 'for others'}
-          </span>
-        )
-      }
+      action={<Pressed>Review</Pressed>}
     >
       <span className="line-cause">
         by {source !== 'person' && `${sourceNames[source]} `}

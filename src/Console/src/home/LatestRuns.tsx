@@ -18,7 +18,7 @@ export function LatestRuns() {
     <section className="panel" aria-label="Latest runs">
       <header>
         <h2 className="grow">Latest runs</h2>
-        <Link to="/executions" className="small">
+        <Link to="/executions" search={{ show: 'all' }} className="small">
           All runs
         </Link>
       </header>

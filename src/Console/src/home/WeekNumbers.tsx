@@ -47,7 +47,7 @@ export function WeekNumbers() {
       <dl className="numbers">
         <div>
           <dt>Runs</dt>
-          <dd>{week ? <Link to="/executions">{`${week.runs.toLocaleString('en')}${counts.complete ? '' : '+'}`}</Link> : '…'}</dd>
+          <dd>{week ? <Link to="/executions" search={{ show: 'all' }}>{`${week.runs.toLocaleString('en')}${counts.complete ? '' : '+'}`}</Link> : '…'}</dd>
         </div>
         <div>
           <dt>Success rate</dt>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Session, Why } from '../api/shapes'
-import { causeOf, failuresOf, flowOf } from './attention'
+import { causeOf, failuresOf, flowOf, isRejectedCommand } from './attention'
 import { isSeen, mostSeen, seenOf, withSeen } from './seen'
 
 const now = Date.parse('2026-06-10T12:00:00Z')
@@ -42,6 +42,12 @@ it('tells runs that need somebody from those that go on, production first', () =
 it('lists a run that is waiting for a lock as blocked immediately', () => {
   const run = { ...live({ created_at: ago(1), at: 'approved' }), waits_for_lock: true }
   expect(flowOf([run], new Map(), now).stuck).toEqual([run])
+})
+
+it('sets a rejected command aside, but neither a runbook nor a command that has changed something', () => {
+  expect(isRejectedCommand({ runbook_id: 'command', recap: { outcome: 'rejected' } })).toBe(true)
+  expect(isRejectedCommand({ runbook_id: 'rb-deploy', recap: { outcome: 'rejected' } })).toBe(false)
+  expect(isRejectedCommand({ runbook_id: 'command', recap: { cause: { heading: 'Rejected' } } })).toBe(false)
 })
 
 const failed = (session_id: number, words: string, environment: 'dev' | 'prod' = 'dev') => ({

@@ -32,6 +32,10 @@ export interface Flow<T> {
   running: T[]
 }
 
+/** A rejected command that changed nothing stays paused, but nobody has to deal with it. */
+export const isRejectedCommand = (run: Pick<Session, 'runbook_id' | 'recap'>): boolean =>
+  run.runbook_id === 'command' && run.recap?.outcome === 'rejected'
+
 /**
  * Tells runs that go on by themselves from those that do not.
  * @param whys What the API says of those that may wait, by run.

@@ -5,7 +5,7 @@ import { openQuestion, whyQuery } from '../api/queries'
 import { get } from '../api/request'
 import type { ApprovalItem, Session, Why } from '../api/shapes'
 import { useNow } from '../design/Time'
-import { failuresOf, flowOf, mayWait, type Failures, type Flow } from './attention'
+import { failuresOf, flowOf, isRejectedCommand, mayWait, type Failures, type Flow } from './attention'
 import { daysAgo } from './numbers'
 
 /** Runs of one state that are asked for. */
@@ -50,7 +50,8 @@ export interface Board extends Flow<Session> {
 /** All runs that live, but for those that wait for an approval. */
 export function useBoard(): Board {
   const live = useLive()
-  const runs = live.data?.runs ?? []
+  const listed = live.data?.runs ?? []
+  const runs = listed.filter((run) => !isRejectedCommand(run))
   const now = useNow(5000)
   const asked = runs.filter((r) => mayWait(r, now)).slice(0, mostAsked)
   const answers = useQueries({ queries: asked.map((r) => whyQuery(r.session_id)) })
@@ -61,7 +62,7 @@ export function useBoard(): Board {
   // Where a run belongs is not known before its steps are.
   const elsewhere = new Set(paused.filter((r, n) => wholes[n]?.isPending || questions.some((q) => q.session_id === r.session_id)).map((r) => r.session_id))
   const flow = flowOf(runs.filter((r) => !elsewhere.has(r.session_id)), whys, now)
-  return { ...flow, questions, whys, more: Math.max(0, (live.data?.count ?? 0) - runs.length), loading: live.isPending }
+  return { ...flow, questions, whys, more: Math.max(0, (live.data?.count ?? 0) - listed.length), loading: live.isPending }
 }
 
 /** Failures of the last days by their reason, without those that somebody put right: the ticket of the newest one went well afterwards. */

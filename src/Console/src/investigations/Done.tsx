@@ -59,7 +59,7 @@ export function Done({ id }: { id: number }) {
 function shownOf({ steps, outputs }: Session): string[] {
   const all = steps.map((s) => {
     const output = outputs[String(s.step_number)]
-    const lines = [output?.stdout_tail, output?.stderr_tail].filter(Boolean).join('\n').trimEnd().split('\n').slice(-linesShown)
+    const lines = [output?.stdout_tail, output?.stderr_tail].filter(Boolean).join('\n').trimEnd().split(/\r?\n/).slice(-linesShown)
     return { name: s.name, lines: lines.join('') === '' ? [] : lines }
   })
   return all.length === 1 ? all[0]!.lines : all.flatMap((s) => (s.lines.length > 0 ? [`$ ${s.name}`, ...s.lines] : []))
@@ -84,7 +84,7 @@ function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
             {host}
           </span>
         ))}
-        <span className="grow">{listed.runbook_id === 'command' ? <Command command={listed.title ?? ''} inline /> : <span className="mono">{listed.runbook_id}</span>}</span>
+        <span className="grow">{['command', 'undo'].includes(listed.runbook_id) ? <Command command={listed.title ?? ''} inline /> : <span className="mono">{listed.runbook_id}</span>}</span>
         {canCancel && run && <CancelButton run={run} />}
         <Link to="/executions/$id" params={{ id: String(id) }} className="small" title={`Open run ${id}`}>
           {look ? <Mark look={look} /> : <span className="tone-ok">ok</span>}
@@ -94,7 +94,7 @@ function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
         </span>
       </div>
       {lines.length > 0 && (
-        <pre className="done-output small">
+        <pre className="done-output small" tabIndex={0} aria-label="Output">
           <Visible>{lines.join('\n')}</Visible>
         </pre>
       )}

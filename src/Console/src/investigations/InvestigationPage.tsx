@@ -2,11 +2,12 @@ import { getRouteApi, Link, useNavigate } from '@tanstack/react-router'
 import { getFile, getStream } from '../api/request'
 import { useMe } from '../api/session'
 import { ArchiveDownload } from '../audit/ArchiveDownload'
-import { Chip } from '../design/Mark'
+import { Chip, Wrong } from '../design/Mark'
 import { Elapsed } from '../design/Time'
 import { formatProfile } from '../executions/profiles'
 import { draftKey, writeDraft } from '../runbooks/drafts'
 import { confirm } from '../shell/confirm'
+import { useSaving } from '../shell/save'
 import { ThingPage } from '../shell/ThingPage'
 import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
@@ -26,6 +27,7 @@ export function InvestigationPage() {
   const navigate = useNavigate()
   const { close } = useActing(id)
   const params = { path: { id: String(id) } }
+  const timeline = useSaving(`timeline-${id}.md`, () => getFile('/api/v1/investigations/{id}/timeline', { params }))
   const draft = async () => {
     const text = await (await getFile('/api/v1/investigations/{id}/draft', { params })).text()
     const runbook = /^ {2}id: (\S+)$/m.exec(text)?.[1] ?? 'rb-new'
@@ -53,6 +55,10 @@ export function InvestigationPage() {
           <ArchiveDownload fileName={`evidence-${id}.zip`} request={(signal) => getStream('/api/v1/investigations/{id}/evidence', { params, signal })}>
             Download evidence
           </ArchiveDownload>
+          <button type="button" className="button" disabled={timeline.isPending} onClick={() => timeline.mutate()}>
+            Export timeline
+          </button>
+          <Wrong>{timeline.error?.message}</Wrong>
           {me.can('admin') && (
             <button type="button" className="button" onClick={() => void draft()}>
               Draft a runbook

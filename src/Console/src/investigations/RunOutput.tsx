@@ -92,7 +92,7 @@ function Tail({ text, bytes }: { text: string; bytes: number }) {
   return (
     <>
       <pre className="done-output small" tabIndex={0} aria-label="Output">
-        <Visible>{text}</Visible>
+        <Visible>{text.replaceAll('\r\n', '\n')}</Visible>
       </pre>
       {bytes > tailBytes && <span className="small muted">Earlier output may be truncated. Open the run to see the full output.</span>}
     </>

@@ -1,6 +1,5 @@
 import { keepPreviousData, useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { briefList } from '../api/brief'
 import { live } from '../api/queries'
 import { type BodyOf, byExample, get, post } from '../api/request'
 import type { Preview } from '../api/shapes'
@@ -13,11 +12,11 @@ const of = (id: number) => ({ path: { id: String(id) } })
 export const useInvestigation = (id: number) =>
   useQuery({ queryKey: ['investigation', id], queryFn: ({ signal }) => get('/api/v1/investigations/{id}', { params: of(id), signal }), refetchInterval: 10_000 })
 
-/** Its commands, the newest first. */
+/** The commands, runbooks and undos of its ticket, the newest first. */
 export const useCommandsBelow = (id: number) =>
   useQuery({
     queryKey: ['sessions', 'below', id],
-    queryFn: ({ signal }) => get('/api/v1/executions', { params: { query: { parent_id: id, limit: 200, ...briefList } }, signal }),
+    queryFn: ({ signal }) => get('/api/v1/investigations/{id}/runs', { params: { ...of(id), query: { limit: 200 } }, signal }),
     refetchInterval: (query) => (query.state.data?.items.some(live) ? 1500 : 5000),
     select: (page) => page.items,
   })

@@ -20,6 +20,9 @@ public interface IAccountStore : IRegistryStore<ServiceAccount>
     /// <summary>Reserves one session start from the account's budgets, unless a budget is exhausted.</summary>
     Task<StartReservationResult> ReserveSessionStartAsync(ServiceAccount account, ImmutableArray<string> hosts, DateTimeOffset now);
 
+    /// <summary>Reserves one read from the account's budget for reads, unless it is exhausted.</summary>
+    Task<StartReservationResult> ReserveReadAsync(ServiceAccount account, DateTimeOffset now);
+
     /// <summary>Releases a reservation that did not result in a session.</summary>
     Task ReleaseSessionStartAsync(TenantId tenant, long reservationId);
 }

@@ -33,6 +33,9 @@ public sealed record ServiceAccount : IRegistryItem<ServiceAccount>
     /// <summary>The default daily limit on runs started by an AI agent.</summary>
     public const int DefaultAiAgentStartsPerDay = 50;
 
+    /// <summary>By default, a new account with a daily limit can read this many times as often.</summary>
+    public const int DefaultReadsPerStart = 20;
+
     /// <summary>The account name, unique within the tenant.</summary>
     public required string Name { get; init; }
 
@@ -74,7 +77,15 @@ public sealed record ServiceAccount : IRegistryItem<ServiceAccount>
     /// <summary>The maximum number of runs that may target a single host in 24 hours; null for no limit.</summary>
     public int? StartsPerHostPerDay { get; init; }
 
-    /// <summary>The number of runs that the account started in the last 24 hours.</summary>
+    /// <summary>The maximum number of proven reads in 24 hours. If it is absent, reads count like other runs (additive).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ReadsPerDay { get; init; }
+
+    /// <summary>Whether the account can start only runs that are proven to change nothing. Default: false (additive).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReadOnly { get; init; }
+
+    /// <summary>The number of runs that the account started in the last 24 hours, without undos and separately limited reads.</summary>
     public int StartsInLastDay { get; init; }
 
     /// <summary>The account's active tokens and its most recent expired or revoked tokens, newest first.</summary>

@@ -37,4 +37,7 @@ public sealed record AuditEntry(
 {
     /// <summary>The name that the actor had at the time, for display only (additive).</summary>
     [Id(420), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? ActorName { get; init; }
+
+    /// <summary>For an entry about a run: its command or title, and its targets. Only lists have it (additive).</summary>
+    [Id(720), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RunSummary { get; init; }
 }

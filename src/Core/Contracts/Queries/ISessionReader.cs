@@ -42,6 +42,9 @@ public interface ISessionReader
     /// </summary>
     Task<Page<SessionView>> ListSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
 
+    /// <summary>Like <see cref="ListSessionsAsync"/>, but without titles, progress, steps and approvals, so that no plan is read.</summary>
+    Task<Page<SessionView>> ListRowsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
+
     /// <summary>
     /// Counts the matching sessions in each state, covering all active sessions and the newest 10,000 finished sessions. Ignores the
     /// filter's state, limit and cursor.
@@ -124,6 +127,9 @@ public sealed record SessionFilter
     public string? Host { get; init; }
     public string? RunbookId { get; init; }
     public SessionId? ParentId { get; init; }
+
+    /// <summary>Matches only these sessions.</summary>
+    public IReadOnlyList<SessionId>? Ids { get; init; }
     public DateTimeOffset? Until { get; init; }
     public string? Text { get; init; }
     public DateTimeOffset? Since { get; init; }

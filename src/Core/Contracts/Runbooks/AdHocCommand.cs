@@ -13,7 +13,7 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The runbook ID reserved for sessions that run ad hoc commands. No stored runbook can use it.</summary>
     public const string RunbookId = "command";
 
-    /// <summary>Ends a read that a client makes for its own use, which drafts leave out.</summary>
+    /// <summary>Ends a read that a client makes for its own use, which timelines and drafts leave out.</summary>
     public const string HelperComment = " # asked by cavra";
 
     /// <summary>The rollback that restores what the command changed.</summary>

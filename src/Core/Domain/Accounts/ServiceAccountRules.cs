@@ -100,6 +100,18 @@ public static class ServiceAccountRules
             );
     }
 
+    /// <summary>Returns the first step that may change something, by its command or by its rollback. Returns null for a read.</summary>
+    public static PlannedStep? FindUnprovenStep(SessionPlan plan) =>
+        plan.Steps.FirstOrDefault(step => step is { Omitted: null } and not { IsProvenReadOnly: true, Rollback: null });
+
+    /// <summary>Returns the budget for reads of a new account, or null if the account has no budget.</summary>
+    public static int? GetDefaultReadsPerDay(ServiceAccount account)
+    {
+        if (account.StartsPerDay is { } starts)
+            return Math.Min(MaxStarts, starts * ServiceAccount.DefaultReadsPerStart);
+        return account.StartsPerHostPerDay is null ? null : MaxStarts;
+    }
+
     public static bool IsValidName(string text) =>
         text.Length is > 0 and <= ServiceAccount.MaxNameLength && IsLowercaseLetterOrDigit(text[0])
             && text.All(c => IsLowercaseLetterOrDigit(c) || c is '.' or '-' or '_');

@@ -8,6 +8,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
+using Cavra.Actors.Sessions;
 using static Cavra.Actors.Policy.Pages.DraftText;
 
 namespace Cavra.Actors.Policy.Pages;
@@ -45,6 +46,15 @@ public sealed record DraftCommand(string? Text, ImmutableArray<string> Hosts)
     public string? NoRollbackReason { get; init; }
 
     public bool IsGuarded { get; init; }
+
+    /// <summary>The step's heading, if it is not the command.</summary>
+    public string? Title { get; init; }
+
+    /// <summary>For a line of a shell, the state after it.</summary>
+    public ShellView? Shell { get; init; }
+
+    /// <summary>The directory in which the step starts, if it does not come from earlier steps.</summary>
+    public string? Cwd { get; init; }
 
     /// <summary>The notebook block that the command ran for, if any.</summary>
     public DraftBlock? Block { get; init; }
@@ -110,6 +120,7 @@ public static partial class RunbookDraftGenerator
         var comments = new List<DraftComment>();
         var finder = new DraftConditionFinder(source.Page ?? "");
         var blocks = new DraftBlockCatalog(source, finder);
+        var directories = new DraftDirectoryTracker(succeeded);
         IReadOnlyList<string> conditions = [];
         foreach (var entry in source.Entries)
         {
@@ -123,6 +134,7 @@ public static partial class RunbookDraftGenerator
                 var written = isFromPage ? command : ExpandShorthands(command);
                 var step = blocks.Describe(written, extractor) ?? DescribeTypedCommand(written, extractor, pageCommands, finder);
                 step = step with { Script = extractor.ReplaceProcessIds(step.Script, step.Shell) };
+                written = written with { Cwd = directories.Advance(command, step.Script) };
                 ChangeConditions(page, conditions, step.Conditions);
                 conditions = step.Conditions;
                 AppendStep(page, written, comments, extractor, singleHost, step);
@@ -167,7 +179,7 @@ public static partial class RunbookDraftGenerator
         var shell = needsBash ? "bash" : "sh";
         if (pageCommands.Find(f => DraftPlaceholderExtractor.MatchesTemplate(f.Text, text)) is { } match)
             return new(match.Heading, shell, extractor.ApplyTemplate(match.Text, text)) { Conditions = finder.FindConditions(match.Line) };
-        return new("", shell, extractor.ParameterizeCommand(text, shell));
+        return new(command.Title ?? "", shell, extractor.ParameterizeCommand(text, shell));
     }
 
     // Other commands stay in sh, so that the draft also runs on hosts without bash.
@@ -267,7 +279,7 @@ public static partial class RunbookDraftGenerator
         (string Name, string? Value)[] fields =
         [
             ("database", command.Database), ("cluster", command.Cluster), ("namespace", command.Namespace), ("become", command.Become),
-            ("timeout", command.Timeout),
+            ("cwd", command.Cwd), ("timeout", command.Timeout),
         ];
         foreach (var (name, value) in fields.Where(f => f.Value is not null))
             yield return $"# {name}: {FormatYaml(value!)}";

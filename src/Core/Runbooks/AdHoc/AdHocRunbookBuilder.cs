@@ -287,7 +287,7 @@ public static class AdHocRunbookBuilder
     }
 
     /// <summary>In a runbook, these directories stand for the login directory and the step's folder, so they need another spelling.</summary>
-    internal static string? ToLiteralDirectory(string? directory) =>
+    public static string? ToLiteralDirectory(string? directory) =>
         directory is not null && (directory == "/work" || StepFolder.IsInCopy(directory)) ? "/." + directory : directory;
 
     private static void WriteOptionalString(Utf8JsonWriter json, string name, string? value)

@@ -38,6 +38,15 @@ public sealed record ArchiveManifest
     /// <summary>The environment of the runs, or null for all environments.</summary>
     public string? Environment { get; init; }
 
+    /// <summary>Whether runs that only read are left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool OnlyChanges { get; init; }
+
+    /// <summary>
+    /// The number of the investigation's runs that are left out because the requester may not see them. It is null for a time range, and in
+    /// archives of earlier releases, which have only an investigation's own commands.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? HiddenRuns { get; init; }
+
     /// <summary>The investigation that all the runs belong to, or null if the archive covers a time range.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public Investigation? Investigation { get; init; }
 
@@ -84,7 +93,11 @@ public sealed record ArchiveManifest
 /// A run in an evidence archive. <paramref name="File"/> is the member name of the run's bundle, or the storage location of an archived
 /// bundle that could not be included.
 /// </summary>
-public sealed record ArchivedRun(long SessionId, string File);
+public sealed record ArchivedRun(long SessionId, string File)
+{
+    /// <summary>Whether the run is a read that a client made for its own use.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsProbe { get; init; }
+}
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,

@@ -47,7 +47,7 @@ internal sealed class AccountStore(DatabaseExecutor database)
 
     private const string InsertStartSql = """
         WITH recent AS (
-            SELECT at, hosts FROM account_starts WHERE tenant_id = $1 AND account = $2 AND at > $3
+            SELECT at, hosts FROM account_starts WHERE tenant_id = $1 AND account = $2 AND at > $3 AND (is_read IS TRUE) = $8
         ), used AS (
             SELECT NULL::text AS host, count(*) AS starts, min(at) AS first, $6::int AS most FROM recent
             UNION ALL
@@ -55,8 +55,8 @@ internal sealed class AccountStore(DatabaseExecutor database)
         ), full_budget AS (
             SELECT host, first FROM used WHERE starts >= most ORDER BY first DESC LIMIT 1
         ), taken AS (
-            INSERT INTO account_starts (tenant_id, account, at, hosts)
-            SELECT tenant_id, name, $4, $5 FROM accounts WHERE tenant_id = $1 AND name = $2 AND NOT EXISTS (SELECT FROM full_budget)
+            INSERT INTO account_starts (tenant_id, account, at, hosts, is_read)
+            SELECT tenant_id, name, $4, $5, nullif($8, false) FROM accounts WHERE tenant_id = $1 AND name = $2 AND NOT EXISTS (SELECT FROM full_budget)
             RETURNING id
         )
         SELECT (SELECT id FROM taken), (SELECT host FROM full_budget), (SELECT first FROM full_budget)
@@ -68,7 +68,8 @@ internal sealed class AccountStore(DatabaseExecutor database)
     /// <inheritdoc/>
     protected override string ExtraColumns { get; } = $"""
         , ARRAY(SELECT t.token_id {FromAccountTokensSql}), ARRAY(SELECT t.hash {FromAccountTokensSql}), ARRAY(SELECT t.last_used_at {FromAccountTokensSql}),
-        (SELECT count(*) FROM account_starts s WHERE s.tenant_id = i.tenant_id AND s.account = i.name AND s.at > now() - interval '1 day')::int
+        (SELECT count(*) FROM account_starts s
+            WHERE s.tenant_id = i.tenant_id AND s.account = i.name AND s.at > now() - interval '1 day' AND s.is_read IS NULL)::int
         """;
 
     public Task<FrozenDictionary<TenantId, AgentStop>> GetAiAgentStopsAsync(CancellationToken cancellationToken) => Database.QueryAsSystemAsync(
@@ -102,13 +103,19 @@ internal sealed class AccountStore(DatabaseExecutor database)
             """,
             lastUsedByHash.Keys.ToArray(), lastUsedByHash.Values.Select(at => at.UtcDateTime).ToArray()));
 
-    public Task<StartReservationResult> ReserveSessionStartAsync(ServiceAccount account, ImmutableArray<string> hosts, DateTimeOffset now)
+    public Task<StartReservationResult> ReserveSessionStartAsync(ServiceAccount account, ImmutableArray<string> hosts, DateTimeOffset now) =>
+        ReserveAsync(account, hosts, now, isRead: false);
+
+    public Task<StartReservationResult> ReserveReadAsync(ServiceAccount account, DateTimeOffset now) => ReserveAsync(account, [], now, isRead: true);
+
+    private Task<StartReservationResult> ReserveAsync(ServiceAccount account, ImmutableArray<string> hosts, DateTimeOffset now, bool isRead)
         => Database.ExecuteOnceAsync(
             DatabaseExecutor.CreateCommand(LockAccountSql, account.Tenant.Value, account.Name),
             DatabaseExecutor.CreateCommand(
                 InsertStartSql, account.Tenant.Value, account.Name, (now - BudgetWindow).UtcDateTime, now.UtcDateTime, hosts.ToArray(),
-                account.StartsPerDay,
-                account.StartsPerHostPerDay),
+                isRead ? account.ReadsPerDay : account.StartsPerDay,
+                account.StartsPerHostPerDay,
+                isRead),
             async (rows, token) =>
             {
                 await rows.ReadAsync(token);

@@ -12,7 +12,7 @@ namespace Cavra.Actors.Storage.Evidence;
 
 /// <summary>Reads the session data and step output from which evidence is built.</summary>
 internal sealed class EvidenceReader(
-    DatabaseExecutor database, SessionHistoryLoader histories, StoredPlanCache plans, Func<SessionHistory, SessionView?> replay)
+    DatabaseExecutor database, SessionHistoryLoader histories, Func<SessionHistory, SessionView?> replay, ISessionReader runs)
     : IEvidenceReader
 {
     private const int ChunkBytes = 4 << 20;
@@ -27,7 +27,6 @@ internal sealed class EvidenceReader(
         "SELECT substring(convert_to(plan::text, 'UTF8') FROM $3 + 1 FOR $4) FROM session_plans WHERE tenant_id = $1 AND plan_digest = $2";
 
     private readonly StoredStepOutputReader _outputs = new(database);
-    private readonly SessionListReader _list = new(database, plans);
     private readonly EvidenceSizeReader _sizes = new(database);
     private readonly EvidenceBatchReader _batches = new(database, histories, replay);
 
@@ -57,7 +56,7 @@ internal sealed class EvidenceReader(
 
     public async Task<Page<SizedSession>> ListSizedSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
     {
-        var page = await _list.ReadRowsOnlyAsync(tenant, filter, cancellationToken);
+        var page = await runs.ListRowsAsync(tenant, filter, cancellationToken);
         return new(await _sizes.MeasureSessionsAsync(tenant, page.Items, cancellationToken), page.NextCursor);
     }
 

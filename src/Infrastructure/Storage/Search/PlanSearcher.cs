@@ -73,6 +73,15 @@ internal sealed class PlanSearcher(DatabaseExecutor database, PlanIndexer indexe
         return filter with { RequiredPlans = plans, Host = filter.OnlyChanges ? null : filter.Host };
     }
 
+    /// <summary>Returns a filter that tests the plan of each scanned run for changes. Returns null for any other search.</summary>
+    internal async Task<SessionFilter?> ResolveChangesAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        if (filter is not { OnlyChanges: true, Text: null, Host: null, Cluster: null, Database: null, ReadableEnvironments: null })
+            return null;
+        await indexer.CatchUpAsync(tenant, cancellationToken);
+        return filter with { RequiredPlans = new(Quote(PlanSearchTerms.ChangeTag), Digests: null) };
+    }
+
     /// <summary>Returns the IDs of the newest runs whose plans contain the text, whichever team they belong to.</summary>
     internal async Task<IReadOnlyList<long>> FindRunsAsync(TenantId tenant, string text, DateTimeOffset? until, CancellationToken cancellationToken)
     {

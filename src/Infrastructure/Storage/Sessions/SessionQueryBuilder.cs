@@ -42,7 +42,7 @@ internal sealed class SessionQueryBuilder
     /// <summary>Returns whether the filter needs a scan window, in which case a page can be short even though more sessions match.</summary>
     internal static bool UsesScanWindow(SessionFilter filter) =>
         // Few sessions are active or belong to one ticket or investigation, so those filters need no window.
-        !IsActiveState(filter.State) && filter.TicketId is null && filter.ParentId is null && !UsesPlanIndex(filter)
+        !IsActiveState(filter.State) && filter is { TicketId: null, ParentId: null, Ids: null } && !UsesPlanIndex(filter)
             && (HasUnindexedTerms(filter) || GetIndexedTerms(filter).Count() > 1);
 
     /// <summary>Sessions are displayed with their runbook's title, so a search checks the few titles once.</summary>
@@ -186,6 +186,8 @@ internal sealed class SessionQueryBuilder
     {
         var isLive = IsActiveState(filter.State);
         if (isLive) yield return new("live AND state =", WireNames<SessionState>.GetName(filter.State));
+        if (filter.Ids is { } ids)
+            yield return new($"session_id = ANY ({ValuePlaceholder})", ids.Select(id => id.Value).ToArray());
         if (filter.ParentId is { } parent)
             yield return new("parent_id =", parent.Value);
         if (filter.TicketId is { } ticket)

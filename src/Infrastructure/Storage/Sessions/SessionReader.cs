@@ -19,6 +19,7 @@ internal sealed class SessionReader(
 {
     private const int FirstPageSize = 32;
     private const int MaxPageSize = 256;
+    private const int RecentScanWindow = 2000;
 
     private const string SelectHeadSql = """
         SELECT environment, sandbox_profile, last_event_seq, live FROM execution_sessions
@@ -51,6 +52,7 @@ internal sealed class SessionReader(
         """;
 
     private readonly SessionListReader _list = new(database, plans);
+    private readonly SessionListReader _recent = new(database, plans, RecentScanWindow);
     private readonly SessionHistogramReader _histogram = new(database);
     private readonly StoredStepOutputReader _outputs = new(database);
 
@@ -144,8 +146,21 @@ internal sealed class SessionReader(
         }
     }
 
-    public async Task<Page<SessionView>> ListSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken) =>
-        await _list.ReadPageAsync(tenant, await search.ResolveAsync(tenant, filter, cancellationToken), cancellationToken);
+    public async Task<Page<SessionView>> ListSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        // Changes are common, so the newest runs usually fill a page, and the plans of all years need not be listed.
+        if (await search.ResolveChangesAsync(tenant, filter, cancellationToken) is { } changes)
+        {
+            var page = await _recent.ReadPageAsync(tenant, changes, cancellationToken);
+            if (page.NextCursor is null || page.Items.Length == filter.Limit)
+                return page;
+        }
+
+        return await _list.ReadPageAsync(tenant, await search.ResolveAsync(tenant, filter, cancellationToken), cancellationToken);
+    }
+
+    public async Task<Page<SessionView>> ListRowsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken) =>
+        await _list.ReadRowsOnlyAsync(tenant, await search.ResolveAsync(tenant, filter, cancellationToken), cancellationToken);
 
     public async Task<SessionCounts> CountByStateAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken) =>
         await _list.CountByStateAsync(tenant, await search.ResolveAsync(tenant, filter, cancellationToken), cancellationToken);

@@ -1,12 +1,12 @@
 using Cavra.Actors.Hosts.FileEdits;
 
-namespace Cavra.Actors.Silo.Notifications;
+namespace Cavra.Actors.Application.Notifications;
 
 /// <summary>
 /// Withholds an editor's patch if it has no context lines, which the CLI omits unless everyone can read the file. No host reports on a patch
-/// before its approval. For other commands, hosts do, and <see cref="PrivateEditRedactor"/> follows their reports.
+/// before its approval. For other commands, hosts do, and <see cref="PrivateEditReader"/> follows their reports.
 /// </summary>
-internal static class PrivateDiffFilter
+public static class PrivateDiffFilter
 {
     public const string Notice = "This change may be private, so it is shown only in Cavra.";
 
