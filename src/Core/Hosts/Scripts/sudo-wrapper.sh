@@ -18,7 +18,7 @@ if [ ! -e "$cavra_pipes/rs" ]; then
 fi
 # Not every sudo-rs has -A. It remembers a password for the other children of this process.
 [ -e "$cavra_pipes/wrong" ] || "$cavra_pipes/.askpass" </dev/null | "$cavra_sudo" -S -p '' -v || : >"$cavra_pipes/wrong"
-if [ -e "$cavra_pipes/wrong" ] || "$cavra_sudo" -n -v 2>/dev/null </dev/null || ! command -v script >/dev/null; then
+if [ -e "$cavra_pipes/wrong" ] || "$cavra_sudo" -n -l >/dev/null 2>&1 </dev/null || ! command -v script >/dev/null; then
   "$cavra_sudo" -n "$@"
   exit
 fi
