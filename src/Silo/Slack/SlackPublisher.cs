@@ -9,12 +9,14 @@ using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Notifications.Slack;
 using Cavra.Actors.Sessions;
+using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Slack;
 
 /// <summary>Posts one message for each request, and updates it when the request or its run changes.</summary>
-internal sealed class SlackPublisher(
-    ISlackStore store, SlackRequestReader requests, SlackMessageBuilder builder, SlackApiClient client, SlackButtonChecker buttons, TimeProvider time)
+internal sealed partial class SlackPublisher(
+    ISlackStore store, SlackRequestReader requests, SlackMessageBuilder builder, SlackApiClient client, SlackButtonChecker buttons, TimeProvider time,
+    ILogger<SlackPublisher> log)
 {
     private static readonly TimeSpan DefaultRetryDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(10);
@@ -96,8 +98,12 @@ internal sealed class SlackPublisher(
         content["channel"] = message.Conversation;
         content["ts"] = message.Timestamp;
         var outcome = (await client.CallAsync(app, "chat.update", content, cancellationToken)).Outcome;
+        if (outcome is { Success: false, MayRetry: false }) LogUpdateRefused(app.Name, message.Timestamp, outcome.Error);
         if (!outcome.MayRetry) return true;
         await Task.Delay(outcome.RetryAfter > MaxRetryDelay ? MaxRetryDelay : outcome.RetryAfter ?? DefaultRetryDelay, time, cancellationToken);
         return false;
     }
+
+    [LoggerMessage(5762, LogLevel.Warning, "Slack refused to update message {Timestamp} of channel {Channel}, so it stays outdated: {Error}")]
+    private partial void LogUpdateRefused(string channel, string timestamp, string? error);
 }

@@ -32,7 +32,7 @@ public sealed class SlackAppTests(SlackServerFixture fixture) : IClassFixture<Sl
         message.ToJsonString().ShouldMention("paula ... pay-1 ... systemctl restart app ... UANNA ... UMAIL");
         message.ToJsonString().ShouldNotContain("wanda");
 
-        await Slack.RequestReconnectAsync(Channel);
+        await Slack.RequestReconnectWithOverlapAsync(Channel);
         await Slack.ClickAsync(message, "UANNA");
         var vote = (await scenario.Site.CompleteAsync(run)).GetProperty("approvals")[0].GetProperty("votes")[0];
 

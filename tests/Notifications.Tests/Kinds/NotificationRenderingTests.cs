@@ -64,6 +64,10 @@ public sealed class NotificationRenderingTests
          "review_due_at":"2026-02-01T12:00:00.000Z","link":"/break-glass"}
         """;
 
+    [Fact]
+    public void SanitizeText_DirectionalOverride_IsReplaced() =>
+        NotificationContent.SanitizeText("rm \u202etxt.sh\u2066", 100).ShouldBe("rm  txt.sh ");
+
     [Theory]
     [MemberData(nameof(Events))]
     public void Slack_EveryEvent_IsValidAndContainsNoMentions(string type)

@@ -103,6 +103,17 @@ public sealed class SlackStandIn(WebApplication app) : IAsyncDisposable
         if (_sockets.TryRemove(channel, out var socket)) await WriteAsync(socket, new { type = "disconnect", reason = "refresh_requested" });
     }
 
+    /// <summary>Asks for a new connection, and returns when the old one has acknowledged another envelope.</summary>
+    public async Task RequestReconnectWithOverlapAsync(string channel)
+    {
+        await Poller.UntilAsync(() => _sockets.ContainsKey(channel));
+        var socket = _sockets[channel];
+        await RequestReconnectAsync(channel);
+        var id = NextId();
+        await WriteAsync(socket, new { type = "events_api", envelope_id = id, payload = new { } });
+        await Poller.UntilAsync(() => _acknowledgments.ContainsKey(id));
+    }
+
     private static Task WriteAsync(WebSocket socket, object message) =>
         socket.SendAsync(JsonSerializer.SerializeToUtf8Bytes(message), WebSocketMessageType.Text, true, CancellationToken.None);
 

@@ -293,7 +293,10 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
         var truncated = text.Length <= maxLength
             ? text
             : string.Concat(text.AsSpan(0, char.IsHighSurrogate(text[maxLength - 2]) ? maxLength - 2 : maxLength - 1), "\u2026");
-        if (!truncated.Any(char.IsControl)) return truncated;
-        return string.Concat(truncated.Select(c => char.IsControl(c) && !(keepLines && c == '\n') ? ' ' : c));
+        if (!truncated.Any(IsControl)) return truncated;
+        return string.Concat(truncated.Select(c => IsControl(c) && !(keepLines && c == '\n') ? ' ' : c));
+
+        // Directional overrides and isolates could reorder the text around them.
+        static bool IsControl(char c) => char.IsControl(c) || c is (>= '\u202a' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
     }
 }

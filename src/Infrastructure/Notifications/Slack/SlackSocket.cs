@@ -16,15 +16,44 @@ public static class SlackSocket
 
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(15);
 
-    /// <summary>Runs until Slack asks for a new connection.</summary>
+    /// <summary>Slack closes a connection about ten seconds after it asks for a new one.</summary>
+    private static readonly TimeSpan MaxOverlap = TimeSpan.FromSeconds(15);
+
+    /// <summary>Returns when Slack asks for a new connection. The old one goes on receiving, so that no click is lost in between.</summary>
     /// <param name="handle">Handles an envelope, and returns the text to reply with, or null.</param>
     public static async Task ListenAsync(
         SlackApiClient client, NotificationProviderSettings app, Func<JsonElement, Task<string?>> handle, CancellationToken cancellationToken)
     {
+        var replacement = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await await Task.WhenAny(ServeAsync(), replacement.Task);
+
+        async Task ServeAsync()
+        {
+            using var lifetime = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            try
+            {
+                await AcknowledgeAsync(client, app, handle, RequestReplacement, lifetime.Token);
+            }
+            catch (Exception) when (replacement.Task.IsCompleted)
+            {
+                // A replaced connection is expected to fail.
+            }
+
+            void RequestReplacement()
+            {
+                if (replacement.TrySetResult()) lifetime.CancelAfter(MaxOverlap);
+            }
+        }
+    }
+
+    private static async Task AcknowledgeAsync(
+        SlackApiClient client, NotificationProviderSettings app, Func<JsonElement, Task<string?>> handle, Action requestReplacement,
+        CancellationToken cancellationToken)
+    {
         using var socket = new ClientWebSocket { Options = { KeepAliveInterval = PingInterval, KeepAliveTimeout = PingInterval } };
         await client.ConnectAsync(app, socket, cancellationToken);
         var parallelism = new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(ReceiveAsync(socket, cancellationToken), parallelism, async (envelope, token) =>
+        await Parallel.ForEachAsync(ReceiveAsync(socket, requestReplacement, cancellationToken), parallelism, async (envelope, token) =>
         {
             var handling = handle(envelope);
             await Task.WhenAny(handling, Task.Delay(MaxAcknowledgmentDelay, token));
@@ -36,7 +65,7 @@ public static class SlackSocket
     }
 
     private static async IAsyncEnumerable<JsonElement> ReceiveAsync(
-        ClientWebSocket socket, [EnumeratorCancellation] CancellationToken cancellationToken)
+        ClientWebSocket socket, Action requestReplacement, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var buffer = new ArrayBufferWriter<byte>();
         while (true)
@@ -50,7 +79,7 @@ public static class SlackSocket
             buffer.Clear();
             // Slack would end each new connection at once, so this is a failure, whose retries slow down.
             if (message.ReadText("reason") == "link_disabled") throw new WebSocketException("Socket Mode is turned off in the app's settings");
-            if (message.ReadText("type") == "disconnect") yield break;
+            if (message.ReadText("type") == "disconnect") requestReplacement();
             if (message.ReadText("envelope_id").Length > 0) yield return message;
         }
     }
