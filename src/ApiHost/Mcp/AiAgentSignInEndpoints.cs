@@ -25,7 +25,7 @@ internal sealed class AiAgentSignInEndpoints(ApiSettings settings)
 
     private string Issuer => UsesProvider ? settings.Issuer : new Uri(settings.PublicUrl + "/").AbsoluteUri;
 
-    private string Scope => UsesProvider ? settings.AiAgentScope : "offline_access";
+    private string Scope => UsesProvider ? settings.AiAgentScope : "openid";
 
     /// <summary>Maps the metadata URL for <c>/mcp</c>, and the root metadata URL that clients try when no response has specified one.</summary>
     public void Map(IEndpointRouteBuilder routes)

@@ -12,7 +12,7 @@ internal sealed class RunbookTools(InProcessApiClient api)
     private const string RunbooksPath = "/api/v1/runbooks";
 
     [McpServerTool(Name = "find_runbooks", Title = "Find runbooks", ReadOnly = true, OpenWorld = false)]
-    [Description("Lists runbooks, which are the approved procedures for diagnosing and fixing problems. Call this first.")]
+    [Description("Lists runbooks, which are the approved procedures for diagnosing and fixing problems. Call this first, with full: false.")]
     public async Task<CallToolResult> FindRunbooksAsync(
         [Description("Words that must all appear in the ID, title or owner. Omit to list all runbooks.")] string? words = null,
         [Description("Filter by environment: dev, staging or prod.")] string? environment = null,

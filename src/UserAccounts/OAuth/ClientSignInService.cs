@@ -29,6 +29,9 @@ internal sealed class ClientSignInService(
         var identity = new ClaimsIdentity(OAuthServerExtensions.Scheme);
         identity.SetClaim(Claims.Subject, user.Subject).SetClaim(SignInStore.IdClaim, signIn.Id);
         identity.SetScopes(scopes).SetResources(options.Issuer).SetDestinations(_ => [Destinations.AccessToken]);
+        // MCP clients need not ask for a refresh token, and expect the resource that they requested as the audience.
+        if (options.IsAiAgentClient(clientId))
+            identity.SetScopes(scopes.Union([Scopes.OfflineAccess])).SetResources(options.Issuer, options.McpUri.AbsoluteUri);
         await context.SignInAsync(OAuthServerExtensions.Scheme, new ClaimsPrincipal(identity), properties);
     }
 
