@@ -27,3 +27,8 @@ it('only a step that destroys data is red', () => {
   const request = { runbook_id: 'command', steps, recap: { effect: 'destroys data, no automatic undo' } }
   expect(summarizeRequest(request)).toMatchObject({ word: 'Destroys data, no automatic undo', tone: 'bad' })
 })
+
+it('does not call a whole runbook read-only after its waiting step', () => {
+  const request = { runbook_id: 'deploy', steps: toSteps([read]), recap: { effect: 'read-only' } }
+  expect(summarizeRequest(request)?.word).toBe('Read-only step')
+})
