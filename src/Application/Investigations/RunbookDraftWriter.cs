@@ -82,22 +82,22 @@ public sealed class RunbookDraftWriter(
             .ToDictionary(i => i.Key, i => i.Value!, StringComparer.Ordinal);
     }
 
-    private static IEnumerable<object> ToEntries(DraftCommand command) => FileEditCommand.Parse(command.Text) switch
+    private static object[] ToEntries(DraftCommand command) => FileEditCommand.Parse(command.Text) switch
     {
         null => [command],
-        { Action: FileEditAction.Edit } edit when command.Succeeded => [ConvertEdit(command, edit)],
+        { Action: FileEditAction.Edit } edit when command.Succeeded => ConvertEdit(command, edit),
         _ => [],
     };
 
     /// <summary>An edit fits only one version of its file, so the draft has a script that changes the same lines.</summary>
-    private static object ConvertEdit(DraftCommand command, FileEditCommand edit)
+    private static object[] ConvertEdit(DraftCommand command, FileEditCommand edit)
     {
         if (DraftEditScript.Build(edit) is not { } script)
-            return new DraftComment("Cavra", $"{edit.Subject} was edited by hand here. Add a step that makes this change.");
+            return [new DraftComment("Cavra", $"{edit.Subject} was edited by hand here. Add a step that makes this change.")];
 
         // A reversed patch is bound to the same version.
         var rollback = FileEditCommand.Parse(command.Rollback) is null ? command.Rollback : null;
-        return command with { Text = script, Title = $"Edit `{edit.Path}`", Rollback = rollback };
+        return [command with { Text = script, Title = $"Edit `{edit.Path}`", Rollback = rollback }];
     }
 
     private static IEnumerable<object> ListCommands(SessionView session)

@@ -1,5 +1,4 @@
 using Cavra.Actors.Application.Accounts;
-using Cavra.Actors.Application.People;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Sessions.Machine;

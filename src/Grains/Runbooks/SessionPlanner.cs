@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
@@ -11,7 +10,6 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;

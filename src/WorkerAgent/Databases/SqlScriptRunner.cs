@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using System.Data.Common;
-using Cavra.Actors.Approvals;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Sandbox;
@@ -10,7 +9,6 @@ using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
-using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 

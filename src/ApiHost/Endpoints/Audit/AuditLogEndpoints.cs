@@ -6,7 +6,6 @@ using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Subjects;
-using Cavra.Actors.Telemetry.Logging;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;

@@ -1,7 +1,5 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;

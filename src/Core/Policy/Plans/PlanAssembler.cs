@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;

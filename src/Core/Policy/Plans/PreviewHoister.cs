@@ -1,13 +1,5 @@
-using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Hosts.Commands;
-using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
-using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepData;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 

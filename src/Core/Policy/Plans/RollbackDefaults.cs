@@ -1,6 +1,3 @@
-using Cavra.Actors.Hosts.Commands;
-using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;

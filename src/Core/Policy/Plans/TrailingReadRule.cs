@@ -1,5 +1,3 @@
-using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;

@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.CommandAnalysis.Sql;

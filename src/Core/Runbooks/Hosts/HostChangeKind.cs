@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts;

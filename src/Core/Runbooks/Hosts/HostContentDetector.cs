@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Operations;

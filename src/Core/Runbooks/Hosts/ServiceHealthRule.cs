@@ -1,7 +1,6 @@
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;

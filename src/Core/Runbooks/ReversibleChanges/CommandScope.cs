@@ -1,5 +1,4 @@
 using Cavra.Actors.Databases;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.ReversibleChanges;

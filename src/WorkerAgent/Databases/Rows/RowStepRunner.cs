@@ -120,7 +120,10 @@ internal sealed class RowStepRunner(DatabaseStepContext context, RowChangeSessio
         if (context.Database.CountsAllRows && total > context.Database.MaxRows)
         {
             throw new RowChangeException($"the SQL changes {RowChangeReporter.FormatCount(total)}, but max_rows is {context.Database.MaxRows}. "
-                + "Under a standing approval for any value, that limit includes cascades and triggers") { ExceedsMaxRows = true };
+                + "Under a standing approval for any value, that limit includes cascades and triggers")
+            {
+                ExceedsMaxRows = true,
+            };
         }
 
         var rows = changes.Where(change => !change.IsIndirect).Sum(change => change.Rows.Count(row => !row.IsDerived));

@@ -9,7 +9,6 @@ using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.HostChanges.Compose;
 using Cavra.Actors.WorkerAgent.HostChanges.Preview;
 using Cavra.Actors.WorkerAgent.HostChanges.Probes;
-using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.HostChanges.Inspections;

@@ -1,4 +1,3 @@
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Inspections;

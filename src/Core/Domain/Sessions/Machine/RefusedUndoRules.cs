@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;

@@ -1,4 +1,3 @@
-using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cavra.Actors.Access;
 using Cavra.Actors.Domain.Sessions.Undo;
 using Cavra.Actors.Runbooks.ReversibleChanges;

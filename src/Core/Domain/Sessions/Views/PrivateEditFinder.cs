@@ -1,8 +1,4 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Hosts.Commands;
-using Cavra.Actors.Hosts.FileEdits;
-using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
