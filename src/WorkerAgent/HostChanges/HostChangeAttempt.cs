@@ -38,9 +38,11 @@ internal sealed class HostChangeAttempt
         ? UndoChecker.DescribeObstacle(_saved, _client.Invocation)
         : null;
 
-    /// <summary>No rollback restores a path in another user's directory, so it is saved only if approvers do not expect one.</summary>
-    private string SaveHints =>
-        _step.ChangeScope!.CanRunUnsaved && HostChangeScript.CanSaveShared(_step.Planned!) ? $"shared,{_hints.Text}" : _hints.Text;
+    /// <summary>No rollback restores a path in another user's directory, so it is not saved if the inspection has promised one.</summary>
+    private bool SavesShared =>
+        HostChangeScript.CanSaveShared(_step.Planned!) && (_step.ChangeScope!.CanRunUnsaved || !_step.Planned!.Inspection!.ChecksUndo);
+
+    private string SaveHints => SavesShared ? $"shared,{_hints.Text}" : _hints.Text;
 
     /// <summary>Saves, runs the command and records, with as few calls as the host allows.</summary>
     /// <param name="runUnsaved">Runs the command without the lockout guard, which needs saved copies.</param>

@@ -14,7 +14,7 @@ public sealed partial class HostRollbackSystemTests
         """;
 
     [Theory]
-    [InlineData("sudo sed -i s/old/new/ /srv/seen/app/app.conf", "none", "+mode=new")]
+    [InlineData("sudo sed -i s/old/new/ /srv/seen/app/app.conf", "exact", "+mode=new")]
     [InlineData("sudo sed -i s/old/new/ /srv/seen/[ab].conf", "exact", "+mode=new")]
     [NightlyData("echo more | sudo tee -a /srv/seen/a.conf", "exact", "+more")]
     [NightlyData("sudo rm /srv/seen/big.log", "none", "space is freed", "irreversible")]
@@ -25,9 +25,11 @@ public sealed partial class HostRollbackSystemTests
         const string ListFiles = "cd /srv/seen; find . -type f -exec sha256sum {} + | sort";
         var expected = await _site.RunOnWebAsync($"({InspectedFiles}); {command.Replace("sudo ", "", StringComparison.Ordinal)} >/dev/null; {ListFiles}");
         var effects = new HashSet<string>();
+        // In another user's directory, only a typed command has an undo.
+        var isRunbookIrreversible = reversal == "none" || command.Contains("/app/", StringComparison.Ordinal);
         var table = new CallerTable(_site.Installation, _site.Client, "hosts", "web-1")
         {
-            RunbookRollback = reversal == "none" ? "irreversible: true" : "rollback: auto",
+            RunbookRollback = isRunbookIrreversible ? "irreversible: true" : "rollback: auto",
         };
         foreach (var caller in table.Callers)
         {
@@ -39,7 +41,7 @@ public sealed partial class HostRollbackSystemTests
             if (caller != "runbook")
                 effects.Add(request["steps"]![0]!["effect"]!.ToJsonString());
             (await _site.RunOnWebAsync(ListFiles)).ShouldBe(expected, caller);
-            (session["undoable_until"] is null).ShouldBe(reversal == "none", caller);
+            (session["undoable_until"] is null).ShouldBe(caller == "runbook" ? isRunbookIrreversible : reversal == "none", caller);
             if (caller != "script")
                 session["steps"]!.AsArray().Count.ShouldBe(1, caller);
         }

@@ -38,6 +38,28 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
 
         await StartReadAsync("waiting_for_approval");
         await AssertRemovalIsListedAsync(false);
+        await AssertUncheckedChangeIsUndoneAsync();
+    }
+
+    /// <summary>Without a grant, root inspects nothing before the approval, and the login user cannot read the second file.</summary>
+    private async Task AssertUncheckedChangeIsUndoneAsync()
+    {
+        const string Show = "readlink /srv/own/current; cat /srv/own/private.conf";
+        var start = await site.RunOnWebAsync($"""
+            set -e; mkdir -p /srv/own/1 /srv/own/2; ln -s 1 /srv/own/current; chown -hR deploy /srv/own
+            (umask 077; echo port=1 >/srv/own/private.conf); {Show}
+            """);
+        foreach (var command in new[] { "ln -sfn 2 /srv/own/current && sudo systemctl reload nginx", "sudo sed -i s/1/2/ /srv/own/private.conf" })
+        {
+            var request = new JsonObject { ["command"] = command, ["hosts"] = new JsonArray("web-1") };
+            var run = long.Parse(await StartAsync(request.ToJsonString(), "waiting_for_approval"), CultureInfo.InvariantCulture);
+            await site.ApproveAsync(run, "completed");
+            (await site.RunOnWebAsync(Show)).ShouldNotBe(start, command);
+
+            await site.ApproveAsync(await site.UndoAsync(run), "completed");
+
+            (await site.RunOnWebAsync(Show)).ShouldBe(start, command);
+        }
     }
 
     /// <summary>The same command without Cavra tells whether it prints a secret.</summary>

@@ -101,7 +101,7 @@ public static class HostChangeScript
 
     /// <summary>Returns whether root may save the step's paths in other users' directories, for a requested undo.</summary>
     public static bool CanSaveShared(PlannedStep step) =>
-        step is { Inspection.ChecksUndo: true, HostChange: { IsUndoOptional: true, Account: null or "root" }, Guard: null };
+        step is { Inspection: not null, HostChange: { IsUndoOptional: true, Account: null or "root" }, Guard: null };
 
     /// <summary>Sets the variables with which a host decides what it saves, and where.</summary>
     internal static string FormatSaveOptions(PlannedStep step, HostScriptVersion version)
