@@ -26,6 +26,18 @@ public sealed partial class RowChangeSystemTests
     }
 
     [Fact]
+    public async Task UnsavedChange_TooSlowToCount_CanStillBeApproved()
+    {
+        var run = await StartLargeAsync("INSERT INTO accounts SELECT generate_series(3, 99999999)");
+
+        await WaitForApprovalAsync(run);
+
+        (await RunAsync("approvals", $"{run}")).ReplaceLineEndings(" ").ShouldMention("no automatic undo ... more than 10,000 rows");
+        (await ReadAsync()).ShouldBe(Original);
+        await RunAsync("run", "cancel", $"{run}", "--reason", "too many rows");
+    }
+
+    [Fact]
     public async Task UnsavedChange_FarMoreRowsThanApproved_ChangesNothing()
     {
         await fixture.QueryAsync(AddManySeats);

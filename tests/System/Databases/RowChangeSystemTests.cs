@@ -303,7 +303,6 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
     [Theory]
     [InlineData("UPDATE accounts SET plan = '' WHERE id = 2", "violates check constraint")]
     [InlineData("UPDATE accounts SET nope = 1 WHERE id = 2", "column \"nope\"")]
-    [InlineData("INSERT INTO accounts SELECT generate_series(3, 99999999)", "more than 10,000 rows")]
     [InlineData("SELEC 1", "typos")]
     public async Task PreviewFails_CavraSql_PrintsTheReasonAndAsksNobody(string sql, string expected)
     {

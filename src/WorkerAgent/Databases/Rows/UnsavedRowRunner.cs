@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -60,12 +61,13 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
     /// <summary>Completes a preview, or holds back a change whose approvers expected an undo.</summary>
     internal async Task<StepExecutionResult> ReportAsync(CancellationToken cancellationToken)
     {
-        var (direct, tables) = obstacle == SlowChange ? (null, []) : await CountAsync(cancellationToken);
+        var (direct, tables) = obstacle == SlowChange ? (null, []) : await TryCountAsync(cancellationToken);
         if (context.Database.MaxRows is { } limit && direct > limit)
             throw RowChangeException.ForMaxRows(direct.Value, limit);
         var total = Math.Max(direct ?? 0, tables.Sum(table => table.Counts.Sum()));
         var size = direct is null ? "" : $" ({RowChangeReporter.FormatCount(total)})";
-        var unsaved = new UnsavedChange(obstacle.Reason + size, obstacle.DestroysData && tables.Exists(table => table.Counts is not [0, 0, _]));
+        var overwrites = direct is null ? !context.Statements.All(IsInsert) : tables.Exists(table => table.Counts is not [0, 0, _]);
+        var unsaved = new UnsavedChange(obstacle.Reason + size, obstacle.DestroysData && overwrites);
         var label = $"{StepEffect.NoUndoLabel}: {unsaved.Reason}";
         if (!_step.Planned!.IsDryRun)
             return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, $"not started: it has {label}") with { Unsaved = unsaved };
@@ -100,6 +102,23 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
     {
         var fields = line.Split(' ', 4);
         return new(fields[3], [.. fields[..3].Select(count => long.Parse(count, CultureInfo.InvariantCulture))]);
+    }
+
+    private static bool IsInsert(SqlStatement statement) => statement.Text.TrimStart().StartsWith("INSERT", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Gives up before the step's time limit, because a change that is too slow to count can still be approved.</summary>
+    private async Task<(long? Direct, List<TableCount> Tables)> TryCountAsync(CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(_step.Timeout / 3);
+        try
+        {
+            return await CountAsync(deadline.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return (null, []);
+        }
     }
 
     /// <summary>Runs the statements and rolls them back. The transaction's counters include cascades and triggers.</summary>
