@@ -35,7 +35,7 @@ const found = (query: Query, ignored?: string): Session[] =>
       (['state', 'environment', 'ticket_id', 'requested_by', 'worker_id', 'runbook_id'] as const).every((name) => name === ignored || fits(s[name], query.get(name))) &&
       fits(s.origin?.source ?? 'person', query.get('source')) &&
       has([s.ticket_id, s.runbook_id, s.requested_by], query.get('text')) &&
-      !query.has('changes') &&
+      !['host', 'cluster', 'database'].some((kind) => query.has(kind)) &&
       within(s.created_at, query),
   )
 
