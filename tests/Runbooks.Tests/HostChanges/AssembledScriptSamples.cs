@@ -72,6 +72,7 @@ internal static partial class AssembledScriptSamples
             Accounts = ["root"],
             ChecksUndo = true,
             Searches = [new("/etc", IsRecursive: true, [], [])],
+            Mirrors = [new(null, null, ["-a", "--delete", "/srv/new/", "/srv/shop/"])],
         };
         return use switch
         {

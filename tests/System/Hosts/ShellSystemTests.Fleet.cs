@@ -66,7 +66,7 @@ public sealed partial class ShellSystemTests
     [Fact]
     public async Task Fleet_FollowedLog_ShowsAllHostsWithoutALock_UntilCtrlC()
     {
-        await RunOnFleetAsync("touch followed.log");
+        await RunOnFleetAsync("echo first >followed.log");
         await using var terminal = await OpenAsync(host: Fleet);
         await new PromptDriver(terminal, _site.Client).PasteAsync("touch fixed", "mkdir fixed.d", "sudo tail -f followed.log");
         (await terminal.EnterAsync("touch never", "[3 queued]")).ShouldContain("follows_log");
