@@ -61,7 +61,7 @@ public sealed partial class ShellSystemTests
         await using var terminal = await OpenAsync(host: host);
 
         var screen = await new PromptDriver(terminal, _site.Client)
-            .PasteAsync("sudo -i", "cd /srv/job/private", "cp first second", "stat --printf kept second", "touch third", ":submit");
+            .PasteAsync("sudo -i", "cd /srv/job/private", "cp first second", "stat --printf kept second", "touch third && ls third", ":submit");
 
         (await _site.RunOnWebAsync("ls /srv/job/private | xargs")).ShouldBe("first second third");
         screen.ShouldMatch(@"kept\s+\+ touch third");

@@ -86,7 +86,7 @@ public sealed partial class ShellSystemTests : IClassFixture<NginxHostFixture>
             await terminal.EnterAsync("sudo " + command, "queued]");
 
         var request = await terminal.EnterAsync(":submit", Waiting);
-        (request.Split("no automatic undo:").Length - 1).ShouldBe(commands.Length - 1, request);
+        (request.Split("no automatic undo:").Length - 1).ShouldBe(2, request);
         await _site.ApproveAsync(ReadRun(request), "completed");
 
         (await _site.RunOnWebAsync("find /work -type f | sort")).ShouldBe("/work/app/a\n/work/done\n/work/merged/app/a");
@@ -101,8 +101,10 @@ public sealed partial class ShellSystemTests : IClassFixture<NginxHostFixture>
         await terminal.EnterAsync("cd /srv/site", "/srv/site$");
         string[] commands = ["cp -a app copy", "mv copy moved", "rm app/*.bk", "chown -R nobody: app"];
         foreach (var command in commands)
-            (await terminal.EnterAsync("sudo " + command, "queued]")).ShouldMention("can be undone");
-        await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":submit", Waiting)), "completed");
+            await terminal.EnterAsync("sudo " + command, "queued]");
+        var request = await terminal.EnterAsync(":submit", Waiting);
+        request.ShouldNotContain("no automatic undo");
+        await _site.ApproveAsync(ReadRun(request), "completed");
         await terminal.WaitForAsync("/srv/site$");
 
         await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":undo", Waiting)), "completed");
