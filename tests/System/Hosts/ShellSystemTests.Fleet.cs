@@ -72,7 +72,7 @@ public sealed partial class ShellSystemTests
         (await terminal.EnterAsync("touch never", "[3 queued]")).ShouldContain("follows_log");
         var run = ReadRun(await terminal.EnterAsync(":submit", Waiting));
         await _site.ApproveWithoutWaitingAsync(run);
-        await terminal.WaitForAsync("+ sudo tail");
+        await terminal.WaitForAsync("  first");
 
         // If other tests have left tickets open, a notice precedes the JSON.
         var printed = await _site.RunCliAsync("do", "--hosts", "job-1", "--detach", "-o", "json", "--", "echo seen >>followed.log");
