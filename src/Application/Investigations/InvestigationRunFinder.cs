@@ -12,7 +12,7 @@ namespace Cavra.Actors.Application.Investigations;
 /// <summary>Finds the runs of an investigation: all runs of its ticket in its environment, and their undos under any ticket.</summary>
 public sealed class InvestigationRunFinder(ISessionReader sessions, RunAuthorizer access, UndoHistoryReader undos)
 {
-    /// <summary>Of a ticket with more runs, only the newest are found.</summary>
+    /// <summary>If a ticket has more runs, only the newest are returned.</summary>
     public const int MaxRuns = EvidenceReportBuilder.MaxSessions;
 
     // An undo can itself be undone.

@@ -82,8 +82,10 @@ internal static class InvestigationTimelinePrinter
             var other =>
                 StateNameFormatter.FormatSessionState(other) + (step.ExitCode is { } code ? $", exit code {code}" : ""),
         };
+        var hostColumn = hosts.Length > 0 ? hosts + "  " : "";
+        var title = hasTypedTitle ? session.Title : session.RunbookId;
         call.Printer.PrintLine(
-            $"{FormatTimeOfDay(session.CreatedAt)}  {(hosts.Length > 0 ? hosts + "  " : "")}{(hasTypedTitle ? session.Title : session.RunbookId)}  "
+            $"{FormatTimeOfDay(session.CreatedAt)}  {hostColumn}{title}  "
             + $"{state}  ({call.Printer.Names.Format(session.RequestedBy)}, run {session.SessionId})");
         if (!isCommand) return;
         foreach (var sessionStep in session.Steps)

@@ -47,7 +47,7 @@ internal sealed class UndoQuestion(ApiCommandContext call, Func<string, Task<str
         }
         catch (CliFailureException error) when (error.Details.Status is 404 or 405)
         {
-            // If the runs are missing, and not the route, the undo itself says so.
+            // If the runs are missing instead of the route, the undo request reports that.
             return null;
         }
     }

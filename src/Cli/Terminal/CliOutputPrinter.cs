@@ -59,7 +59,8 @@ internal sealed class CliOutputPrinter(CliContext context, bool isJson)
     {
         var line = TerminalTextEscaper.EscapeLine(text);
         var hasColor = context.IsTerminal && context.GetVariable("NO_COLOR") is null;
-        (isStatus ? context.Error : context.Out).WriteLine(hasColor ? $"\e[31m{line}\e[0m" : line);
+        var writer = isStatus ? context.Error : context.Out;
+        writer.WriteLine(hasColor ? $"\e[31m{line}\e[0m" : line);
     }
 
     /// <summary>Prints a line, cut to the terminal's width.</summary>

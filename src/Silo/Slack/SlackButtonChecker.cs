@@ -23,7 +23,7 @@ internal sealed class SlackButtonChecker(SlackApiClient client, TimeProvider tim
         return await FindProblemAsync(app, cancellationToken) is null;
     }
 
-    /// <summary>Asks Slack now. Returns null for a channel without buttons, and during an outage, which says nothing about the token.</summary>
+    /// <summary>Asks Slack now. Returns null for a channel without buttons, and during an outage, when the token cannot be checked.</summary>
     public async Task<string?> FindProblemAsync(NotificationProviderSettings app, CancellationToken cancellationToken)
     {
         if (app.SlackAppToken is not { } token)

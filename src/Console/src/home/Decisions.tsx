@@ -32,7 +32,7 @@ const most = 100
 /** So many have two lines each. */
 const few = 8
 
-/** What waits for this person's decision: what would run, who asks, and why. */
+/** Lists the requests that this person can decide, with their commands, requester and reason. */
 export function Decisions({ approvals, questions, glass, policies, users }: Props) {
   const shown = approvals.slice(0, most)
   const known = useCommandsOf(shown)

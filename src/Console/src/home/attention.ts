@@ -32,7 +32,7 @@ export interface Flow<T> {
   running: T[]
 }
 
-/** A rejected command that changed nothing stays paused, but nobody has to deal with it. */
+/** A rejected command that changed nothing stays paused, but needs no action. */
 export const isRejectedCommand = (run: Pick<Session, 'runbook_id' | 'recap'>): boolean =>
   run.runbook_id === 'command' && run.recap?.outcome === 'rejected'
 

@@ -170,7 +170,7 @@ internal abstract class ChangeKind
     /// <summary>Returns whether the step's automatic rollback may change what a service reads.</summary>
     public virtual bool RestoresContent(PlannedStep step) => true;
 
-    /// <summary>Whether restored objects take effect at once, without a restart or reload.</summary>
+    /// <summary>Whether restored objects take effect immediately, without a restart or reload.</summary>
     public virtual bool IsLiveOnceRestored => false;
 
     /// <summary>Returns whether a target of this kind may read settings that a step on another target changes.</summary>

@@ -38,7 +38,7 @@ public sealed record ArchiveManifest
     /// <summary>The environment of the runs, or null for all environments.</summary>
     public string? Environment { get; init; }
 
-    /// <summary>Whether runs that only read are left out.</summary>
+    /// <summary>Whether read-only runs are omitted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool OnlyChanges { get; init; }
 
     /// <summary>

@@ -77,7 +77,7 @@ public static class SlackSocket
             if (!received.EndOfMessage) continue;
             var message = JsonElement.Parse(buffer.WrittenSpan);
             buffer.Clear();
-            // Slack would end each new connection at once, so this is a failure, whose retries slow down.
+            // Slack would end each new connection immediately, so this is a failure, whose retries slow down.
             if (message.ReadText("reason") == "link_disabled") throw new WebSocketException("Socket Mode is turned off in the app's settings");
             if (message.ReadText("type") == "disconnect") requestReplacement();
             if (message.ReadText("envelope_id").Length > 0) yield return message;
