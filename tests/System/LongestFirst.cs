@@ -23,9 +23,10 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] SlowestCollections =
     [
-        nameof(HostRollbackSystemTests), ClusterCollection.Name, DefaultInstallationCollection.Name, FaultCollection.Name,
-        nameof(ClusterServerLossTests), DatabaseInstallationFixture.Name, nameof(RoutineRunbookTests), nameof(TutorialTests),
-        nameof(Compose.ComposeSystemTests), nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
+        nameof(HostRollbackSystemTests), nameof(Compose.ComposeSystemTests), DefaultInstallationCollection.Name, ClusterCollection.Name,
+        DatabaseInstallationFixture.Name, nameof(ShellSystemTests), FaultCollection.Name, nameof(ClusterServerLossTests), nameof(TaskGuideTests),
+        nameof(Kubernetes.KubernetesTargetTests), nameof(RoutineRunbookTests), nameof(TutorialTests), nameof(SupervisorTests),
+        nameof(KilledProcessesTests), nameof(InterruptedStartTests),
     ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)

@@ -36,8 +36,8 @@ public sealed class LiveUpdateTests(ConsoleFixture fixture)
     [Theory]
     [InlineData("/")]
     [InlineData("/executions?show=all")]
-    [InlineData("/workers")]
-    [InlineData("/schedules")]
+    [NightlyData("/workers")]
+    [NightlyData("/schedules")]
     public async Task LiveUpdates_IdleTab_SendsNoRequests(string path)
     {
         // Retry, because another test's run may finish meanwhile and cause a request, whereas polling would appear on every attempt. Each

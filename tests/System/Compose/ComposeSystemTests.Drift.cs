@@ -9,7 +9,7 @@ public sealed partial class ComposeSystemTests
 
     [Theory]
     [InlineData($"git checkout -q next\n{Down}\n{Up}")]
-    [InlineData($"mv new.yaml compose.yaml && {Up}")]
+    [NightlyData($"mv new.yaml compose.yaml && {Up}")]
     [NightlyData($"{Down}\ntar xf next.tar\ndocker compose pull\n{Up}")]
     [NightlyData($"curl -so compose.yaml file://{ComposeFixture.Folder}/new.yaml && {Down} && {Up}")]
     [NightlyData($"docker compose --profile tools down\n{Upgrade}\n{Up}")]

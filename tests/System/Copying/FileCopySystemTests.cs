@@ -101,7 +101,7 @@ public sealed class FileCopySystemTests : IClassFixture<NginxHostFixture>, IDisp
     }
 
     [Theory]
-    [InlineData("/var/large")]
+    [NightlyData("/var/large")]
     [InlineData("/home/deploy/by-root")]
     public async Task Upload_ThatHostCannotSave_IsApprovedAsIrreversible(string path)
     {

@@ -391,7 +391,7 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
 
     [Theory]
     [InlineData("mcp")]
-    [InlineData("runbook")]
+    [NightlyData("runbook")]
     public async Task Estimate_SqlWouldFail_WarnsWithoutRefusing(string caller)
     {
         var table = new CallerTable(fixture.Installation, Client, "database", _name) { RunbookRollback = "irreversible: true" };

@@ -19,7 +19,7 @@ public sealed class KilledDatabaseTests(DefaultInstallationFixture fixture)
 
     [Theory]
     [InlineData("postmaster")]
-    [InlineData("backend")]
+    [NightlyData("backend")]
     public async Task F01_Session_PostgresKilledRepeatedly_LosesNoAcknowledgedEvent(string processKind)
     {
         await _client.PutRunbookAsync("rb-killed-database", BuildRunbookYaml());

@@ -21,7 +21,7 @@ public sealed partial class HostRollbackSystemTests
     [Theory]
     [InlineData("password", "gate-signed")]
     [InlineData("restricted", "gate")]
-    [InlineData("password full", "gate")]
+    [NightlyData("password full", "gate")]
     [NightlyData("full", "gate-signed")]
     [NightlyData("inodes", "gate")]
     [NightlyData("read_only", "gate")]
@@ -114,7 +114,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("[touch, /srv/job/ran]")]
-    [InlineData("\"cd /srv/job && touch ran\"")]
+    [NightlyData("\"cd /srv/job && touch ran\"")]
     public Task Condition_SudoLogsInput_CredentialsAreNotSent(string command) => WithConditionsAsync("iolog", async () =>
     {
         await StoreGatePasswordAsync();

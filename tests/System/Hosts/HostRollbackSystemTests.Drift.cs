@@ -15,8 +15,8 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("web-1", null, "\n", "644")]
-    [InlineData("signed", true, "\n", "600")]
-    [InlineData("web-1", null, " && ", "644")]
+    [NightlyData("signed", true, "\n", "600")]
+    [NightlyData("web-1", null, " && ", "644")]
     public async Task Drift_ServiceWritesTheFileAsItStops_NeedsOneApproval(string host, bool? diff, string separator, string mode)
     {
         await StartSaverAsync($"chmod {mode} state");
@@ -149,7 +149,7 @@ public sealed partial class HostRollbackSystemTests
     [Theory]
     [InlineData("\n", "sudo sed -i s/three/3/ /srv/saver/state", "active 3")]
     [NightlyData(" && ", "sudo sed -i s/three/3/ /srv/saver/state", "active 3")]
-    [InlineData("\n", "sudo find /srv/saver -name state -size 6c -delete", "active")]
+    [NightlyData("\n", "sudo find /srv/saver -name state -size 6c -delete", "active")]
     public async Task Drift_ScriptRewritesTheFile_IsNotCalledUnchanged(string separator, string command, string state)
     {
         await StartSaverAsync("echo 'echo three >/srv/saver/state' >fetch; chmod +x fetch");

@@ -33,7 +33,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("sudo tail -f followed", "attended", "completed", 2)]
-    [InlineData("sudo tail -f followed", null, "completed", 1)]
+    [NightlyData("sudo tail -f followed", null, "completed", 1)]
     [NightlyData("sleep 600", null, "failed", 1)]
     public async Task FinalRead_ReachesTheTimeLimit_ChangeStays(string read, string? preference, string state, int stepCount)
     {

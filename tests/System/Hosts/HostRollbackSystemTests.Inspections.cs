@@ -15,7 +15,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("sudo sed -i s/old/new/ /srv/seen/app/app.conf", "exact", "+mode=new")]
-    [InlineData("sudo sed -i s/old/new/ /srv/seen/[ab].conf", "exact", "+mode=new")]
+    [NightlyData("sudo sed -i s/old/new/ /srv/seen/[ab].conf", "exact", "+mode=new")]
     [NightlyData("echo more | sudo tee -a /srv/seen/a.conf", "exact", "+more")]
     [NightlyData("sudo rm /srv/seen/big.log", "none", "space is freed", "irreversible")]
     [NightlyData("sudo systemctl restart consumer", "state", "service consumer")]
@@ -51,7 +51,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("private.conf", null, true)]
-    [InlineData("private.conf", true, true)]
+    [NightlyData("private.conf", true, true)]
     [InlineData(".pgpass", null, false)]
     [InlineData("link.cnf", null, false)]
     public async Task Inspection_PrivateFile_ShowsAtMostTheChangedLinesToApprovers(string file, bool? diff, bool isShown)
@@ -93,7 +93,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("signed", "sed -i s/old/new/ /srv/seen/a.conf", "+mode=new")]
-    [InlineData("web-1", "find /srv/seen -name '*.log' -size +1M -delete", "big.log")]
+    [NightlyData("web-1", "find /srv/seen -name '*.log' -size +1M -delete", "big.log")]
     public async Task Estimate_RunbookStep_InformsWithoutBindingTheStep(string host, string command, string shown)
     {
         await _site.RunOnWebAsync(InspectedFiles + "; chown -R deploy .");

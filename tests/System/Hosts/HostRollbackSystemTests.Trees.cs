@@ -28,7 +28,7 @@ public sealed partial class HostRollbackSystemTests
 
     [Theory]
     [InlineData("setuid", "chmod u+s d/hidden", "chown -R nobody /srv/setuid/d")]
-    [InlineData("mount", "mkdir d/m; mount -t tmpfs none d/m", "chgrp -R 1 /srv/mount/d")]
+    [NightlyData("mount", "mkdir d/m; mount -t tmpfs none d/m", "chgrp -R 1 /srv/mount/d")]
     [NightlyData("mounted", "mkdir d/m; mount -t tmpfs none d/m", "mv /srv/mounted/d /srv/mounted/e")]
     public async Task Do_HostRefusesTheUndo_ApproverIsToldAndItRuns(string reason, string setup, string command)
     {

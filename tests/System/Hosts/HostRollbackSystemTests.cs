@@ -49,7 +49,7 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
     }
 
     [Theory]
-    [InlineData("edit restart")]
+    [NightlyData("edit restart")]
     [NightlyData("edit stop start")]
     [InlineData("stop edit start")]
     [NightlyData("halt edit restart")]
@@ -71,7 +71,7 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
 
     [Theory]
     [InlineData("web-1", null)]
-    [InlineData("signed", "systemctl restart nginx")]
+    [NightlyData("signed", "systemctl restart nginx")]
     public async Task Command_FailedTestSkipsTheRestart_FailsAndLeavesNginxAlone(string host, string? rollback)
     {
         var start = await _site.RunOnWebAsync($"echo mistake >>/etc/nginx/nginx.conf; {ListState}");
@@ -93,7 +93,7 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
     }
 
     [Theory]
-    [InlineData("web-1", "~deploy", "cp new.conf app.conf", "true")]
+    [NightlyData("web-1", "~deploy", "cp new.conf app.conf", "true")]
     [InlineData("signed", "/etc", "sudo cp /etc/new.conf /etc/app.conf", "auto")]
     public async Task Command_SourceChangesDuringApproval_InstallsItOnlyAfterANewRequest(string host, string folder, string command, string rollback)
     {
@@ -119,10 +119,10 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
 
     [Theory]
     [InlineData("web-1", "sudo sed -i s/old/new/ /etc/typed && printf done", "-n", "+new", 0, "done", "new")]
-    [InlineData("signed", "sudo sed -i s/old/new/ /etc/typed", "--rollback=true", "+new", 0, "", "new")]
+    [NightlyData("signed", "sudo sed -i s/old/new/ /etc/typed", "--rollback=true", "+new", 0, "", "new")]
     [InlineData("web-1", "sudo mv /etc/typed /etc/huge && sudo cp /etc/huge /etc/typed", "--no-rollback=too large", "/etc/huge", 0, "", "old")]
     [InlineData("web-1", "sudo sed -i s/old/new/ /etc/absent", "-n", "no diff", 2, "", "old")]
-    [InlineData("signed", "sudo sed -i s/old/new/ /etc/absent", "--rollback=sudo rm /etc/typed", "no diff", 2, "", "old")]
+    [NightlyData("signed", "sudo sed -i s/old/new/ /etc/absent", "--rollback=sudo rm /etc/typed", "no diff", 2, "", "old")]
     public async Task Do_ChangeAsTyped_ShowsItsDiffAndKeepsOutputAndExitCode(
         string host, string command, string option, string shown, int exitCode, string printed, string content)
     {
@@ -137,7 +137,7 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
     }
 
     [Theory]
-    [InlineData("644")]
+    [NightlyData("644")]
     [InlineData("600")]
     public async Task Do_SourceChangesAfterItsDiff_FailsWithoutPausing(string mode)
     {

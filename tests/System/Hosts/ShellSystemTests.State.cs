@@ -10,7 +10,7 @@ public sealed partial class ShellSystemTests
 
     [Theory]
     [InlineData("web-1")]
-    [InlineData("signed")]
+    [NightlyData("signed")]
     public async Task Source_ReachesLaterCommandsButNoRead_AndStaysSecret(string host)
     {
         await CreateJobAsync("""
@@ -37,7 +37,7 @@ public sealed partial class ShellSystemTests
     [InlineData("rmdir absent", "s", "before", 1)]
     [InlineData("test -e absent", "u", "", 1)]
     [InlineData("cd absent", "c", "after before", 2)]
-    [InlineData("cd absent || exit 1", "c", "before", 1)]
+    [NightlyData("cd absent || exit 1", "c", "before", 1)]
     [InlineData("test -e absent\nif [ $? -ne 0 ]; then touch tested; fi", "s", "after before tested", 1)]
     public async Task QueuedLine_Fails_ItsAuthorDecides(string line, string answer, string files, int requests)
     {
@@ -53,7 +53,7 @@ public sealed partial class ShellSystemTests
 
     [Theory]
     [InlineData("web-1")]
-    [InlineData("signed")]
+    [NightlyData("signed")]
     public async Task OtherUser_WorksInAPrivateDirectory_AndOutputStaysInOrder(string host)
     {
         await CreateJobAsync("true");

@@ -34,9 +34,9 @@ public sealed class SlackPrivateEditTests : IClassFixture<SlackHostFixture>
     [InlineData(RootOnly, "sudo sed -i s/WORD-2/WORD-9/ DIR/app.conf")]
     [InlineData(GroupOnly, "sudo sed -i s/WORD-2/WORD-9/ DIR/*.conf")]
     [InlineData(RootOnly, "echo WORD | sudo tee -a DIR/app.conf")]
-    [InlineData(GroupOnly, "echo WORD | sudo tee DIR/app.conf")]
-    [InlineData(RootOnly, "sudo sh -c 'echo WORD >>DIR/app.conf'")]
-    [InlineData(RootOnly, "sudo sh -c 'echo WORD >DIR/app.conf'")]
+    [NightlyData(GroupOnly, "echo WORD | sudo tee DIR/app.conf")]
+    [NightlyData(RootOnly, "sudo sh -c 'echo WORD >>DIR/app.conf'")]
+    [NightlyData(RootOnly, "sudo sh -c 'echo WORD >DIR/app.conf'")]
     [InlineData(PrivateFolder, "echo WORD | sudo tee DIR/new.conf")]
     [InlineData(RootOnly, "echo WORD | sudo tee -a $(ls DIR/app.conf)")]
     public async Task Command_IsRejected_ReachesSlackOnlyIfItsFileIsPublic(string access, string command)
@@ -50,7 +50,7 @@ public sealed class SlackPrivateEditTests : IClassFixture<SlackHostFixture>
     [Theory]
     [InlineData(Public)]
     [InlineData(GroupOnly)]
-    [InlineData(PrivateFolder)]
+    [NightlyData(PrivateFolder)]
     public async Task Edit_IsRejected_ReachesSlackOnlyIfItsFileIsPublic(string access)
     {
         await CreateFileAsync(access);

@@ -34,7 +34,7 @@ public sealed class InterruptedStartTests : IDisposable
 
     [Theory]
     [InlineData(UpStartupStage.Database, "INT")]
-    [InlineData(UpStartupStage.Engine, "TERM")]
+    [NightlyData(UpStartupStage.Engine, "TERM")]
     [NightlyData(UpStartupStage.Worker, "INT")]
     [InlineData(UpStartupStage.WorkerSandbox, "TERM")]
     public async Task Up_InterruptedDuringStartup_LeavesNothingRunning(UpStartupStage stage, string signal)
