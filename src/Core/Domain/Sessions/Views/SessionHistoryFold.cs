@@ -29,6 +29,7 @@ public static class SessionHistoryFold
         foreach (var stored in history.Events)
         {
             if (stored.EventId > throughSeq) break;
+            if (IncrementalChainVerifier.IsOutputRemoved(stored)) continue;
             var sessionEvent = SessionEventSerializer.Deserialize(stored);
             session = session is null
                 ? SessionFold.CreateInitialState(stored.SessionId, history.Tenant, history.Plan, RequireCreatedEvent(stored, sessionEvent))
