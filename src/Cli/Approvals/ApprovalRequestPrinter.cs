@@ -24,10 +24,10 @@ internal static class ApprovalRequestPrinter
         return rejected + restored + (period ?? FormatEffects(approval)) + introduction + firstCommand;
     }
 
-    /// <summary>An earlier server sends no recap, so its effects are listed from the steps.</summary>
+    /// <summary>An earlier server sends no labels, so its effects are listed from the steps.</summary>
     private static string FormatEffects(ApprovalItem approval)
     {
-        if (approval.Recap.Effect is { Length: > 0 } summary) return $"[{summary}] ";
+        if (approval.Recap.EffectLabel is { Length: > 0 } summary) return $"[{summary}] ";
         var effects = approval.Steps.Select(step => new PreviewStep(step.Json).ReadEffect()).ToList();
         return effects.Count == 0 ? "" : $"[{string.Join(", ", Sessions.StepEffect.ListLabels(effects))}] ";
     }

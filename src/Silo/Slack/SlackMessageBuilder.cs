@@ -81,7 +81,7 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
         layout.AddText(item.RestoreWarning);
         layout.AddText(item.RequesterProblem);
         var ticket = item.TicketId.StartsWith(GeneratedTicket.Prefix, StringComparison.Ordinal) ? "" : $" for {item.TicketId}";
-        var effect = item.State.IsOpen() ? $": {item.Recap.Effect ?? "effect unknown"}. {item.FailureEffect}" : "";
+        var effect = item.State.IsOpen() ? $": {item.Recap.EffectLabel ?? "effect unknown"}. {item.FailureEffect}" : "";
         layout.AddText($"Run {item.SessionId}{ticket}{effect}".TrimEnd());
         if (item.State.IsOpen()) layout.AddText(item.HostOrder);
         if (item.GrantScope is { Kind: GrantKind.Reads } reads) layout.AddText($"It also asks for one hour of {reads.Summary}.");

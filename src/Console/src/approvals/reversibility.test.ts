@@ -18,17 +18,17 @@ it.each([
 })
 
 it('words a mixed request as the server does', () => {
-  const request = { runbook_id: 'command', steps: toSteps([change('exact'), change('none')]), recap: { effect: 'no automatic undo, can be undone' } }
+  const request = { runbook_id: 'command', steps: toSteps([change('exact'), change('none')]), recap: { effect_label: 'no automatic undo, can be undone' } }
   expect(summarizeRequest(request)).toMatchObject({ word: 'No automatic undo, can be undone', tone: 'wait' })
 })
 
 it('only a step that destroys data is red', () => {
   const steps = toSteps([change('none'), change('none')]).map((step, index) => ({ ...step, effect: { ...step.effect!, destroys_data: index === 1 } }))
-  const request = { runbook_id: 'command', steps, recap: { effect: 'destroys data, no automatic undo' } }
+  const request = { runbook_id: 'command', steps, recap: { effect_label: 'destroys data, no automatic undo' } }
   expect(summarizeRequest(request)).toMatchObject({ word: 'Destroys data, no automatic undo', tone: 'bad' })
 })
 
 it('does not call a whole runbook read-only after its waiting step', () => {
-  const request = { runbook_id: 'deploy', steps: toSteps([read]), recap: { effect: 'read-only' } }
+  const request = { runbook_id: 'deploy', steps: toSteps([read]), recap: { effect_label: 'read-only' } }
   expect(summarizeRequest(request)?.word).toBe('Read-only step')
 })

@@ -54,12 +54,13 @@ export function listReversibilities(steps: readonly StepWithEffect[]): Reversibi
 
 /** The effect of a request in the server's words, which Slack and the CLI show too. The least reversible step chooses the look. */
 export function summarizeRequest({ runbook_id, steps, recap }: Pick<ApprovalItem, 'runbook_id' | 'steps' | 'recap'>): (StateLook & { detail?: string }) | undefined {
-  if (!recap?.effect) return undefined
+  const label = recap?.effect_label ?? recap?.effect
+  if (!label) return undefined
   const [weakest = 'not_needed', ...others] = listReversibilities(steps)
   // For an undo, "No automatic undo" would read as a refusal.
   if (runbook_id === 'undo' && weakest === 'none') return { word: 'Undoes a change', icon: 'rollback', tone: 'wait', detail: 'The undo itself has no automatic rollback.' }
   // The request covers only the waiting steps of a runbook.
   if (runbook_id !== 'command' && weakest === 'not_needed') return { ...reversibilityLooks.not_needed, word: 'Read-only step', detail: 'This step changes nothing, but later steps might.' }
-  const look = { ...reversibilityLooks[weakest], word: sentence(recap.effect) }
+  const look = { ...reversibilityLooks[weakest], word: sentence(label) }
   return others.length === 0 ? { ...look, detail: explanations[weakest] } : look
 }

@@ -86,7 +86,7 @@ export const approvals = (isOpen: boolean): ApprovalItem[] =>
           })),
           rules: [{ id: 'critical-step', reason: 'the step is marked as critical' }],
           may_decide: ['anna', 'olga'],
-          recap: { effect: steps.some((step) => step.rollback) ? 'can be undone' : 'no automatic undo', request_parts: [{ text: `${s.requested_by} ${isOpen ? 'wants' : 'asked'} to run ${s.title} in ${s.environment}.`, kind: 'text' }] },
+          recap: { effect_label: steps.some((step) => step.rollback) ? 'can be undone' : 'no automatic undo', request_parts: [{ text: `${s.requested_by} ${isOpen ? 'wants' : 'asked'} to run ${s.title} in ${s.environment}.`, kind: 'text' }] },
           origin: s.origin,
           requester_problem: null,
           findings: {

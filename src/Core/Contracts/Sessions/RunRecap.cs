@@ -14,7 +14,7 @@ public sealed record RunRecap
     /// <summary>The same sentence in parts, for clients that format it. Present only in approvals.</summary>
     [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<RecapPart> RequestParts { get; init; }
 
-    /// <summary>Whether the requested steps are destructive, and whether they can be undone.</summary>
+    /// <summary>Whether the requested steps can be undone, in the words of release 1.1.0. Show <c>effect_label</c> instead.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Effect { get; init; }
 
     /// <summary>The latest rejections, oldest first. Absent if there are none.</summary>
@@ -37,6 +37,9 @@ public sealed record RunRecap
 
     /// <summary>Whether the changes can be undone. Absent unless the run has finished and left a change.</summary>
     [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public UndoRecap? Undo { get; init; }
+
+    /// <summary>The labels of the requested steps, such as "can be undone", "no automatic undo" and "destroys data" (additive).</summary>
+    [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? EffectLabel { get; init; }
 
     public RunRecap WithOutcome(RunOutcome outcome, string? result = null)
     {

@@ -81,6 +81,7 @@ internal static class ApprovalProjection
             json.WriteString("title", request.Title);
             json.WriteString("sentence", ApprovalSentenceFormatter.Format(request));
             if (ApprovalRecapBuilder.DescribeEffect(request) is { } effect) json.WriteString("effect", effect);
+            if (ApprovalRecapBuilder.LabelEffect(request) is { } label) json.WriteString("effect_label", label);
             if (request.HostOrder is { } order) json.WriteString("host_order", order);
             if (request.FailureEffect is { } failure) json.WriteString("failure_effect", failure);
             if (request.TimeLimit is { } limit) json.WriteString("time_limit", limit);

@@ -12,7 +12,13 @@ public static class ApprovalRecapBuilder
     public static RunRecap Build(Approval approval)
     {
         var parts = ApprovalSentenceFormatter.ListParts(approval.Request, approval.State.IsOpen());
-        return new() { Request = string.Concat(parts.Select(part => part.Text)), RequestParts = parts, Effect = DescribeEffect(approval.Request) };
+        return new()
+        {
+            Request = string.Concat(parts.Select(part => part.Text)),
+            RequestParts = parts,
+            Effect = DescribeEffect(approval.Request),
+            EffectLabel = LabelEffect(approval.Request),
+        };
     }
 
     /// <summary>Returns the default array if there are no objections, so that responses omit it.</summary>
@@ -28,7 +34,29 @@ public static class ApprovalRecapBuilder
         return latest.IsEmpty ? default : latest;
     }
 
-    internal static string? DescribeEffect(ApprovalRequest request) => request.Steps.IsDefaultOrEmpty
+    internal static string? LabelEffect(ApprovalRequest request) => request.Steps.IsDefaultOrEmpty
         ? null
         : string.Join(", ", StepEffect.ListLabels([.. request.Steps.Select(PhraseFallback.GetEffect)]));
+
+    /// <summary>Programs compare this text, so its words must not change.</summary>
+    internal static string? DescribeEffect(ApprovalRequest request)
+    {
+        if (request.Steps.IsDefaultOrEmpty)
+            return null;
+        var effects = request.Steps.Select(PhraseFallback.GetEffect).ToList();
+        var changes = effects.Where(effect => effect.Action != EffectAction.Read).DefaultIfEmpty(effects[0]);
+        var texts = changes.OrderByDescending(effect => effect.Reversal).Select(DescribeReversal).Distinct(StringComparer.Ordinal);
+        return string.Join(", ", request.Steps.Any(step => step.Destructive) ? texts.Prepend("destructive") : texts);
+    }
+
+    private static string DescribeReversal(StepEffect effect) => (effect.Action, effect.Reversal) switch
+    {
+        (EffectAction.Read, _) => "read-only",
+        (_, Reversal.Exact) => "can be undone",
+        (_, Reversal.State) => "state can be restored",
+        (_, Reversal.Partial) => "can be partly undone",
+        (_, Reversal.Command) => "can be rolled back",
+        (EffectAction.Change, Reversal.None) => "cannot be undone",
+        _ => "effect unknown",
+    };
 }

@@ -183,7 +183,7 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
             fields = [.. fields, .. summary.EnumerateObject()];
         return fields
             .Where(f => f.Name is not ("link" or "product" or "detail" or "next_command" or "access_warning" or "sentence" or "grant_problem")
-                && f.Name is not ("effect" or "outcome_label" or "result" or "rejection_notes")
+                && f.Name is not ("effect" or "effect_label" or "outcome_label" or "result" or "rejection_notes")
                 && f.Value.ValueKind is (JsonValueKind.String or JsonValueKind.Number))
             .Select(f => KeyValuePair.Create(f.Name.Replace('_', ' '), SanitizeText(f.Value.ToString(), MaxTextLength)))
             .Where(f => f.Value.Length > 0)
@@ -252,7 +252,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
             foreach (var objection in objections.EnumerateArray()) yield return "Earlier, " + SanitizeText(objection.ToString(), MaxDetailLength);
         }
 
-        if (GetFieldText("effect") is { Length: > 0 } effect) yield return $"Effect: {effect}.";
+        if (new[] { "effect_label", "effect" }.Select(GetFieldText).FirstOrDefault(text => text is { Length: > 0 }) is { } effect)
+            yield return $"Effect: {effect}.";
         var steps = HidesStepNumbers ? "" : $", step {GetFieldText("step_numbers")},";
         yield return $"Run {GetFieldText("session_id")}{TicketSuffix}{steps} needs {GetFieldText("quorum")}.";
         if (EventType == "approval.expired") yield return "You can still approve or reject it.";
