@@ -17,7 +17,7 @@ IScenario[] optional =
 [
     new FleetComparisonScenario(), new TenantGrainsScenario(), new ClusterThroughputScenario(), new SiloFailoverScenario(),
     new StreamFailoverScenario(), new ServerRestartScenario(), new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(),
-    new TeamAccessScenario(), new FileUploadScenario(), new RunSearchScenario(), new ComposePreviewScenario(),
+    new TeamAccessScenario(), new FileUploadScenario(), new RunSearchScenario(), new ComposePreviewScenario(), new KubernetesPreviewScenario(),
     new IdleUsageScenario(), new KubernetesProxyScenario(), new RepeatedCommandScenario(), new PlaybookScenario(), new SqlQueryScenario(),
     new QueueScenario(), new LoopScenario(),
 ];

@@ -36,6 +36,7 @@ public sealed class CommandSecretFindingTests
     [InlineData("PGPASSWORD=$A;TOKEN=hunter")]
     [InlineData("sh -c 'grep x f; PGPASSWORD=hunter psql'")]
     [InlineData("grep ghp_0123456789abcdefghijklmnopqrstuvwxyz app.log")]
+    [InlineData("kubectl create secret generic db --from-literal=key=\"hunter2\"")]
     [InlineData("cat > app.conf <<EOF\npassword = hunter\nEOF")]
     public void FindFirstSecret_LiteralSecret_ReturnsFinding(string command) =>
         CommandSecretFinding.FindFirstSecret(command, RedactionRules.BuiltIn).ShouldNotBeNull();
@@ -76,6 +77,7 @@ public sealed class CommandSecretFindingTests
     [InlineData("DELETE FROM sessions t USING invites i WHERE t.token=i.token")]
     [InlineData("psql -c 'SELECT 1 FROM a JOIN b ON (a.api_key = b.api_key);'")]
     [InlineData("echo \"$PW\" | sudo -S id; echo \"bob:$PW\" | chpasswd; cat pw | docker login --password-stdin")]
+    [InlineData("kubectl create secret generic db --from-literal=password=\"$(openssl rand -base64 32)\"")]
     [InlineData("curl 'https://x/?page_token=abc123' # gitleaks:allow")]
     public void FindFirstSecret_HarmlessCommand_ReturnsNull(string command) =>
         CommandSecretFinding.FindFirstSecret(command, RedactionRules.BuiltIn).ShouldBeNull();

@@ -25,8 +25,8 @@ public sealed class LongestFirst : ITestCollectionOrderer
     [
         nameof(HostRollbackSystemTests), nameof(Compose.ComposeSystemTests), DefaultInstallationCollection.Name, ClusterCollection.Name,
         DatabaseInstallationFixture.Name, nameof(ShellSystemTests), FaultCollection.Name, nameof(ClusterServerLossTests), nameof(TaskGuideTests),
-        nameof(Kubernetes.KubernetesTargetTests), nameof(RoutineRunbookTests), nameof(TutorialTests), nameof(SupervisorTests),
-        nameof(KilledProcessesTests), nameof(InterruptedStartTests),
+        nameof(Kubernetes.KubernetesTargetTests), nameof(Kubernetes.TeamClusterTests), nameof(RoutineRunbookTests), nameof(TutorialTests),
+        nameof(SupervisorTests), nameof(KilledProcessesTests), nameof(InterruptedStartTests),
     ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)

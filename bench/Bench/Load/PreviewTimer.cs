@@ -10,7 +10,9 @@ internal static class PreviewTimer
 
     /// <summary>Returns the time in milliseconds, and cancels the run.</summary>
     /// <param name="count">The number of entries that the last list must have, or null for no preview.</param>
-    internal static async Task<double> MeasureAsync(HttpClient client, object request, int? count, CancellationToken cancellationToken)
+    /// <param name="expectedText">Text that the run's events must contain.</param>
+    internal static async Task<double> MeasureAsync(
+        HttpClient client, object request, int? count, CancellationToken cancellationToken, string? expectedText = null)
     {
         var clock = Stopwatch.StartNew();
         using var started = await client.PostAsJsonAsync("/api/v1/commands", request, cancellationToken);
@@ -28,6 +30,8 @@ internal static class PreviewTimer
         var lists = count is null ? default : (await GetAsync("/steps/1/matches")).GetProperty("hosts")[0].GetProperty("lists");
         if (count is not null && lists.EnumerateArray().Last().GetProperty("count").GetInt32() != count)
             throw new InvalidOperationException($"the preview did not list {count} entries");
+        if (expectedText is not null && !(await GetAsync("/events?limit=1000")).GetRawText().Contains(expectedText, StringComparison.Ordinal))
+            throw new InvalidOperationException($"the preview did not contain {expectedText}");
         using var cancelled = await client.PostAsJsonAsync($"{path}/cancel", new { reason = "measured" }, cancellationToken);
         cancelled.EnsureSuccessStatusCode();
         return elapsed;

@@ -21,16 +21,14 @@ internal sealed class KubernetesProxyScenario : IScenario
     private const double MaxGrowthMebibytes = 16;
     private const double Mebibyte = 1024 * 1024;
 
+    private static string SearchPath => $"{KubernetesPrograms.Folder}:/usr/bin:/bin";
+
     public string Name => "kube";
 
     public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
     {
         var cluster = await RealKubernetesFixture.GetSharedAsync();
-        var searchPath = $"{KubernetesPrograms.Folder}:/usr/bin:/bin";
-        await using var installation = await RunningInstallation.StartAsync(
-            1, new Dictionary<string, string> { ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1", ["PATH"] = searchPath });
-        await AddClusterAsync(installation, cluster, cancellationToken);
-        await BenchInstallation.WaitForWorkersAsync(installation, 1);
+        await using var installation = await StartInstallationAsync(cluster, "dev", cancellationToken);
         var small = await CreateConfigMapsAsync(cluster, ObjectCount, 1024);
         foreach (var command in (string[])["kubectl get configmaps", "kubectl get configmaps -o json"])
         {
@@ -39,7 +37,7 @@ internal sealed class KubernetesProxyScenario : IScenario
             var (direct, proxied) = (new LatencySamples(), new LatencySamples());
             for (var round = 0; round < Rounds; round++)
             {
-                direct.Add(ParseMilliseconds(await RunDirectlyAsync(cluster, script, searchPath, cancellationToken)));
+                direct.Add(ParseMilliseconds(await RunDirectlyAsync(cluster, script, cancellationToken)));
                 proxied.Add(ParseMilliseconds(await RunStepAsync(installation, script, cancellationToken)));
             }
 
@@ -51,18 +49,38 @@ internal sealed class KubernetesProxyScenario : IScenario
         await MeasureMemoryAsync(context, installation, cluster, cancellationToken);
     }
 
+    /// <summary>Starts an installation that has the cluster as <c>bench</c>. In prod, it uses the <c>team</c> preset.</summary>
+    internal static async Task<RunningInstallation> StartInstallationAsync(
+        RealKubernetesFixture cluster, string environment, CancellationToken cancellationToken)
+    {
+        var settings = new Dictionary<string, string> { ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1", ["PATH"] = SearchPath };
+        var installation = await RunningInstallation.StartAsync(1, settings, environment == "prod" ? ["--policy", "team"] : []);
+        await AddClusterAsync(installation, cluster, environment, cancellationToken);
+        if (environment == "prod")
+        {
+            using var admin = installation.CreateClient("admin");
+            using var chosen = await admin.PostAsJsonAsync("/api/v1/policy/preset", new { preset = "team" }, cancellationToken);
+            chosen.EnsureSuccessStatusCode();
+        }
+
+        await BenchInstallation.WaitForWorkersAsync(installation, 1);
+        return installation;
+    }
+
     private static IEnumerable<double> ParseMilliseconds(string output) =>
         output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => double.Parse(line, CultureInfo.InvariantCulture) / 1000);
 
-    private static async Task AddClusterAsync(RunningInstallation installation, RealKubernetesFixture cluster, CancellationToken cancellationToken)
+    private static async Task AddClusterAsync(
+        RunningInstallation installation, RealKubernetesFixture cluster, string environment, CancellationToken cancellationToken)
     {
         using var admin = installation.CreateClient("admin");
         using var token = new ByteArrayContent(Encoding.ASCII.GetBytes(cluster.AdminToken)) { Headers = { ContentType = new("application/octet-stream") } };
-        using var stored = await admin.PutAsync(new Uri("/api/v1/credentials/cred-bench?scope=dev", UriKind.Relative), token, cancellationToken);
+        var path = new Uri("/api/v1/credentials/cred-bench?scope=" + environment, UriKind.Relative);
+        using var stored = await admin.PutAsync(path, token, cancellationToken);
         stored.EnsureSuccessStatusCode();
         using var added = await admin.PutAsJsonAsync("/api/v1/kube-clusters/bench", new JsonObject
         {
-            ["environment"] = "dev",
+            ["environment"] = environment,
             ["server"] = cluster.Address.ToString(),
             ["certificate_authority"] = cluster.CaPem,
             ["credential"] = "cred-bench",
@@ -83,14 +101,13 @@ internal sealed class KubernetesProxyScenario : IScenario
         return name;
     }
 
-    private static async Task<string> RunDirectlyAsync(
-        RealKubernetesFixture cluster, string script, string searchPath, CancellationToken cancellationToken)
+    private static async Task<string> RunDirectlyAsync(RealKubernetesFixture cluster, string script, CancellationToken cancellationToken)
     {
         using var shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", script])
         {
             RedirectStandardOutput = true,
             UseShellExecute = false,
-            Environment = { ["PATH"] = searchPath, ["KUBECONFIG"] = cluster.AdminKubeconfigFile, ["HOME"] = cluster.Folder },
+            Environment = { ["PATH"] = SearchPath, ["KUBECONFIG"] = cluster.AdminKubeconfigFile, ["HOME"] = cluster.Folder },
         })!;
         var output = await shell.StandardOutput.ReadToEndAsync(cancellationToken);
         await shell.WaitForExitAsync(cancellationToken);

@@ -50,6 +50,8 @@ internal sealed class LargeHistoryScenario : IScenario
         var largeMedians = await MeasureQueryTimesAsync(installation, cancellationToken);
         foreach (var (name, _) in Queries)
             context.AddMeasurement(Name, $"{name}, {LargeHistorySize:#,0}", largeMedians[name], "ms");
+        var filterRatio = largeMedians["newest changes"] / largeMedians["newest runs"];
+        context.AddMeasurement(Name, "newest changes, times the newest runs", filterRatio, "x", "<= 2", filterRatio <= 2);
         var slowest = Queries.MaxBy(l => largeMedians[l.Name]).Name;
         context.AddMeasurement(Name, $"slowest of them ({slowest})", largeMedians[slowest], "ms", "< 100", largeMedians[slowest] < 100);
         context.AddMeasurement(Name, $"all of them, times those of {SmallHistorySize:#,0} runs", largeMedians.Values.Sum() / smallMedians.Values.Sum(), "x", "< 3", largeMedians.Values.Sum() < 3 * smallMedians.Values.Sum());

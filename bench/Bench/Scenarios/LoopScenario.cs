@@ -3,13 +3,15 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>The <c>loops</c> scenario: compares planning a <c>for_each</c> step with 100 and 1,000 items. After that, it is one command.</summary>
+/// <summary>The <c>loops</c> scenario: compares a <c>for_each</c> step with 100 and 1,000 items, in planning alone and as a whole run.</summary>
 internal sealed class LoopScenario : IScenario
 {
     private const int Rounds = 40;
+    private const int RunRounds = 7;
     private const double MaxRatio = 10;
     private const string Runbook = """
         runbook_id: rb-loop
@@ -19,7 +21,7 @@ internal sealed class LoopScenario : IScenario
 
     public string Name => "loops";
 
-    public Task RunAsync(BenchContext context, CancellationToken cancellationToken)
+    public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
     {
         var request = new CompileRequest
         {
@@ -41,15 +43,42 @@ internal sealed class LoopScenario : IScenario
 
         var time = times.Order().ElementAt(Rounds / 2);
         var size = sizes.Order().ElementAt(Rounds / 2);
-        context.AddMeasurement(Name, "time for ten times the items, median", time, "x", $"<= {MaxRatio}", time <= MaxRatio);
+        context.AddMeasurement(Name, "planning time for ten times the items, median", time, "x", $"<= {MaxRatio}", time <= MaxRatio);
         context.AddMeasurement(Name, "allocation for ten times the items, median", size, "x", $"<= {MaxRatio}", size <= MaxRatio);
-        return Task.CompletedTask;
+
+        await using var installation = await BenchInstallation.StartAsync(noop: false);
+        await BenchInstallation.WaitForWorkersAsync(installation, 1);
+        var runs = new List<double>();
+        for (var round = 0; round < RunRounds; round++)
+        {
+            var few = await MeasureRunAsync(installation, round, 100, cancellationToken);
+            runs.Add(await MeasureRunAsync(installation, round, 1000, cancellationToken) / few);
+        }
+
+        var run = runs.Order().ElementAt(RunRounds / 2);
+        context.AddMeasurement(Name, "a whole run's time for ten times the items, median", run, "x", $"<= {MaxRatio}", run <= MaxRatio);
     }
+
+    private static async Task<double> MeasureRunAsync(RunningInstallation installation, int round, int count, CancellationToken cancellationToken)
+    {
+        var id = $"rb-loop-{round}-{count}";
+        await BenchInstallation.PutRunbookAsync(installation, id, $$$"""
+            runbook_id: {{{id}}}
+            steps: [{for_each: {{{CreateItems(round, count)}}}, command: [basename, "{{item}}"], confidence_score: 1.0, on_failure: fail}]
+            """);
+        var clock = Stopwatch.StartNew();
+        var session = await BenchSessionClient.StartSessionAsync(installation, id, cancellationToken: cancellationToken);
+        var finalEvent = await BenchSessionClient.WaitForSessionEndAsync(installation, session, cancellationToken);
+        return finalEvent == "session.completed" ? clock.Elapsed.TotalMilliseconds : throw new InvalidOperationException($"{id}: {finalEvent}");
+    }
+
+    private static string CreateItems(int round, int count) =>
+        JsonSerializer.Serialize(Enumerable.Range(1000, count).Select(number => $"/srv/{round}/{number}.log"));
 
     /// <param name="round">Makes the items differ, so that no cache has their command.</param>
     private static (double Milliseconds, double Bytes) Measure(CompileRequest request, int round, int count)
     {
-        var items = JsonSerializer.Serialize(Enumerable.Range(1000, count).Select(number => $"/srv/{round}/{number}.log"));
+        var items = CreateItems(round, count);
         request = request with { InputsJson = ImmutableSortedDictionary<string, string>.Empty.Add("files", items) };
         var allocated = GC.GetAllocatedBytesForCurrentThread();
         var clock = Stopwatch.StartNew();

@@ -38,10 +38,11 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
     /// <summary>Refuses a request whose uploads are incomplete, so that nobody is asked to approve it.</summary>
     public async Task<Refusal?> CheckUploadsAsync(Actor actor, AdHocCommand command, CancellationToken cancellationToken)
     {
-        foreach (var file in command.GetAllCommands().Select(item => item.Copy?.Upload).OfType<UploadedFile>())
+        foreach (var item in command.GetAllCommands().Where(item => item is { Copy.Upload: not null } or { Files: not null }))
         {
-            var id = GetUploadId(actor.Tenant, actor.Subject, file.Id);
-            if (await store.GetSizeAsync(id, FileCopy.CountChunks(file.Size), cancellationToken) != file.Size)
+            var id = GetUploadId(actor.Tenant, actor.Subject, item.Copy?.Upload?.Id ?? item.Files!.Id);
+            var size = item.Copy?.Upload?.Size ?? item.Files!.Size;
+            if (await store.GetSizeAsync(id, FileCopy.CountChunks(size), cancellationToken) != size)
                 return EncryptedChunkStore.Missing;
         }
 
@@ -75,9 +76,9 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
     {
         var number = (int)(request.Position % SavedObject.PositionsPerAttempt);
         var step = run.State == SessionState.Executing ? run.Steps.FirstOrDefault(step => step.StepNumber == request.StepNumber) : null;
-        if (request.Action == SavedObjectAction.LoadChunk && step?.Copy?.Upload is { } file)
+        if (request.Action == SavedObjectAction.LoadChunk && (step?.Copy?.Upload?.Id ?? step?.LocalFiles?.Id) is { } id)
         {
-            var chunk = await _chunks.LoadAsync(GetUploadId(run.TenantId, run.RequestedBy, file.Id), number, cancellationToken);
+            var chunk = await _chunks.LoadAsync(GetUploadId(run.TenantId, run.RequestedBy, id), number, cancellationToken);
             return (chunk.Item is null ? null : new(request.Position, chunk.Item), chunk.Refusal);
         }
 

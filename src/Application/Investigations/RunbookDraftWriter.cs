@@ -144,7 +144,7 @@ public sealed class RunbookDraftWriter(
             Cluster = GetInput("cluster"),
             Database = isCommand ? GetInput("database") : null,
             MaxRows = isCommand ? inputs.GetValueOrDefault("max_rows") : null,
-            Namespace = GetInput("namespace"),
+            Namespace = GetInput("namespace") ?? GetInput("default_namespace"),
             Block = isCommand && GetInput(NotebookBlockRef.IdInput) is { } block
                 ? new(block, GetInput("shell") ?? "bash", GetInput("template") ?? commandText)
                 : null,

@@ -62,6 +62,7 @@ public sealed class JobUndoSelector(
         }
 
         LeaveOut(changes, remaining, ListWithheld(job, changes, [.. byRun.SelectMany(list => list).Except(changes)]));
+        remaining.AddRange(KeptObjectSelector.Apply(changes, job.SelectionIds));
         if (!finder.HasUnappliedRestore(changes))
         {
             var needless = NeedlessRestartRules.ListWritten(changes);

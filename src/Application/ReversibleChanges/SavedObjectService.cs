@@ -68,7 +68,8 @@ public sealed class SavedObjectService(
     /// <summary>A worker changes an object only after saving it, so this check also stops a worker that the run has given up on.</summary>
     private static Refusal? FindRefusal(SessionView view, SavedObjectRequest request)
     {
-        if (view.Steps.FirstOrDefault(s => s.StepNumber == request.StepNumber) is not { Rollback.Automatic: true } step)
+        var step = view.Steps.FirstOrDefault(s => s.StepNumber == request.StepNumber);
+        if (step is not ({ Rollback.Automatic: true } or { OffersUndo: true }))
             return Refusal.Create(ApiError.NotFound, $"Step {request.StepNumber} of this run does not have 'rollback: auto'.");
         var isRunning = view.State == SessionState.Executing && view.CurrentStep == step.StepNumber
             && SavedObject.GetAttempt(request.Position) == step.Attempt;

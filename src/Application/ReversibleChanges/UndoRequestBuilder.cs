@@ -33,14 +33,18 @@ public sealed class UndoRequestBuilder(
             return UndoSelection.RefuseAsBusy(active);
 
         var undone = changes[true].ToList();
+        var kept = KeptObjectSelector.Apply(undone, selectionIds: null);
+        if (undone.Count == 0)
+            return UndoSelection.Refuse(
+                ApiError.NothingToUndo, $"Run {run.Id} created only what can hold data. Select it with `cavra run undo --all`.");
         if (!finder.HasUnappliedRestore(undone))
             undone.RemoveAll(NeedlessRestartRules.ListWritten(undone).Contains);
         if (undone.Count == 0)
             return UndoSelection.Refuse(ApiError.NothingToUndo, $"Run {run.Id} needs no undo: {NeedlessRestartRules.Reason}.");
 
         var staying = changes[false].Select(change => change.ToRemaining(revivals.FindProblem(change) ?? ExplainRemaining(change)));
-        var selection = await BuildAsync(actor, undone, [run], staying, revivals, cancellationToken);
-        var steps = selection.Remaining.Where(change => change.SessionId == id).Select(change => change.StepNumber);
+        var selection = await BuildAsync(actor, undone, [run], staying.Concat(kept), revivals, cancellationToken);
+        var steps = selection.Remaining.Except(kept).Where(change => change.SessionId == id).Select(change => change.StepNumber);
         var request = selection.Request! with { Undo = selection.Request.Undo! with { RemainingSteps = [.. steps] } };
         return selection with { Request = ticket is null ? request : request with { TicketId = ticket, IsTicketGenerated = false } };
     }

@@ -78,13 +78,19 @@ internal static class SqlRunWatcher
     private sealed class WaitingView(ApiCommandContext call, SessionView session) : SessionWatchView
     {
         private readonly HashSet<long?> _previews = [.. session.Steps.Where(step => step.IsPreview).Select(step => step.StepNumber)];
+        private readonly StopHint _stopHint = new(call, session);
 
         internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
 
+        internal override Task CloseAsync()
+        {
+            _stopHint.Dispose();
+            return Task.CompletedTask;
+        }
+
         internal override void PrintEvent(SessionEvent envelope)
         {
-            if (StopHint.ForEvent(session, envelope) is { } hint)
-                PrintStatus(hint);
+            _stopHint.Observe(envelope);
             if (envelope.Event == "approval.requested")
             {
                 var subject = envelope.Payload.StepNumbers.All(number => _previews.Contains(number)) ? " of the preview" : "";

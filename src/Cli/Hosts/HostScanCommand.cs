@@ -57,13 +57,8 @@ internal static class HostScanCommand
         throw new CliFailureException($"{address} port {port} returned no host key. {reason}");
     }
 
-    private static string FindScanProgram(CliContext context)
-    {
-        var folders = (context.GetVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
-        var fileName = OperatingSystem.IsWindows() ? HostKeyScanner.ProgramName + ".exe" : HostKeyScanner.ProgramName;
-        return folders.Select(folder => Path.Combine(folder, fileName)).FirstOrDefault(File.Exists)
-            ?? throw new CliFailureException($"{HostKeyScanner.ProgramName} was not found. Install the OpenSSH client (Debian: openssh-client).");
-    }
+    private static string FindScanProgram(CliContext context) => ProgramFinder.Find(context, HostKeyScanner.ProgramName)
+        ?? throw new CliFailureException($"{HostKeyScanner.ProgramName} was not found. Install the OpenSSH client (Debian: openssh-client).");
 
     private static void PrintKeyComparison(ApiCommandContext call, IReadOnlyList<string> keys, List<string> stored)
     {

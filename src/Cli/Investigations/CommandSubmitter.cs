@@ -16,6 +16,9 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
     /// <summary>The paused run that records the commands, instead of an investigation.</summary>
     internal long? PausedRunId { get; init; }
 
+    /// <summary>Whether the commands come from <c>cavra shell</c>, whose first line names the ticket.</summary>
+    internal bool IsForPrompt { get; init; }
+
     /// <summary>Whether the caller watches the next run, and asks the <see cref="HealthQuestion"/> at a terminal.</summary>
     internal bool AsksWhenUnhealthy { get; set; }
 
@@ -91,9 +94,13 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
         }
     }
 
-    private static void ReportOpened(ApiCommandContext call, string opened) =>
+    private void ReportOpened(ApiCommandContext call, string opened)
+    {
+        if (IsForPrompt && call.IsInteractive)
+            return;
         call.Printer.PrintStatus($"opened an investigation for {opened}, which also records your commands without --ticket. "
             + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(opened)} --close TEXT");
+    }
 
     // The ticket can have an investigation that was hidden, because it belongs to another team.
     private static async Task<bool> HasOpenedInvestigationAsync(ApiCommandContext call, SessionView session)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Editing;
+using Cavra.Actors.Cli.Kubernetes.Typed;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
@@ -18,7 +19,7 @@ internal sealed class DoCommand
     private readonly Argument<string[]> _command = new("COMMAND")
     {
         Description = "Command to run, preceded by `--`. If you pass a single quoted argument that contains spaces, such as 'df -h | sort', it "
-            + "runs in a shell. As with ssh, a host can come first: `cavra do web-1 df -h`.",
+            + "runs in a shell. As with ssh, a host or cluster can come first: `cavra do web-1 df -h`.",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<string?> _ticket = new("--ticket", "-t")
@@ -116,26 +117,16 @@ internal sealed class DoCommand
             [var shellCommand] => shellCommand,
             var argv => string.Join(' ', argv.Select(ShellQuoting.Quote)),
         };
+        var request = CreateRequest(call, command, inputs);
+        var maxInputBytes = KubeCommandPreparer.AppliesTo(request) ? Actors.Kubernetes.LocalFiles.MaxUnpackedBytes : PipedInputReader.MaxBytes;
         var stdin = call.GetValue(_noStdin) || (command is not null && !StdinEmbedder.MayReadStdin(command))
             ? null
-            : PipedInputReader.StartIfRedirected(call.Context);
+            : PipedInputReader.StartIfRedirected(call.Context, maxInputBytes);
         var piped = stdin is null ? [] : await stdin.ReadToEndAsync(call.CancellationToken);
-        if (piped is null)
-        {
-            call.Printer.PrintStatus("no data arrived on standard input, so the command runs without input; add --no-stdin to avoid waiting for it");
-        }
-        else if (piped.Length > 0)
-        {
-            command = StdinEmbedder.EmbedInput(
-                command ?? throw StdinEmbedder.CreateNotDeliveredError("runbook steps cannot read standard input"), piped);
-            call.Printer.PrintStatus(
-                $"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
-        }
-
-        var request = CreateRequest(call, command, inputs);
+        var submitter = new CommandSubmitter(GetTicket(call), call.GetValue(_environment)) { PausedRunId = call.GetValue(_run) };
+        if (!await TryAddLocalDataAsync(call, request, submitter, piped)) return ExitCodes.Ok;
         _window.Apply(call, request);
         if (piped is not [_, ..] && await HandleTerminalProgramAsync(call, request) is { } exitCode) return exitCode;
-        var submitter = new CommandSubmitter(GetTicket(call), call.GetValue(_environment)) { PausedRunId = call.GetValue(_run) };
         var isWatched = !call.GetValue(_detach) && !_window.IsSet(call);
         submitter.AsksWhenUnhealthy = isWatched;
         var session = await submitter.StartAsync(call, request);
@@ -143,6 +134,35 @@ internal sealed class DoCommand
         if (isWatched) return await WatchCommandAsync(call, session, piped is null ? stdin : null);
         var hasReport = session.Steps.Any(step => step.IsGenerated() || step.Inspection is { Exists: true, State: not "skipped" });
         return hasReport ? await SubmittedRequestPrinter.PrintAsync(call, session) : ReportDetached(call, session);
+    }
+
+    /// <summary>Adds standard input, and the files or the edit of a command for a cluster. Returns false if an edit has changed nothing.</summary>
+    /// <param name="piped">Null if standard input has stayed silent.</param>
+    private static async Task<bool> TryAddLocalDataAsync(
+        ApiCommandContext call, CommandOfHandRequest request, CommandSubmitter submitter, byte[]? piped)
+    {
+        if (KubeCommandPreparer.AppliesTo(request) && submitter.PausedRunId is null)
+        {
+            var input = piped is [_, ..] && KubeCommandPreparer.NeedsFile(request.Command!, piped) ? piped : null;
+            var preparer = new KubeCommandPreparer(call);
+            if (!await preparer.TryPrepareAsync(request, submitter, input)) return false;
+            await preparer.UploadAsync(request);
+            if (input is not null) return true;
+        }
+
+        if (piped is null)
+        {
+            call.Printer.PrintStatus("no data arrived on standard input, so the command runs without input; add --no-stdin to avoid waiting for it");
+        }
+        else if (piped.Length > 0)
+        {
+            request.Command = StdinEmbedder.EmbedInput(
+                request.Command ?? throw StdinEmbedder.CreateNotDeliveredError("runbook steps cannot read standard input"), piped);
+            call.Printer.PrintStatus(
+                $"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
+        }
+
+        return true;
     }
 
     internal static int ReportDetached(ApiCommandContext call, SessionView run)
@@ -230,7 +250,7 @@ internal sealed class DoCommand
         var isInputDropped = false;
         try
         {
-            var mayBeUndone = session.Steps.Any(step => step.Rollback.Automatic);
+            var mayBeUndone = session.Steps.Any(step => step.Rollback.Automatic || step.Effect.Reversal is "exact" or "state" or "partial");
             var watchTask = new SessionEventWatcher(call, watched, view, stopWhenPaused: true) { ShouldReloadCompletedRun = mayBeUndone }
                 .WatchAsync();
             if (idleStdin is not null) await Task.WhenAny(watchTask, idleStdin.FirstRead);

@@ -3,18 +3,20 @@ using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Parsing;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
+using Cavra.Actors.CommandAnalysis.Kubernetes;
 
 namespace Cavra.Actors.Cli.Investigations;
 
 /// <summary>
-/// Rewrites <c>do HOST COMMAND</c> as <c>do --hosts HOST -- COMMAND</c>. This precedes parsing, because only the inventory tells a host from
-/// a program, and that decides whose option the <c>-h</c> in <c>do web-1 df -h</c> is.
+/// Rewrites <c>do HOST COMMAND</c> as <c>do --hosts HOST -- COMMAND</c>, and likewise for a cluster. This precedes parsing, because only the
+/// inventory tells a host from a program, and that decides whose option the <c>-h</c> in <c>do web-1 df -h</c> is.
 /// </summary>
 internal static class LeadingHostResolver
 {
     private static readonly string[] TargetOptions = ["--hosts", "--cluster"];
 
-    /// <summary>Returns null if the arguments do not start with a host.</summary>
+    /// <summary>Returns null if the arguments do not start with a host or a cluster.</summary>
     internal static async Task<IReadOnlyList<string>?> RewriteAsync(CliContext context, Command root, string[] args)
     {
         if (args is not ["do" or "exec", ..]) return null;
@@ -27,7 +29,11 @@ internal static class LeadingHostResolver
 
         var name = target.Split('@')[^1];
         if (name is "" or ['.', ..]) return null;
-        var login = await FindLoginAsync(context, parsed, name);
+        var login = await FindAsync(context, parsed, async api => await api.Hosts[name].GetAsync(context.CancellationToken) is var host
+            && host.Name == name ? host.User : null);
+        if (login is null && words.Skip(1).SelectMany(word => word.Split(' ', '(')).Any(KubeCall.IsClient)
+            && await FindAsync(context, parsed, async api => (await api.KubeClusters[target].GetAsync(context.CancellationToken)).Name) == target)
+            return [options[0], "--cluster", target, .. options.Skip(1), "--", .. words.Skip(1)];
         // The server then says that the host is unknown or restricted, instead of asking someone to approve it as a program.
         if (login is null && (args.Contains("--") || words[1].StartsWith('-') || !LooksLikeHost(target))) return null;
         if (login is not null && target != name && target != $"{login}@{name}")
@@ -38,14 +44,13 @@ internal static class LeadingHostResolver
     private static bool LooksLikeHost(string word) =>
         word.Contains('@', StringComparison.Ordinal) || (word.Split('-') is [_, .., [_, ..] number] && number.All(char.IsAsciiDigit));
 
-    private static async Task<string?> FindLoginAsync(CliContext context, ParseResult parsed, string name)
+    private static async Task<string?> FindAsync(CliContext context, ParseResult parsed, Func<CavraClient, Task<string?>> read)
     {
         try
         {
             var server = new ConnectionResolver(context, ConnectionOptions.Read(parsed), "operator").Resolve();
             using var api = new ApiClient(server, context.Delay, new CliOutputPrinter(context, isJson: false).PrintStatus, context.Time);
-            var host = await api.Client.Hosts[name].GetAsync(context.CancellationToken);
-            return host.Name == name ? host.User : null;
+            return await read(api.Client);
         }
         catch (CliFailureException)
         {

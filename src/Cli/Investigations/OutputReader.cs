@@ -38,7 +38,7 @@ internal sealed class OutputReader(ApiCommandContext call, CommandSubmitter subm
 
         if (run.State != "completed")
             throw new CliFailureException($"the read did not succeed. For details: {Terminal.CliExecutable.Name} run show {run.Id}");
-        return [.. run.GetOrAddStep(1).HostStates.Keys.Select(host => view.Chunks.GetValueOrDefault(host)?.ToString() ?? "")];
+        return [.. run.GetOrAddStep(1).HostStates.Keys.DefaultIfEmpty("").Select(host => view.Chunks.GetValueOrDefault(host)?.ToString() ?? "")];
     }
 
     private sealed class OutputCollector(SessionWatchView? shown) : SessionWatchView

@@ -16,10 +16,11 @@ internal sealed class PipedInputReader
 
     private readonly CliContext _context;
     private readonly Stream _stream;
-    private readonly byte[] _buffer = new byte[MaxBytes + 1];
+    private readonly byte[] _buffer;
 
-    private PipedInputReader(CliContext context)
+    private PipedInputReader(CliContext context, int maxBytes)
     {
+        _buffer = GC.AllocateUninitializedArray<byte>(maxBytes + 1);
         (_context, _stream) = (context, context.OpenInput());
         FirstRead = Task.Run(async () => await _stream.ReadAsync(_buffer));
     }
@@ -28,7 +29,8 @@ internal sealed class PipedInputReader
     internal Task<int> FirstRead { get; }
 
     /// <summary>Starts reading standard input. Returns null if standard input is a terminal or is closed.</summary>
-    internal static PipedInputReader? StartIfRedirected(CliContext context) => context.HasPipedInput() ? new(context) : null;
+    internal static PipedInputReader? StartIfRedirected(CliContext context, int maxBytes = MaxBytes) =>
+        context.HasPipedInput() ? new(context, maxBytes) : null;
 
     /// <summary>Returns whether this process inherited a standard input that is not a terminal.</summary>
     internal static bool IsStdinRedirected()
@@ -57,9 +59,9 @@ internal sealed class PipedInputReader
                     .AsTask().WaitAsync(EndTimeout, _context.Time, cancellationToken);
             }
 
-            return length <= MaxBytes
+            return length < _buffer.Length
                 ? _buffer[..length]
-                : throw StdinEmbedder.CreateNotDeliveredError($"the data is larger than {MaxBytes / 1024} KiB");
+                : throw StdinEmbedder.CreateNotDeliveredError($"the data is larger than {_buffer.Length / 1024} KiB");
         }
         catch (TimeoutException)
         {

@@ -18,6 +18,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     private readonly int _queueHostWidth = MeasureQueueHosts(session);
 
     private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
+    private readonly StopHint _stopHint = new(call, session);
     private (int Step, string Text)? _heading;
     private bool _hasBinaryOutput;
     private bool _isTruncated;
@@ -43,8 +44,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         var isDiff = _diffSteps.Contains(step);
         _isTruncated |= !isDiff && payload.Truncated;
         _isMasked |= !isDiff && payload.Redactions.Count > 0;
-        if (StopHint.ForEvent(session, envelope) is { } hint)
-            PrintStatus(hint);
+        _stopHint.Observe(envelope);
         if (envelope.Event is "execution.step.output" or "execution.step.failed" || payload.Hosts.Any(host => host.State == "failed"))
             PrintHeading(step);
         switch (envelope.Event)
@@ -91,6 +91,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
     internal override Task CloseAsync()
     {
+        _stopHint.Dispose();
         FlushPartialLines();
         return Task.CompletedTask;
     }

@@ -85,6 +85,8 @@ internal sealed class KubeAddCommand
         var existing = await FindClusterAsync(call, cluster.Name);
         if (existing is not null && !call.GetValue(_replace))
             throw new CliFailureException($"there is already a cluster named {cluster.Name}. To change it, add --replace.");
+        if (!cluster.AllowHelmSecrets && call.IsInteractive)
+            cluster = cluster with { AllowHelmSecrets = await KubeReadinessPrinter.AskAboutHelmAsync(call) };
         if (secret is not null) await StoreSecretAsync(call, cluster.Name, cluster.Environment.ToWireName(), secret);
 
         var request = TargetApiConverter.CreateRequest<KubernetesClusterRequest>(
@@ -95,7 +97,7 @@ internal sealed class KubeAddCommand
         if (existing is { } former) await KubeCommands.DeleteOwnCredentialAsync(call, former);
         if (cluster.WorkerAccount)
             call.Printer.PrintStatus($"start the worker in the cluster with: --capabilities {KubernetesCluster.GetWorkerAccountCapability(cluster.Name)}");
-        call.Printer.PrintStatus($"to test the connection: {call.Context.CommandName} kube check {cluster.Name}");
+        KubeReadinessPrinter.Print(call, cluster);
         return ExitCodes.Ok;
     }
 

@@ -71,7 +71,10 @@ internal static class NextStepCatalog
         ),
         ([NoSuchStep], r => [r.Suggest("To list the run's steps", "run steps", r.Run ?? "ID")]),
         ([NoSuchHost], r => [r.Suggest("To list the run's hosts", "run hosts", r.Run ?? "ID")]),
-        ([NoSuchFile, RangeNotSatisfiable], r => [r.Suggest("To list the run's artifacts", "run files", r.Run ?? "ID")]),
+        (
+            [NoSuchFile, RangeNotSatisfiable],
+            r => r.Path is "do" or "shell" ? [] : [r.Suggest("To list the run's artifacts", "run files", r.Run ?? "ID")]
+        ),
         ([SessionArchived, FilesFull], r => [r.SuggestToAdmin("An admin can see what is kept with", "retention status")]),
         ([CommandsRunning], r => [r.Suggest("To find the active commands", "run list", r.Path == "do" ? [] : ["--ticket", GetTicket(r)])]),
         ([InvestigationClosed], r => [r.Suggest("To open a new one", "investigate", GetTicket(r), "--env", "ENV", "--reason", "Follow-up")]),

@@ -27,7 +27,7 @@ internal static class PlanSummaryPrinter
             Count(reversals[Reversal.Exact].Count() + reversals[Reversal.State].Count() + reversals[Reversal.Command].Count(), "can be undone"),
             Count(reversals[Reversal.Partial].Count(), "can be undone in part"),
             Count(reversals[Reversal.Unknown].Count(), "with a rollback of unknown extent"),
-            Count(steps.Count(s => s.Irreversible), "is irreversible", "are irreversible"),
+            Count(reversals[Reversal.None].Count(s => s.Irreversible), "is irreversible", "are irreversible"),
             Count(steps.Count(s => s.Effect.DestroysData), "destroys data", "destroy data"),
         ];
         printer.PrintWrapped($"Plan: {string.Join(", ", parts.Where(p => p.Length > 0).DefaultIfEmpty("no steps"))}.");
@@ -65,7 +65,7 @@ internal static class PlanSummaryPrinter
 
     internal static string FormatRollback(PreviewStep step) => step.ReadEffect().Reversal switch
     {
-        _ when step.Irreversible => "irreversible",
+        Reversal.None when step.Irreversible => "irreversible",
         Reversal.Exact or Reversal.Command => "yes",
         Reversal.State => "state only",
         Reversal.Partial => "in part",

@@ -26,8 +26,8 @@ internal static class StepDetailsPrinter
         else if (!IsManualStep(step))
             PrintField(printer, "effect", summary);
         if (step.Irreversible)
-            PrintField(printer, "rollback", "none (irreversible)");
-        else if (effect.Reversal != Sessions.Reversal.None)
+            PrintField(printer, "rollback", effect.Reversal == Sessions.Reversal.None ? "none (irreversible)" : "on request, from the saved objects");
+        else if (effect.Reversal != Sessions.Reversal.None && step.Rollback.Exists)
             PrintField(printer, "rollback", step.Rollback.Command.ToCommandText() + FormatRollbackUser(step));
         foreach (var (name, text) in ListDetails(step).Where(detail => shared?.Contains(detail) != true))
             PrintField(printer, name, text);

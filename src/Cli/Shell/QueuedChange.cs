@@ -21,7 +21,7 @@ internal sealed class QueuedChange(string label, CommandOfHandRequest request)
 
     internal QueuedSql? Sql { get; set; }
 
-    /// <summary>Null for SQL.</summary>
+    /// <summary>Null for SQL and for a cluster.</summary>
     internal UserShell? Shell { get; init; }
 
     /// <summary>The value of <c>$?</c>, unless it comes from the previous entry.</summary>

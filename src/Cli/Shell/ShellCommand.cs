@@ -11,10 +11,11 @@ namespace Cavra.Actors.Cli.Shell;
 internal sealed class ShellCommand
 {
     private const string DatabasePrefix = "db:";
+    private const string ClusterPrefix = "kube:";
 
     private readonly Argument<string> _target = new("TARGET")
     {
-        Description = "Host, selector such as role=web, or database. If a host has the database's name, write db:NAME.",
+        Description = "Host, selector such as role=web, cluster or database. If two have the same name, write kube:NAME or db:NAME.",
     };
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
@@ -32,7 +33,8 @@ internal sealed class ShellCommand
     internal static Command Create(CliContext context)
     {
         var instance = new ShellCommand();
-        var command = new Command("shell", "Work on hosts or a database at a prompt\nReads run at once. Changes are queued for one approval.")
+        var command = new Command(
+            "shell", "Work on hosts, a cluster or a database at a prompt\nReads run at once. Changes are queued for one approval.")
         {
             instance._target, instance._ticket, instance._environment, instance._reason, instance._timeout,
         };
@@ -44,22 +46,33 @@ internal sealed class ShellCommand
         var name = settings.Target;
         if (name.StartsWith(DatabasePrefix, StringComparison.Ordinal))
             return await OpenDatabaseAsync(call, settings with { Target = name[DatabasePrefix.Length..] });
+        if (name.StartsWith(ClusterPrefix, StringComparison.Ordinal))
+            return await OpenClusterAsync(call, settings with { Target = name[ClusterPrefix.Length..] });
         try
         {
             return await OpenHostsAsync(call, settings);
         }
         catch (CliFailureException error) when (error.Code is not null)
         {
-            if (!await call.Client.Databases.ListAsync(call.CancellationToken).AnyAsync(database => database.Name == name, call.CancellationToken))
-                throw;
-            return await OpenDatabaseAsync(call, settings);
+            if (await call.Client.Databases.ListAsync(call.CancellationToken).AnyAsync(database => database.Name == name, call.CancellationToken))
+                return await OpenDatabaseAsync(call, settings);
+            if (await call.Client.KubeClusters.ListAsync(call.CancellationToken).AnyAsync(cluster => cluster.Name == name, call.CancellationToken))
+                return await OpenClusterAsync(call, settings);
+            throw;
         }
+    }
+
+    private static async Task<ClusterShell> OpenClusterAsync(ApiCommandContext call, ShellSettings settings)
+    {
+        var cluster = await call.Client.KubeClusters[settings.Target].GetAsync(call.CancellationToken);
+        PrintWelcome(call, settings, cluster.Name, cluster.Environment);
+        return new(settings with { Environment = settings.Environment ?? cluster.Environment }, call.Context);
     }
 
     private static async Task<DatabaseShell> OpenDatabaseAsync(ApiCommandContext call, ShellSettings settings)
     {
         var database = await call.Client.Databases[settings.Target].GetAsync(call.CancellationToken);
-        PrintWelcome(call, database.Name, database.Environment);
+        PrintWelcome(call, settings, database.Name, database.Environment);
         return new(settings with { Environment = settings.Environment ?? database.Environment }, database.Engine == "postgresql");
     }
 
@@ -74,7 +87,7 @@ internal sealed class ShellCommand
             var hosts = preview.Steps[0].Hosts;
             var shell = new HostShell(settings with { Environment = preview.Environment }, hosts);
             await shell.ConnectAsync(call);
-            PrintWelcome(call, RangeListFormatter.FormatNames([.. hosts]), preview.Environment);
+            PrintWelcome(call, settings, RangeListFormatter.FormatNames([.. hosts]), preview.Environment);
             return shell;
         }
         catch (CliFailureException error) when (error.Details.Errors.ContainsKey("shell"))
@@ -83,10 +96,11 @@ internal sealed class ShellCommand
         }
     }
 
-    private static void PrintWelcome(ApiCommandContext call, string targets, string environment)
+    private static void PrintWelcome(ApiCommandContext call, ShellSettings settings, string targets, string environment)
     {
+        var ticket = settings.Ticket is null ? "" : $", {settings.Ticket}";
         if (call.Context.CanPrompt)
-            call.Printer.PrintStatus($"{targets} ({environment}). Reads run at once, and changes wait for :submit. See :help.");
+            call.Printer.PrintStatus($"{targets} ({environment}{ticket}). Reads run at once, and changes wait for :submit. See :help.");
     }
 
     private async Task<int> ExecuteAsync(ApiCommandContext call)

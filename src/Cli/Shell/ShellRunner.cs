@@ -28,7 +28,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         var request = QueuedChange.Combine([line]);
         request.Reason = defaultReason;
         request.Diff = null;
-        request.ReadOnly = line.Shell is null ? null : true;
+        request.ReadOnly = line.Sql is null ? true : null;
         var run = await submitter.StartAsync(call, request);
         var exitCode = await WatchAsync(call, run);
         var step = run.Steps[^1];
@@ -75,7 +75,9 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
             call, patient => JobUndoStarter.SendAsync(patient, request, RunStartCommand.CreateIdempotencyKey()));
         JobUndoStarter.PrintRemaining(call, run.NotUndone);
         var exitCode = await WatchAsync(call, run);
-        if ((await SettleAsync(call, run.SessionId)).State == "completed")
+
+        // At a terminal, the undo's own output says what it has restored.
+        if ((await SettleAsync(call, run.SessionId)).State == "completed" && !call.IsInteractive)
             call.Printer.PrintStatus($"run {run.SessionId} completed the undo");
         return exitCode;
     }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Shell;
 internal sealed class ShellSession(ShellTarget target, LineReader reader)
 {
     private const string Help = """
-        Reads run at once. Changes, and files that you open with vim or nano, are queued, and so is every line after them.
+        Reads run at once. Changes, and files that you open with vim, nano or kubectl edit, are queued, and so is every line after them.
           :submit [REASON]      Run the queue, with one approval (--detach: do not wait)
                                 Each host finishes before the next (--line-by-line: each line visits all hosts)
           :now COMMAND          Run one read or change ahead of the queue
@@ -24,6 +24,7 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
           :get FROM [TO]        Download a file (--become USER)
           :quit                 Leave, also with exit or Ctrl-D
         Commands get no keyboard input. Ctrl-C stops a read, and withdraws a change that has not started.
+        A ticket's investigation stays open until: cavra investigate TICKET --close TEXT
         """;
 
     private readonly ChangeQueue _queue = new(target.Submitter);
@@ -165,7 +166,7 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
 
     private string ExpandHistory(ApiCommandContext call, string text)
     {
-        _previousLine = target is HostShell || text == "!!" ? HistoryExpander.Expand(text, _previousLine, call.Context.CanPrompt) : text;
+        _previousLine = target is not DatabaseShell || text == "!!" ? HistoryExpander.Expand(text, _previousLine, call.Context.CanPrompt) : text;
         if (_previousLine != text)
             call.Printer.PrintStatus(_previousLine);
         return _previousLine;

@@ -6,13 +6,13 @@ namespace Cavra.Actors.Cli.Shell;
 /// <summary>The options of a shell that apply to all of its runs.</summary>
 internal sealed record ShellSettings(string Target, string? Ticket, string? Environment, string? Reason, string? Timeout);
 
-/// <summary>Interprets the lines that are typed for hosts or for a database.</summary>
+/// <summary>Interprets the lines that are typed for hosts, a cluster or a database.</summary>
 internal abstract class ShellTarget
 {
     protected ShellTarget(ShellSettings settings)
     {
         Settings = settings;
-        Submitter = new(settings.Ticket, settings.Environment);
+        Submitter = new(settings.Ticket, settings.Environment) { IsForPrompt = true };
         Runner = new(Submitter, settings.Reason);
     }
 

@@ -30,6 +30,10 @@ public sealed class TypedLine(string text)
     public IEnumerable<TypedWord> Words => _script.Commands
         .SelectMany(command => command.Words.Concat(command.Writes)).Where(word => word.Source is not null).Select(ToWord).Distinct();
 
+    /// <summary>The files that commands redirect their output to.</summary>
+    public IEnumerable<TypedWord> Outputs => _script.Commands.SelectMany(command => command.Writes)
+        .Where(word => word is { Source: not null, Text: not "/dev/null" }).Select(ToWord);
+
     /// <summary>Whether the line only uses builtins that set the directory, variables or options.</summary>
     public bool OnlySetsState => _script is { Error: null, Commands: [_, ..] } && _script.Commands.All(command => command.Writes is []
         && command.Words is [] or [{ Text: "cd" or "pushd" or "popd" }, ..] or [{ Text: "export" or "unset" or "set" or "shopt" or "umask" }, _, ..]);

@@ -66,7 +66,7 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
 
     /// <summary>Creates the client for the objects that a step saves or undoes. Returns null for any other step.</summary>
     internal SavedObjectClient? CreateSavedObjectClient(CommandFrame command, PlannedStep step, TimeProvider time) =>
-        step is { Rollback.Automatic: true } or { Undo: not null }
+        step is { Rollback.Automatic: true } or { OfferedUndo: not null } or { Undo: not null }
             ? new(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time)
             : null;
 

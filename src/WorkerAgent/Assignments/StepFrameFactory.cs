@@ -60,6 +60,7 @@ internal static class StepFrameFactory
         IsUnchanged = end.IsUnchanged || (step?.Database is not null && end.Outcome == StepOutcome.NotRun),
         IsPartial = end.IsPartial,
         Unsaved = end.Unsaved,
+        Findings = end.Findings,
         HasCheckPassed = end.HasCheckPassed,
         IsPreviewComplete = IsPreviewComplete(command, step, end),
         ExecutionMs = end.ExecutionMs,

@@ -157,6 +157,8 @@ internal sealed record StepExecutionResult
     /// <summary>Set if the step, or the one that it previews, can run only without its undo.</summary>
     internal UnsavedChange? Unsaved { get; init; }
 
+    internal ChangeFindings? Findings { get; init; }
+
     /// <inheritdoc cref="HostProgress.UndoObstacle"/>
     internal string? UndoObstacle { get; init; }
 

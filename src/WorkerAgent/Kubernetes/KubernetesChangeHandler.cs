@@ -4,7 +4,7 @@ using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.Execution.Folders;
+using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
@@ -24,32 +24,39 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
     /// <summary>The folders in which to look for Kubernetes clients that are installed outside <c>/usr</c>.</summary>
     internal string? ClientSearchPath { get; init; } = Environment.GetEnvironmentVariable("PATH");
 
+    private ProxiedCommandRunner Programs => new(commands, launcher, ClientSearchPath);
+
     public bool CanHandle(StepExecution step) => step.Kube is not null;
 
     public async Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        if (!invocation.Step.Planned!.Inspection!.IsBinding)
+        var step = invocation.Step;
+        var inspection = step.Planned!.Inspection!;
+        using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
+        if (!inspection.Searches.IsDefault)
+            return await MountedSecretChecker.CheckAsync(invocation, session, Programs, cancellationToken);
+        if (!inspection.IsBinding)
             await invocation.WriteOutputAsync("Warning: the result is not known yet, because an earlier step may change the same objects.\n");
-        return await PreviewAsync(invocation, cancellationToken);
+        var result = await Programs.DryRunAsync(invocation, session, [], "", cancellationToken);
+        if (result.Findings is not { } findings)
+            return result;
+
+        // An earlier step may grant the permission, or create what the command needs.
+        findings = findings with { Refusal = inspection.IsBinding ? findings.Refusal : null };
+        if (session.Cluster.DeletesReplica && result.Outcome == StepOutcome.Succeeded)
+            findings = findings with { IsSpareReplica = await SpareReplicaChecker.IsSpareAsync(step.Command, session, cancellationToken) };
+        return result with { Findings = findings };
     }
 
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        var step = invocation.Step;
-        if (step.Planned is { Undo: not null })
+        if (invocation.Step.Planned is { Undo: not null })
             return await UndoAsync(invocation, cancellationToken);
-        using var scratch = new ScratchDirectory();
-        var workFolderCopy = WorkFolderCopier.TryCopy(step, scratch, launcher.User?.Id);
-        using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
-        using var proxy = new KubernetesProxy(session, KubernetesAccessMode.Preview, step.Redactor, interceptor: null, approvedChanges: null);
-        var dryRun = invocation with
-        {
-            Step = step with { WorkFolder = workFolderCopy ?? step.WorkFolder },
-            ConfigureSandbox = request => KubernetesSandboxSetup.RestrictToDryRun(request, workFolderCopy is not null),
-            ReplaceOutput = (exitCode, errorTail) => FormatPreview(step, proxy, exitCode, errorTail),
-        };
-        var result = await RunBehindProxyAsync(dryRun, session, proxy, cancellationToken);
-        return result with { Preview = proxy.Preview!.Report, HasPreviewGap = proxy.Preview.Report.HasGap };
+        using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
+        var result = await Programs.DryRunAsync(invocation, session, [], "", cancellationToken);
+        if (result.Findings?.Refusal is { } refusal)
+            await invocation.Pump.WriteStatusAsync(refusal + "\n");
+        return result;
     }
 
     public async Task<StepExecutionResult> ApplyAsync(CommandInvocation invocation, CancellationToken cancellationToken)
@@ -59,13 +66,18 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
             return await UndoAsync(invocation, cancellationToken);
         var isReadOnly = step.Planned is { } planned && KubeAccessAnalyzer.IsLimitedToReads(planned, step.IsRollback);
         var mode = isReadOnly ? KubernetesAccessMode.ReadOnly : KubernetesAccessMode.ReadWrite;
-        var interceptor = !isReadOnly && step.SavedObjects is { } saved ? new ObjectSavingInterceptor(saved, time) : null;
+        var findings = step.Planned is { OfferedUndo: not null } ? new FindingsCollector() : null;
+        var interceptor = !isReadOnly && step.SavedObjects is { } saved ? new ObjectSavingInterceptor(saved, time, findings) : null;
         var approvedChanges = step is { IsRollback: false, Planned.Preview.IsAuto: true }
             ? (step.ApprovedPreview as PreviewReport)?.Changes ?? []
             : null;
         using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
+        var needsSpare = session.Cluster.DeletesReplica && step.ChangeScope is not { CanDeleteLastReplica: true };
+        if (needsSpare && !await SpareReplicaChecker.IsSpareAsync(step.Command, session, cancellationToken))
+            throw new StepStartException(StepReason.ExpectationFailed, "the pod has no other ready replica now. Submit it again, for two approvals");
         using var proxy = new KubernetesProxy(session, mode, step.Redactor, interceptor, approvedChanges);
-        return await RunBehindProxyAsync(invocation, session, proxy, cancellationToken);
+        var result = await Programs.RunAsync(invocation, session, proxy, cancellationToken);
+        return result with { Findings = findings?.ToFindings(step.Redactor.MaskText) };
     }
 
     public async Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken)
@@ -77,38 +89,12 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
 
     private async Task<StepExecutionResult> UndoAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
-        var result = await new KubernetesUndoRunner(invocation, session.Client, time).RunAsync(cancellationToken);
+        // The only program of an undo is Cavra's own call of `helm rollback`, which prints no part of a release.
+        var access = invocation.Step.Kube!;
+        var step = invocation.Step with { Kube = access with { Cluster = access.Cluster with { AllowHelmSecrets = true } } };
+        using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
+        var result = await new KubernetesUndoRunner(invocation, session, Programs, time).RunAsync(cancellationToken);
         return session.AddToResult(result, invocation.Step.Redactor);
-    }
-
-    private static string FormatPreview(StepExecution step, KubernetesProxy proxy, int? exitCode, string errorTail)
-    {
-        if (step.Redactor.IsMaskingEverything)
-            proxy.RefusedChange = "the command handles more Secret values than Cavra can mask. Split the change into several steps";
-        var completeness = exitCode != 0 || proxy.RefusedChange is not null ? PreviewCompleteness.Failed
-            : PreviewCompletenessEvaluator.Evaluate(step.Command, errorTail, proxy.HasFailedRequest);
-        var report = proxy.Preview!.Report;
-        report.HasGap = completeness is PreviewCompleteness.HadErrors or PreviewCompleteness.Failed;
-        report.MaskDetails(step.Redactor.MaskText);
-        // Otherwise, a command could hide an object from approvers by putting its name in a Secret.
-        step.Redactor.ForgetObservedValues();
-        return report.Format(completeness);
-    }
-
-    /// <summary>Fails a command that went on after Cavra refused a change, or whose outputs would silently be masks.</summary>
-    private static StepExecutionResult CheckResult(StepExecutionResult result, StepExecution step, KubernetesProxy proxy, KubernetesSession session)
-    {
-        var problem = proxy.RefusedChange is not null ? proxy.Preview is null ? "the step did not match its preview" : "the preview is incomplete"
-            : !result.Outputs.IsDefault && step.Redactor.HasMaskedObservedValue
-                && result.Outputs.FirstOrDefault(output => output.Value.Contains("***", StringComparison.Ordinal)) is { Name: { } name }
-                ? $"the output {name} contains the value of a Kubernetes Secret. Read the Secret in the step that needs it"
-            : null;
-        if (problem is null)
-            return result;
-        session.LastProblem = proxy.RefusedChange;
-        return result.Outcome != StepOutcome.Succeeded ? result
-            : result with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = problem, Outputs = default };
     }
 
     private static OutputChunk ToEvidence(KubernetesRequestRecord request, StepExecution step) =>
@@ -141,21 +127,5 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         {
             throw new StepStartException(StepReason.Cancelled, "the step was stopped before it ran");
         }
-    }
-
-    private async Task<StepExecutionResult> RunBehindProxyAsync(
-        CommandInvocation invocation, KubernetesSession session, KubernetesProxy proxy, CancellationToken cancellationToken)
-    {
-        var step = invocation.Step;
-        var proxied = invocation with
-        {
-            ConfigureSandbox = request =>
-                KubernetesSandboxSetup.AddProxy(invocation.ConfigureSandbox(request), session.Cluster, proxy, ClientSearchPath),
-        };
-        var result = await commands.RunAsync(proxied, cancellationToken);
-        if (step.Redactor.IsMaskingEverything)
-            await invocation.Pump.WriteStatusAsync(
-                "the step handled more Secret values than Cavra can mask, so the rest of its output is hidden. Select fewer Secrets\n");
-        return session.AddToResult(CheckResult(result, step, proxy, session), step.Redactor);
     }
 }

@@ -12,6 +12,9 @@ internal static class KubernetesSandboxSetup
 {
     private const string KubeconfigName = "kubeconfig";
     private const string ProgramFolder = "/run/cavra/bin";
+    private const string ArchiveName = "local-files.tar.gz";
+    private const string UnpackScript = $"mkdir {LocalFiles.Directory} && "
+        + $"tar -xmzf {ConnectorLaunch.CredentialsDirectory}/{ArchiveName} --no-same-owner -C {LocalFiles.Directory} && exec \"$@\"";
     private static readonly string[] ClientPrograms = ["kubectl", "oc", "helm"];
 
     // This address exists only in the sandbox's network namespace. It is not 127.0.0.1, which the step's own programs may listen on.
@@ -31,6 +34,13 @@ internal static class KubernetesSandboxSetup
             new("KUBECACHEDIR", "/tmp/.kube-cache"),
             new("KUBERC", "off"),
         ]),
+    };
+
+    /// <summary>The sandbox unpacks the archive into its own memory, so the files never reach the worker's disk.</summary>
+    internal static SandboxRequest AddLocalFiles(SandboxRequest request, byte[] archive) => request with
+    {
+        Credentials = [.. request.Credentials, new(ArchiveName, archive)],
+        Argv = ["/bin/sh", "-c", UnpackScript, "sh", .. request.Argv],
     };
 
     /// <summary>Restricts a preview's sandbox to the proxy and to temporary files.</summary>

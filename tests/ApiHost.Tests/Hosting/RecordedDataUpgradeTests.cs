@@ -38,6 +38,7 @@ public sealed class RecordedDataUpgradeTests
             var path = recorded["path"]!.ToString();
             var current = (await admin.GetAsync(path)).Text.Replace(@"  runbook_failures: restricted\n", "", StringComparison.Ordinal);
             current = current.Replace(@"  on_call_reads: approval\n", "", StringComparison.Ordinal);
+            current = current.Replace(@"  pod_reads: approval\n  replica_deletions: two_approvals\n", "", StringComparison.Ordinal);
             if (int.Parse(format) < 10) current = current.Replace(AddedSettings, "", StringComparison.Ordinal);
             differences.AddRange(FindDifferences(recorded["answer"], OmitAddedCredentialFiles(JsonNode.Parse(current), recorded["answer"]), path));
         }

@@ -18,9 +18,9 @@ internal sealed class CallerTable(RunningInstallation installation, RetryingSess
     /// <summary>What the runbook's step says about its rollback.</summary>
     internal string RunbookRollback { get; init; } = "rollback: auto";
 
-    /// <summary>Only hosts have a prompt that queues changes.</summary>
+    /// <summary>A database's prompt has tests of its own.</summary>
     internal IEnumerable<string> Callers =>
-        "terminal script json shell console mcp runbook".Split().Where(caller => caller != "shell" || targetField == "hosts");
+        "terminal script json shell console mcp runbook".Split().Where(caller => caller != "shell" || targetField != "database");
 
     /// <summary>Submits the change, and approves its only request.</summary>
     /// <param name="whileWaiting">Runs before the approval.</param>

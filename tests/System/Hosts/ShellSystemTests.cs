@@ -33,7 +33,6 @@ public sealed partial class ShellSystemTests : IClassFixture<NginxHostFixture>
         (await _site.RunCliAsync("approvals", $"{run}")).ShouldMatch("limit:? +1h");
         await _site.ApproveAsync(run, "completed");
         await terminal.WaitForAsync(Prompt);
-        terminal.Screen.ShouldContain($"run cancel {run}");
         await WaitForAnswerAsync("2048");
 
         await _site.ApproveAsync(ReadRun(await terminal.EnterAsync(":undo", Waiting)), "completed");

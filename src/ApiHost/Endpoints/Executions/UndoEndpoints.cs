@@ -19,7 +19,7 @@ internal sealed class UndoEndpoints(
     private const string RunsField = "session_ids";
     private const string SelectionField = "also_undo";
     private const int MaxTicketLength = 200;
-    private const int MaxSelectionIdLength = 30;
+    private const int MaxSelectionIdLength = 40;
 
     private static readonly ListShape RunsShape = new(
         "The runs to undo (default: all runs of the ticket). With ticket_id, also their changes that precede an irreversible one",

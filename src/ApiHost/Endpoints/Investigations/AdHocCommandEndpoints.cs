@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Copying;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Kubernetes;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
@@ -167,7 +168,7 @@ internal sealed partial class AdHocCommandEndpoints(
         var infersRollback = body.Flag("infer_rollback", "Without 'rollback', save what the command changes on hosts in every environment, and not only in prod. Default: true with 'shell'")
             ?? command is { Shell: not null, NoRollback: null };
         command = command with { IsRollbackDefault = infersRollback && command.Rollback is null };
-        command = FileEditReader.ReadInto(InteractiveCommandRules.AddConfirmations(command), body);
+        command = KubeCommandReader.ReadInto(FileEditReader.ReadInto(InteractiveCommandRules.AddConfirmations(command), body), body);
         if (command is { Cwd: not null, Hosts.IsEmpty: true }) body.Fail("cwd", "requires 'hosts'");
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
         return FileCopyRequestReader.AddCopy(body, command);

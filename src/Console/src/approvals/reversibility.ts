@@ -11,6 +11,18 @@ export type Reversibility = StepEffect['reversal'] | 'destroys'
 
 export const isRead = ({ effect }: StepWithEffect): boolean => effect?.action === 'read'
 
+type PlannedChange = StepWithEffect & { irreversible?: boolean | null | undefined; rollback?: unknown }
+
+/** A typed change in a cluster has no rollback, but saves objects for an undo. */
+export const isUndoOffered = ({ effect, rollback }: PlannedChange): boolean => !rollback && ['exact', 'state', 'partial'].includes(effect?.reversal ?? '')
+
+export const isIrreversible = (step: PlannedChange): boolean => !!step.irreversible && !isUndoOffered(step)
+
+export function describeMissingRollback(step: PlannedChange): string {
+  if (isUndoOffered(step)) return 'on request, from the saved objects'
+  return step.irreversible ? 'none: this step is irreversible' : 'none'
+}
+
 /** A restart cannot be taken back, so its automatic rollback is labelled differently. */
 export const relabelRollback = (look: StateLook, { effect }: StepWithEffect): StateLook =>
   look === stepLooks['rolled_back'] && effect?.reversal === 'state' ? { ...look, word: 'State restored' } : look

@@ -1,5 +1,6 @@
 import type { Preview, PreviewStep } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
+import { isIrreversible, isUndoOffered } from '../approvals/reversibility'
 import { count } from '../design/text'
 
 const maxListed = 8
@@ -16,10 +17,10 @@ export function PlanSummary({ preview }: { preview: Preview }) {
   const gated = steps.filter(needsApproval)
   const quorums = [...new Set(gated.map((step) => step.gate!.quorum))]
   const denied = steps.filter((step) => step.verdict === 'deny')
-  const reversible = steps.filter((step) => step.rollback)
+  const reversible = steps.filter((step) => step.rollback || isUndoOffered(step))
   const stateOnly = steps.filter((step) => step.effect?.reversal === 'state')
   const partial = steps.filter((step) => step.effect?.reversal === 'partial')
-  const irreversible = steps.filter((step) => step.irreversible)
+  const irreversible = steps.filter(isIrreversible)
   return (
     <dl className="facts inside plan-summary" aria-label="Plan summary">
       {denied.length > 0 && (

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { get } from '../api/request'
 import type { Approval, Session, SessionEvent, Step } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
+import { describeMissingRollback } from '../approvals/reversibility'
 import { nobodyAsked } from '../approvals/right'
 import { Votes } from '../approvals/Votes'
 import { Command, Visible } from '../design/Command'
@@ -102,7 +103,7 @@ function PlanStep({ session, step, approvals, events, children }: PlanStepProps)
         )}
         <Sandbox step={step} />
         <dt>Rollback</dt>
-        <dd>{step.rollback ? <Command command={step.rollback.command} inline /> : step.irreversible ? 'none: this step is irreversible' : 'none'}</dd>
+        <dd>{step.rollback ? <Command command={step.rollback.command} inline /> : describeMissingRollback(step)}</dd>
         {step.digest && (
           <>
             <dt>Digest</dt>

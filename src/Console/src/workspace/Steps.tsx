@@ -3,7 +3,7 @@ import { isExcerpt } from '../api/brief'
 import { live, openQuestion } from '../api/queries'
 import type { Approval, Session, SessionEvent, Step } from '../api/shapes'
 import { quorumText } from '../approvals/quorum'
-import { relabelRollback } from '../approvals/reversibility'
+import { isIrreversible, relabelRollback } from '../approvals/reversibility'
 import { nobodyAsked, voteRight } from '../approvals/right'
 import { Votes } from '../approvals/Votes'
 import { Command, Visible } from '../design/Command'
@@ -116,7 +116,7 @@ function scrollToStep(list: HTMLElement, step: number | null): void {
 }
 
 /** From here on not everything can be taken back. A step that does not run takes nothing away. */
-export const pointOfNoReturn = (steps: readonly Step[]): number | undefined => steps.find((s) => s.irreversible && s.state !== 'skipped')?.step_number
+export const pointOfNoReturn = (steps: readonly Step[]): number | undefined => steps.find((s) => isIrreversible(s) && s.state !== 'skipped')?.step_number
 
 interface RowProps extends Choice {
   session: number
@@ -260,7 +260,7 @@ function StepDetail({ session, step, approval, alone, events, at, host, onHost }
           {step.blast_radius}
           {step.critical && '; the runbook marks this step as critical'}
           {step.destructive && ', destructive'}
-          {step.irreversible && ', irreversible'}
+          {isIrreversible(step) && ', irreversible'}
         </dd>
         {!!decided?.rules.length && (
           <>

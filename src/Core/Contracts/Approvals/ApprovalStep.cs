@@ -112,8 +112,8 @@ public record ApprovalStep
         Network = step.Network,
         Targets = step.Targets,
         Connector = step.Connector,
-        Hosts = step.Hosts.IsDefaultOrEmpty ? default : [.. step.Hosts.Select(h => h.Name)],
-        Logins = step.Hosts.IsDefaultOrEmpty ? default : [.. step.Hosts.Select(h => h.Login)],
+        Hosts = ListHosts(step, host => host.Name),
+        Logins = ListHosts(step, host => host.Login),
         Rollout = step.Rollout,
         Files = step.Files,
         Fields = fields,
@@ -122,4 +122,7 @@ public record ApprovalStep
         TimeoutS = step.TimeoutSeconds,
         When = step.Template?.When,
     };
+
+    private static ImmutableArray<string> ListHosts(PlannedStep step, Func<PlannedHost, string> select) =>
+        step.Hosts.IsDefaultOrEmpty ? default : [.. step.Hosts.Select(select)];
 }

@@ -9,6 +9,9 @@ public sealed record PlannedKubeCluster
     /// <summary>The capability of a worker that can run steps against a Kubernetes cluster.</summary>
     public const string Capability = "cluster-steps";
 
+    /// <summary>The capability of a worker that knows <see cref="Files"/>, <see cref="ReadsPod"/> and <see cref="DeletesReplica"/>.</summary>
+    public const string TypedCapability = "typed-cluster-commands";
+
     /// <summary>The prefix of every user name that Cavra impersonates, as in <c>cavra:alice</c>.</summary>
     public const string ImpersonatedUserPrefix = "cavra:";
 
@@ -61,4 +64,20 @@ public sealed record PlannedKubeCluster
     /// <summary>Whether requests impersonate the person who started the run, so that the cluster's audit log names that person.</summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Impersonate { get; init; }
+
+    /// <summary>Whether a person typed the command, so that its dry run also says what an undo or a controller would do.</summary>
+    [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTyped { get; init; }
+
+    /// <summary>The requester's files that the command reads.</summary>
+    [Id(781), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LocalFiles? Files { get; init; }
+
+    /// <summary>Whether the command is a proven read inside a pod, which a read grant can cover.</summary>
+    [Id(782), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReadsPod { get; init; }
+
+    /// <summary>Whether the command deletes one named pod, which needs one approval if its Deployment has another ready replica.</summary>
+    [Id(783), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DeletesReplica { get; init; }
 }

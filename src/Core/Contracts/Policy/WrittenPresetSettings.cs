@@ -9,8 +9,10 @@ public static class WrittenPresetSettings
     /// <summary>The only written setting that tightens the preset.</summary>
     public const string RootLogins = "root_logins";
 
-    /// <summary>The only written setting that needs format level 11.</summary>
+    // These three need format level 11.
     public const string RunbookFailures = "runbook_failures";
+    public const string PodReads = "pod_reads";
+    public const string ReplicaDeletions = "replica_deletions";
 
     /// <summary>Each setting with the value that is written.</summary>
     public static ImmutableArray<(string Name, string Value)> All { get; } =
@@ -23,6 +25,8 @@ public static class WrittenPresetSettings
         ("read_grant_scope", "ticket"),
         ("source_and_socat", "one_approval"),
         (RunbookFailures, "as_written"),
+        (PodReads, "grant"),
+        (ReplicaDeletions, "one_approval"),
     ];
 
     /// <summary>The policy that choosing <c>team</c> gives a new tenant.</summary>

@@ -41,6 +41,9 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     /// </summary>
     [Id(521), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionId? EarlierUndo { get; init; }
 
+    /// <summary>The steps, as <c>RUN/STEP</c>, whose <see cref="ChangeFindings.Kept"/> objects the requester has selected. Default: none.</summary>
+    [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> DeletesKept { get; init; }
+
     /// <summary>Whether the step needs <see cref="JobCapability"/>.</summary>
     [JsonIgnore] public bool IsExtended => !Older.IsDefaultOrEmpty || !Assumed.IsDefaultOrEmpty || !Restarts.IsDefaultOrEmpty;
 

@@ -73,6 +73,12 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The command's namespace in its Kubernetes cluster.</summary>
     [Id(101)] public string? Namespace { get; init; }
 
+    /// <summary>The namespace for calls that name none. Unlike <see cref="Namespace"/>, it limits nothing.</summary>
+    [Id(780)] public string? DefaultNamespace { get; init; }
+
+    /// <summary>The requester's files that the command reads in its cluster.</summary>
+    [Id(781)] public Kubernetes.LocalFiles? Files { get; init; }
+
     /// <summary>The database that receives the command and its rollback, which are then SQL.</summary>
     [Id(130)]
     public string? Database { get; init; }
@@ -128,6 +134,7 @@ public sealed record AdHocCommand(string Text)
         if (Cwd is not null) inputs["cwd"] = ToJsonString(Cwd);
         if (Cluster is not null) inputs["cluster"] = ToJsonString(Cluster);
         if (Namespace is not null) inputs["namespace"] = ToJsonString(Namespace);
+        if (DefaultNamespace is not null) inputs["default_namespace"] = ToJsonString(DefaultNamespace);
         if (Database is not null) inputs["database"] = ToJsonString(Database);
         if (MaxRows is { } maxRows) inputs["max_rows"] = maxRows.ToString(CultureInfo.InvariantCulture);
         if (!Hosts.IsDefaultOrEmpty) inputs["hosts"] = $"[{string.Join(',', Hosts.Select(ToJsonString))}]";

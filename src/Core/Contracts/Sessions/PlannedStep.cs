@@ -204,6 +204,9 @@ public sealed record PlannedStep
     [Id(105), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsDryRun { get; init; }
 
+    /// <summary>The undo that a requester can ask for although the step has no rollback. It is not part of the step's digest.</summary>
+    [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public OfferedUndo? OfferedUndo { get; init; }
+
     /// <summary>Whether the step previews, saves or restores rows in its database.</summary>
     [JsonIgnore]
     public bool CapturesRows => Database is not null && (IsDryRun || Preview is { IsAuto: true } || Rollback is { Automatic: true });

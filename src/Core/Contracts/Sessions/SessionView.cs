@@ -320,6 +320,12 @@ public sealed record StepView
     /// <summary>The file that the step transfers. Not included in API responses.</summary>
     [Id(220), JsonIgnore] public FileCopy? Copy { get; init; }
 
+    /// <summary>The requester's files that the step reads. Not included in API responses.</summary>
+    [Id(780), JsonIgnore] public Kubernetes.LocalFiles? LocalFiles { get; init; }
+
+    /// <summary>Whether the step saves objects for an <see cref="OfferedUndo"/>. Not included in API responses.</summary>
+    [Id(781), JsonIgnore] public bool OffersUndo { get; init; }
+
     /// <inheritdoc cref="PlannedHostChange.Probe"/>
     [Id(290), JsonIgnore] public PlannedProbe? Probe { get; init; }
 

@@ -115,6 +115,8 @@ public sealed record CompileRequest : PlanningRequest
 
     internal override bool IsEmergency => Emergency is not null;
 
+    internal override bool CanDeleteReplicaAlone => Policy.GetApprovalSettings(Profile).CanDeleteReplicaAlone && !IsEmergency;
+
     internal override ImmutableArray<DeclaredTool> Tools => Policy.Tools;
 
     internal override bool HasCredential(string id) =>
@@ -123,6 +125,9 @@ public sealed record CompileRequest : PlanningRequest
     internal override bool ProtectsRootLogin(PlannedStep step) => RootLoginRule.AppliesTo(step, Profile, Policy);
 
     internal override bool HasNoSideEffects(PlannedStep step) => ReadOnlyStepAnalyzer.HasNoSideEffects(step, Profile, Policy);
+
+    internal override bool IsGrantablePodRead(PlannedStep step) =>
+        Policy.GetApprovalSettings(Profile).ShouldOfferPodGrants && PodRead.Parse(step, Profile, Policy) is not null;
 
     internal override IEnumerable<CommandAnalysisResult> AnalyzeCommandAndRollback(PlannedStep step) =>
         new[] { PolicyQuestion.ForStep(step, Profile), PolicyQuestion.ForRollback(step, Profile) }

@@ -7,6 +7,7 @@ using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
@@ -48,7 +49,7 @@ public sealed class ReadGrantPlanner(CompileRequest request)
 
         var gated = plan.Steps.Where(step => step.Decision.Verdict != Verdict.Allow).ToList();
         var isPrivileged = gated.SelectMany(step => step.Decision.Rules)
-            .Any(rule => rule.Id is AccountRuleId or RootLoginRule.RuleId or SensitiveReadRule.DatabaseRuleId or SensitiveReadRule.CredentialRuleId);
+            .Any(rule => IsReadRule(rule) || rule.Id == SensitiveReadRule.CredentialRuleId);
         if (!isPrivileged)
             return plan;
         var scope = FindScope(plan, gated, requester);
@@ -95,10 +96,10 @@ public sealed class ReadGrantPlanner(CompileRequest request)
 
     private GrantScope? FindScope(SessionPlan plan, List<PlannedStep> gated, Actor requester)
     {
-        var variants = gated.SelectMany(ListVariants).ToList();
-        if (request.Mode is not null || !gated.TrueForAll(NeedsOnlyReadApproval) || !variants.TrueForAll(IsGrantableRead))
+        if (request.Mode is not null || !gated.TrueForAll(NeedsOnlyReadApproval))
             return null;
-        return CreateScope(plan, requester, [.. variants.SelectMany(ListTargets).Distinct()]);
+        var lists = gated.SelectMany(ListVariants).Select(ListGrantableTargets).ToList();
+        return lists.Exists(targets => targets.Count == 0) ? null : CreateScope(plan, requester, [.. lists.SelectMany(list => list).Distinct()]);
     }
 
     private GrantScope CreateScope(SessionPlan plan, Actor requester, ImmutableArray<GrantTarget> targets) => new()
@@ -120,40 +121,51 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         && step.Decision.Rules.All(IsShippedReadRule);
 
     // A policy's own rule can have the ID of a shipped one.
-    private bool IsShippedReadRule(RuleHit hit) =>
-        hit.Id is AccountRuleId or RootLoginRule.RuleId or SensitiveReadRule.DatabaseRuleId
-        && !request.Policy.Rules.Any(rule => rule.Id == hit.Id && !rule.IsFromPreset);
+    private bool IsShippedReadRule(RuleHit hit) => IsReadRule(hit) && !request.Policy.Rules.Any(rule => rule.Id == hit.Id && !rule.IsFromPreset);
 
-    private bool IsGrantableRead(PlannedStep step)
+    private static bool IsReadRule(RuleHit hit) =>
+        hit.Id is AccountRuleId or RootLoginRule.RuleId or SensitiveReadRule.DatabaseRuleId || hit == PodRead.Rule;
+
+    /// <summary>Returns no targets if no grant can cover the step.</summary>
+    private List<GrantTarget> ListGrantableTargets(PlannedStep step)
     {
-        if (step is not { Template: null, Rollback: null, Preview: null, IsDryRun: false } || !ListTargets(step).Any())
-            return false;
+        if (step is not { Template: null, Rollback: null, Preview: null, IsDryRun: false })
+            return [];
         if (step.Database is { } database)
-            return IsProvenQuery(step, database) || (!database.CanWrite && SqlExplainScript.ExplainsChanges(step.Command, database.IsPostgres));
+            return IsGrantableQuery(step, database) ? [CreateDatabaseTarget(step, database)] : [];
+        if (PodRead.FromPlan(step, request.Profile, request.Policy) is { } read)
+            return [CreatePodTarget(step.Cluster!, read.Namespace)];
+        var accounts = ListAccounts(step);
+        var targets = step.AllHosts.SelectMany(host => accounts.Select(account => CreateTarget(request, host, account ?? host.User))).ToList();
+        return targets.Count > 0 && IsGrantableHostRead(step) ? targets : [];
+    }
+
+    private bool IsGrantableHostRead(PlannedStep step)
+    {
         var isProven = ReadOnlyStepAnalyzer.IsPrivilegedRead(step, request.Profile, request.Policy)
             || ReadOnlyStepAnalyzer.HasNoSideEffects(step with { Become = null }, request.Profile, request.Policy);
         // The decision does not name a credential file that is read through sudo.
         return isProven && ReadSearchPlanner.IsSafeOrInspected(request, step);
     }
 
-    private static bool IsProvenQuery(PlannedStep step, PlannedDatabase database)
+    private static bool IsGrantableQuery(PlannedStep step, PlannedDatabase database)
     {
         var statements = SqlScript.Parse(step.Command, database.IsPostgres, out _);
-        return !database.CanWrite && !statements.IsEmpty && statements.All(statement => SqlScript.IsProvenRead(statement.Text, database.IsPostgres));
+        var isProven = !statements.IsEmpty && statements.All(statement => SqlScript.IsProvenRead(statement.Text, database.IsPostgres));
+        return !database.CanWrite && (isProven || SqlExplainScript.ExplainsChanges(step.Command, database.IsPostgres));
     }
 
-    private IEnumerable<GrantTarget> ListTargets(PlannedStep step)
+    private GrantTarget CreateDatabaseTarget(PlannedStep step, PlannedDatabase database)
     {
-        if (step.Database is { } database)
-        {
-            var connection = database with { MaxRows = null, Suppliers = default };
-            var user = SqlExplainScript.SelectLogin(step.Command, database).User;
-            var digest = GrantBinding.ComputeDigest(connection);
-            return [new(AccessTarget.DatabaseKind, database.Name, user, AddAccess(request, request.Databases[database.Name], digest))];
-        }
+        var user = SqlExplainScript.SelectLogin(step.Command, database).User;
+        var digest = GrantBinding.ComputeDigest(database with { MaxRows = null, Suppliers = default });
+        return new(AccessTarget.DatabaseKind, database.Name, user, AddAccess(request, request.Databases[database.Name], digest));
+    }
 
-        var accounts = ListAccounts(step);
-        return step.AllHosts.SelectMany(host => accounts.Select(account => CreateTarget(request, host, account ?? host.User)));
+    private GrantTarget CreatePodTarget(PlannedKubeCluster cluster, string space)
+    {
+        var digest = GrantBinding.ComputeDigest(cluster with { DefaultNamespace = "", WriteNamespaces = [] });
+        return new(AccessTarget.ClusterKind, cluster.Name, $"the pods of {space}", AddAccess(request, request.KubeClusters[cluster.Name], digest));
     }
 
     internal static GrantTarget CreateTarget(CompileRequest request, PlannedHost host, string account)

@@ -27,6 +27,8 @@ internal static class ReadSearchPlanner
             var step = steps[index].Planned;
             if (step is { Hosts.IsDefaultOrEmpty: false, Decision.Verdict: Verdict.RequireApproval } && Find(request, step) is [_, ..] searches)
                 steps[index] = (AddInspection(request, step, searches), steps[index].Step);
+            else if (PodRead.FromPlan(step, request.Profile, request.Policy) is { } read)
+                steps[index] = (step with { Inspection = read.ToInspection() }, steps[index].Step);
         }
     }
 

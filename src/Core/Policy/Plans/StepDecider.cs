@@ -50,7 +50,7 @@ internal sealed class StepDecider(
             Destructive = destructive,
             IsProvenReadOnly = planned.IsProvenReadOnly || HasNoEffect(planned, request),
             EnforceReadOnly = planned.EnforceReadOnly
-                || (planned.IsProvenReadOnly && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
+                || (planned is { IsProvenReadOnly: true, Cluster: not { ReadsPod: true } } && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
             Decision = HideShellValues(planned, AddDenial(decision, planned.Number)),
             RollbackDecision = planned.Rollback is { Automatic: true }
                 ? AutomaticRollbackRule.Evaluate(planned, ChangeKindRegistry.GetForStep(step), request)

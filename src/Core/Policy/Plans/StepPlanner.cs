@@ -85,7 +85,7 @@ internal sealed class StepPlanner
     private PlannedStep PlanAccess(PlannedStep planned, RunbookStep step)
     {
         planned = ProveReadOnly(planned, step);
-        var isPlainRead = _readOnlySteps.Contains(planned.Number);
+        var isPlainRead = _readOnlySteps.Contains(planned.Number) || planned.IsProvenReadOnly;
         planned = planned with { IsProvenReadOnly = isPlainRead || IsPrivilegedRead(planned) };
         planned = ChangeKindRegistry.FindForStep(step)?.PlanChange(planned, step, Binder.Context) ?? planned;
         if (isPlainRead || !step.Lock || StepTarget.ForStep(planned).LockNames.ToList() is not [_, ..] locks)

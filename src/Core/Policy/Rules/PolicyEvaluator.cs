@@ -2,6 +2,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -47,7 +48,7 @@ public static class PolicyEvaluator
         var ruleFacts = AddEquivalentCommands(question, facts);
         foreach (var rule in data.Rules)
         {
-            if (!RowPreviewRule.IsWaived(rule, question) && CommandRuleMatcher.FindMatch(rule, question, ruleFacts) is { } match)
+            if (!IsWaived(rule, question, data) && CommandRuleMatcher.FindMatch(rule, question, ruleFacts) is { } match)
                 hits.Add((rule.Effect, new RuleHit(rule.Id, FormatRuleReason(rule, match, data) + CommandRuleMatcher.ExplainMatch(rule, ruleFacts))));
             else if (FileCopyRule.FindWriteMatch(rule, question) is { } write)
                 hits.Add((rule.Effect, new RuleHit(rule.Id, FormatRuleReason(rule, write, data))));
@@ -71,7 +72,7 @@ public static class PolicyEvaluator
         if (hasUnknownProgram && EmptyRollbackRule.FindHit(question, data) is { } emptyRollback)
             hits.Add((RuleEffect.TwoKeys, emptyRollback));
         if (question.LacksMandatoryRollback)
-            hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hasUnknownProgram, question.IsUndoOptional));
+            hits.Add(DecideOnIrreversibleStep(data.GetApprovalSettings(question.Profile), hasUnknownProgram, question));
         if (RootLoginRule.FindHit(question, data) is { } rootRead)
             hits.Add((RuleEffect.Approval, rootRead));
         if (SensitiveReadRule.FindHit(question, facts, data) is { } sensitiveRead)
@@ -91,13 +92,24 @@ public static class PolicyEvaluator
         return new([.. facts.Commands, .. equivalents], facts.Opaque, facts.Functions);
     }
 
-    private static (RuleEffect, RuleHit) DecideOnIrreversibleStep(PolicySettings settings, bool hasUnknownProgram, bool isUndoOptional) =>
+    private static (RuleEffect, RuleHit) DecideOnIrreversibleStep(PolicySettings settings, bool hasUnknownProgram, PolicyQuestion question) =>
         !settings.CanApproveIrreversibleAlone
             ? (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals in a profile that requires rollbacks."))
         : hasUnknownProgram && !settings.CanApproveUnknownChangesAlone
             ? (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals if Cavra does not know its program."))
-        : (RuleEffect.Approval, new RuleHit(
-            IrreversibleApprovalRule, isUndoOptional ? "The step's undo depends on what its host can save." : "The step cannot be rolled back."));
+        : (RuleEffect.Approval, new RuleHit(IrreversibleApprovalRule, DescribeMissingRollback(question)));
+
+    private static string DescribeMissingRollback(PolicyQuestion question) => question switch
+    {
+        { OffersUndo: true } => "A failure does not roll the step back, but its requester can ask for an undo.",
+        { IsUndoOptional: true } => "The step's undo depends on what its host can save.",
+        _ => "The step cannot be rolled back.",
+    };
+
+    /// <summary>The run asks a second person after all if the deleted pod has no ready replica, and the worker checks that again.</summary>
+    private static bool IsWaived(CommandRule rule, PolicyQuestion question, PolicyData data) => RowPreviewRule.IsWaived(rule, question)
+        || (question.Cluster is { DeletesReplica: true } && rule is { Id: "destructive.orchestrators", IsFromPreset: true }
+            && data.GetApprovalSettings(question.Profile).CanDeleteReplicaAlone && KubeCommandText.FindDeletedPod(question.Command) is not null);
 
     /// <summary>
     /// Formats the reason for a matched rule. A denial also names the rule's file and line so that an administrator can change it.

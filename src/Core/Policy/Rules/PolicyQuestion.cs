@@ -39,6 +39,9 @@ public sealed record PolicyQuestion
     /// <summary>Whether the step lacks its rollback only on a host that cannot save its files.</summary>
     public bool IsUndoOptional { get; init; }
 
+    /// <summary>Whether the step has no rollback, but saves its changes for a requested undo.</summary>
+    internal bool OffersUndo { get; init; }
+
     /// <summary>Whether the login user of any host is root.</summary>
     public bool HasRootLogin { get; init; }
 
@@ -107,6 +110,7 @@ public sealed record PolicyQuestion
         Destructive = step.Destructive,
         Copy = step.Copy,
         IsUndoOptional = step.HostChange is { IsUndoOptional: true },
+        OffersUndo = step.OfferedUndo is not null,
         HasRootLogin = RootLoginRule.HasRootLogin(step),
         LacksMandatoryRollback = step is { Irreversible: true } or { AppliedChange.MayBeIrreversible: true }
             && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,

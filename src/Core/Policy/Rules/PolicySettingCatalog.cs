@@ -43,6 +43,10 @@ public static class PolicySettingCatalog
         new(WrittenPresetSettings.RunbookFailures, "restricted", "as_written",
             "Whether newly saved runbooks keep their on_failure in prod, and a missing rollback makes a step irreversible.",
             s => s.FollowsAuthors, (s, value) => s with { FollowsAuthors = value }),
+        new(WrittenPresetSettings.PodReads, "approval", "grant", "Whether a read grant can cover proven reads through kubectl exec.",
+            s => s.ShouldOfferPodGrants, (s, value) => s with { ShouldOfferPodGrants = value }),
+        new(WrittenPresetSettings.ReplicaDeletions, "two_approvals", "one_approval", "What deleting a pod needs if another replica is ready.",
+            s => s.CanDeleteReplicaAlone, (s, value) => s with { CanDeleteReplicaAlone = value }),
     ];
 
     internal static ObjectShape Shape { get; } = new("Overrides single settings of the preset. Requires a preset.",

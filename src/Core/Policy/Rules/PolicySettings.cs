@@ -24,6 +24,12 @@ public sealed record PolicySettings
     /// <summary>Whether an approver can grant a period of privileged reads. Only servers apply this setting.</summary>
     public bool ShouldOfferReadGrants { get; init; }
 
+    /// <summary>Whether a read grant can cover reads inside pods.</summary>
+    public bool ShouldOfferPodGrants { get; init; }
+
+    /// <summary>Whether one approval is enough to delete a pod whose Deployment has another ready replica.</summary>
+    public bool CanDeleteReplicaAlone { get; init; }
+
     /// <summary>Whether a person who is on call needs no approval for the reads that a grant can cover. Only servers apply this setting.</summary>
     public bool GrantsReadsOnCall { get; init; }
 

@@ -25,7 +25,8 @@ public static class StepEffectAnalyzer
             return new(EffectAction.Change, Reversal.Exact, preview, ListUsers(step, connector));
         var action = GetAction(step, connector);
         var reversal = action == EffectAction.Read ? Reversal.NotNeeded : GetReversal(step);
-        var destroysData = (action, reversal) is (EffectAction.Change, Reversal.None) && DestroysData(step);
+        var isUnsaved = reversal == Reversal.None || step.OfferedUndo is { Reversal: Reversal.Partial };
+        var destroysData = action == EffectAction.Change && isUnsaved && DestroysData(step);
         return new(action, reversal, preview, ListUsers(step, connector)) { DestroysData = destroysData };
     }
 
@@ -71,6 +72,7 @@ public static class StepEffectAnalyzer
 
     private static Reversal GetReversal(PlannedStep step) => step switch
     {
+        { OfferedUndo: { } offered } => offered.Reversal,
         { Irreversible: true } or { Rollback: null } => Reversal.None,
         { Rollback.Automatic: false } => Reversal.Command,
         _ => ChangeKindRegistry.GetForStep(step).GetReversal(step),

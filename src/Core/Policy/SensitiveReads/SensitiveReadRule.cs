@@ -29,6 +29,8 @@ internal static class SensitiveReadRule
         // reading_asks_nobody has always covered every proven read.
         if (!data.GetApprovalSettings(question.Profile).ShouldAutoApproveReads || data.ReadAutoApprovalProfiles.Contains(question.Profile))
             return null;
+        if (question is { Cluster.ReadsPod: true })
+            return PodRead.Rule;
         if (question.Database is { } database)
             return database is { CanWrite: false, AutoApproveReads: false } && facts.Commands.Any(c => DatabaseClients.Contains(c.Program))
                 ? new RuleHit(DatabaseRuleId, $"Reading the database {database.Name} needs approval.")

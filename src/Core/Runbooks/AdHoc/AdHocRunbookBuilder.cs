@@ -57,6 +57,7 @@ public static class AdHocRunbookBuilder
             step = MarkRollback(RestoreForeignTemplates(step, command, formatLevel), command) with
             {
                 CanExtendTimeout = request.IsAttended && command.Timeout is null,
+                TypedOptions = command.Cluster is null ? null : new(command.DefaultNamespace, command.Files, command.NoRollback is not null),
                 TestsHost = request.TestsHost && formatLevel >= FormatLevel.Tenth,
             };
             if (command.Copy is { } copy)
@@ -193,7 +194,8 @@ public static class AdHocRunbookBuilder
         return line is [.., not '\\', ';'] ? line : line + ";";
     }
 
-    private static string GetTitleText(AdHocCommand command) => command.Copy is { } copy ? FileCopyCommand.FormatTitle(copy) : JoinSqlLines(command);
+    private static string GetTitleText(AdHocCommand command) => command.Copy is { } copy ? FileCopyCommand.FormatTitle(copy)
+        : Kubernetes.KubeCommandText.FormatEditTitle(command.Text) ?? JoinSqlLines(command);
 
     // In SQL, a line break does not end a statement. It does end a comment, and what follows must not look commented out.
     private static string JoinSqlLines(AdHocCommand command) => command.Database is null ? ToValidatedText(command.Text) : string.Join(

@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -35,6 +36,7 @@ public static class PlannedStepFields
         NamedScript.Capability,
         PlannedDatabase.RowTotalCapability,
         StepEstimate.Capability,
+        PlannedKubeCluster.TypedCapability,
         PlannedLine.Capability,
         PlannedPrivacy.Capability,
         .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
@@ -70,6 +72,8 @@ public static class PlannedStepFields
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new("lock", "none: other runs can change its targets meanwhile"));
         if (step.Copy is { } copy)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(FileCopyCommand.Describe(copy));
+        if (step.Cluster?.Files is { } files)
+            (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new("local files", $"SHA-256 {files.Sha256}"));
         if (step is { AppliedChange.Probe.PreviewStep: var listStep })
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(PlannedProbe.Field, FormattableString.Invariant($"{listStep}")));
         if (HostChangeItems.Describe(step) is { IsEmpty: false } restored)
@@ -116,6 +120,8 @@ public static class PlannedStepFields
 
         if (step.Copy is { } copy)
             digest.WriteString("copy").WriteStrings(FileCopyCommand.FormatForDigest(copy));
+        if (step.Undo is { DeletesKept.IsDefault: false } selected)
+            digest.WriteString("deletes kept").WriteStrings(selected.DeletesKept);
         if (step.HostChange?.Probe is { } probe)
         {
             digest.WriteString("probe").WriteStrings(probe.Command.Argv).WriteBoolean(probe.Command.Shell).WriteString(probe.Become);

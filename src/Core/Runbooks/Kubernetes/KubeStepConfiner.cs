@@ -15,6 +15,9 @@ internal static class KubeStepConfiner
     {
         if (planned.Cluster is not { } cluster || planned.Omitted is not null)
             return planned;
+        // The proxy of a read-only step opens no stream to a pod.
+        if (cluster.ReadsPod)
+            return planned;
         if (planned.IsProvenReadOnly || context.Request.HasNoSideEffects(planned))
             return planned with { EnforceReadOnly = true };
         if (planned.Undo is not null || FindChangedNamespaces(planned, cluster, context.Request) is not { } changed)

@@ -73,5 +73,17 @@ internal static class KubeStepFields
         cluster.DefaultNamespace, string.Join(',', cluster.Namespaces), string.Join(',', cluster.WriteNamespaces),
         cluster.AllowHelmSecrets ? "helm-secrets" : "", cluster.Impersonate ? "impersonate" : "", step.EnforceReadOnly ? "read-only" : "",
         .. cluster.Labels.SelectMany(label => new[] { label.Key, label.Value }),
+        .. ListTypedValues(cluster),
     ];
+
+    /// <summary>Lists the parts of a digest that need <see cref="PlannedKubeCluster.TypedCapability"/>.</summary>
+    public static IEnumerable<string> ListTypedValues(PlannedKubeCluster cluster)
+    {
+        if (cluster.Files is { } files)
+            yield return $"local files: {files.Sha256}";
+        if (cluster.ReadsPod)
+            yield return "reads a pod";
+        if (cluster.DeletesReplica)
+            yield return "deletes a replica";
+    }
 }

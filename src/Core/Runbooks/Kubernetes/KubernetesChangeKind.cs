@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
@@ -10,18 +11,10 @@ namespace Cavra.Actors.Runbooks.Kubernetes;
 /// <summary>Plans changes to the objects in a step's Kubernetes cluster. The preview is a server-side dry run of the step's own command.</summary>
 internal sealed class KubernetesChangeKind : ChangeKind
 {
-    private static readonly string[] IrreversibleVerbs = ["exec", "attach", "cp", "debug", "drain", "port-forward", "rsh", "rsync"];
-
-    private static readonly string[] UnrecoverableResources =
-    [
-        "ns", "namespace", "project", "crd", "customresourcedefinition", "pv", "persistentvolume", "pvc", "persistentvolumeclaim",
-        "po", "pod", "job", "no", "node", "volumesnapshot", "volumesnapshotcontent",
-    ];
-
-    /// <summary>The verbs whose dry run neither waits for an effect nor enters a pod.</summary>
+    /// <summary>The verbs whose dry run enters no pod.</summary>
     private static readonly string[] InspectedVerbs =
     [
-        "annotate", "apply", "autoscale", "cordon", "create", "delete", "expose", "get", "label", "patch", "replace", "rollout", "scale", "set",
+        "annotate", "apply", "autoscale", "cordon", "create", "delete", "drain", "expose", "label", "patch", "replace", "rollout", "scale", "set",
         "taint", "uncordon",
     ];
 
@@ -57,14 +50,36 @@ internal sealed class KubernetesChangeKind : ChangeKind
             return planned;
         if (cluster.Credential is { } id)
             planned = planned with { Credentials = planned.Credentials.Add(new(id, null, (int)StepCredential.MaxTtl.TotalSeconds)) };
-        return planned with { Cluster = cluster };
+        planned = planned with { Cluster = cluster };
+        return step.TypedOptions is not null && context.Request.HasEleventhFormat ? MarkTyped(planned, context.Request) : planned;
     }
 
-    public override PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context) =>
-        KubeStepConfiner.Confine(planned, context);
+    public override PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context)
+    {
+        planned = KubeStepConfiner.Confine(planned, context);
+        var lifetime = (int)context.Request.SavedCopyLifetime.TotalSeconds;
+        if (planned is not { Cluster.IsTyped: true, Rollback: null, IsProvenReadOnly: false, EnforceReadOnly: false } || lifetime == 0)
+            return planned;
+        var reversal = step.TypedOptions!.DeclinesUndo ? Reversal.None : KubeUndoForecast.ForOffer(planned.Command);
+        return reversal == Reversal.None ? planned : planned with { OfferedUndo = new(reversal, lifetime) };
+    }
 
-    public override IEnumerable<string> ListCapabilities(PlannedStep step) =>
-        step.Cluster is { Credential: null } cluster ? [KubernetesCluster.GetWorkerAccountCapability(cluster.Name)] : [];
+    public override FormatLevelRequirement GetRequiredFormat(AdHocCommand command) => command switch
+    {
+        { Files: not null } => new(FormatLevel.Eleventh, "files"),
+        { DefaultNamespace: not null } => new(FormatLevel.Eleventh, "default_namespace"),
+        _ => default,
+    };
+
+    public override IEnumerable<string> ListCapabilities(PlannedStep step)
+    {
+        if (step.Cluster is not { } cluster)
+            yield break;
+        if (cluster.Credential is null)
+            yield return KubernetesCluster.GetWorkerAccountCapability(cluster.Name);
+        if (step.Undo is { DeletesKept.IsDefault: false } || KubeStepFields.ListTypedValues(cluster).Any())
+            yield return PlannedKubeCluster.TypedCapability;
+    }
 
     public override bool CanAffectHosts => false;
 
@@ -74,19 +89,7 @@ internal sealed class KubernetesChangeKind : ChangeKind
 
     public override bool NeedsRequester => true;
 
-    public override string? FindIrreversibleAction(AnalyzedCommand command)
-    {
-        if (command is not { Program: "kubectl" or "oc", AppearsReadOnly: false, Subcommand.Verb: { Dynamic: false } verb })
-            return null;
-        if (IrreversibleVerbs.Contains(verb.Text))
-            return $"{command.Program} {verb.Text}";
-        if (verb.Text != "delete" || command.Subcommand.Operands is not [{ Dynamic: false } target, ..])
-            return null;
-        // A name with an API group, such as jobs.example.com, may be a custom resource, so it is left to the proxy.
-        var resource = target.Text.Split('/')[0].ToLowerInvariant().Split(',')
-            .FirstOrDefault(name => UnrecoverableResources.Any(known => name == known || name == known + "s"));
-        return resource is null ? null : $"{command.Program} delete {resource}";
-    }
+    public override string? FindIrreversibleAction(AnalyzedCommand command) => KubeUndoForecast.FindIrreversibleAction(command);
 
     public override IEnumerable<string> FindEditedObjects(AnalyzedCommand command)
     {
@@ -110,10 +113,11 @@ internal sealed class KubernetesChangeKind : ChangeKind
     {
         // A dry run gets neither the step's other credentials nor the variables of earlier steps.
         var needsMoreThanCluster = step.HasOutsideState || step.Credentials.Any(credential => credential.Id != step.Cluster!.Credential);
-        if (needsMoreThanCluster || ListCalls(step) is not { } calls || !calls.TrueForAll(CanDryRun) || !scope.CanRead(step.Command))
+        var command = KubeCommandText.RemoveWaits(step.Command);
+        if (needsMoreThanCluster || ListCalls(step with { Command = command }) is not { } calls || !CanDryRun(calls) || !scope.CanRead(command))
             return null;
         var isExact = scope.EarlierChanges.All(earlier => IsIndependent(step, earlier));
-        return step with { Inspection = new() { Command = step.Command, IsBinding = isExact } };
+        return step with { Inspection = new() { Command = command, IsBinding = isExact } };
     }
 
     /// <summary>The dry run of an edit to named objects fails only if the edit would. Other commands can wait for their effect.</summary>
@@ -128,12 +132,19 @@ internal sealed class KubernetesChangeKind : ChangeKind
         Network = [],
         Writable = [],
         Services = default,
+        OfferedUndo = null,
+        Cluster = step.Cluster! with { ReadsPod = false },
     };
 
-    public override Reversal GetReversal(PlannedStep step) =>
-        CommandAnalyzer.Analyze(step.Command, isOnHosts: false).Commands.Any(RestartsWorkload) ? Reversal.State : Reversal.Exact;
+    public override Reversal GetReversal(PlannedStep step) => KubeUndoForecast.ForRollback(step.Command);
 
-    public override bool MayHoldOnlyCopy(PlannedStep step) => ListEditedObjects(step) is null;
+    /// <summary>An offered undo keeps the objects that hold data, but a created ConfigMap or Secret can be a backup.</summary>
+    public override bool MayHoldOnlyCopy(PlannedStep step) => step.OfferedUndo is null
+        ? ListEditedObjects(step) is null
+        : ListCalls(step)?.Exists(call => call.Subcommand is { Verb.Text: "create", Operands: not [{ Text: "job" }, ..] }) != false;
+
+    /// <summary>A controller replaces a deleted pod.</summary>
+    public override bool IsMaintenance(PlannedStep step) => KubeCommandText.FindDeletedPod(step.Command) is not null;
 
     public override string? GetUndoScope(PlannedStep step) => step.Cluster?.Name;
 
@@ -170,10 +181,26 @@ internal sealed class KubernetesChangeKind : ChangeKind
         return [.. facts.Commands.Where(call => call.Origin != CommandOrigin.StepShell && call.Program != "set")];
     }
 
-    private static bool CanDryRun(AnalyzedCommand call) =>
-        call is { Program: "kubectl" or "oc", Subcommand.Verb: { Dynamic: false } verb }
-        && InspectedVerbs.Contains(verb.Text)
-        && !call.Arguments.Any(word => word.Text is "status" or "-w" or "--watch");
+    private static PlannedStep MarkTyped(PlannedStep step, PlanningRequest request)
+    {
+        var isPlain = step is { IsDryRun: false, Rollback: null, Terminal: null };
+        var readsPod = isPlain && !request.IsReadOnly && request.IsGrantablePodRead(step);
+        var deletesReplica = isPlain && request.CanDeleteReplicaAlone && KubeCommandText.FindDeletedPod(step.Command) is not null;
+        var cluster = step.Cluster! with { IsTyped = true, ReadsPod = readsPod, DeletesReplica = deletesReplica };
+        return step with { Cluster = cluster, IsProvenReadOnly = readsPod };
+    }
+
+    /// <summary>Other programs may only prepare the input of a change.</summary>
+    private static bool CanDryRun(List<AnalyzedCommand> calls) =>
+        calls.Exists(IsInspected) && calls.TrueForAll(call => IsInspected(call) || call.AppearsReadOnly);
+
+    private static bool IsInspected(AnalyzedCommand call) => call switch
+    {
+        { AppearsReadOnly: true } or { Subcommand.Verb: null or { Dynamic: true } } => false,
+        { Program: "helm", Subcommand.Verb.Text: "install" or "upgrade" or "rollback" or "uninstall" } =>
+            !call.Arguments.Any(word => word.Text.StartsWith("--post-renderer", StringComparison.Ordinal)),
+        _ => call.Program is "kubectl" or "oc" && InspectedVerbs.Contains(call.Subcommand.Verb!.Value.Text),
+    };
 
     private bool IsIndependent(PlannedStep step, PlannedStep earlier)
     {
@@ -190,7 +217,4 @@ internal sealed class KubernetesChangeKind : ChangeKind
             return null;
         return [.. edits.SelectMany(names => names)];
     }
-
-    private static bool RestartsWorkload(AnalyzedCommand command) =>
-        command is { Program: "kubectl" or "oc", Subcommand.Verb.Text: "rollout" } && command.Arguments.Any(word => word.Text == "restart");
 }

@@ -37,10 +37,11 @@ internal sealed class StepClusterResolver(IReadOnlyDictionary<string, Kubernetes
         if (cluster.Environment != environment)
             return Fail(stepNumber, $"The Kubernetes cluster {name} belongs to {cluster.Environment.ToWireName()}, but this run is in "
                 + $"{environment.ToWireName()}. {ListClusters()}", RefusalCause.ForWrongEnvironment(name, cluster.Environment));
-        if (stepNamespace is not null && !KubernetesCluster.IsValidNamespace(stepNamespace))
-            return Fail(stepNumber, KubeClusterValidator.DescribeInvalidNamespace(stepNamespace));
-        if (stepNamespace is not null && !cluster.Namespaces.IsEmpty && !cluster.Namespaces.Contains(stepNamespace))
-            return Fail(stepNumber, DescribeForbiddenNamespace(name, cluster.Namespaces, stepNamespace));
+        var chosen = stepNamespace ?? step.TypedOptions?.DefaultNamespace;
+        if (chosen is not null && !KubernetesCluster.IsValidNamespace(chosen))
+            return Fail(stepNumber, KubeClusterValidator.DescribeInvalidNamespace(chosen));
+        if (chosen is not null && !cluster.Namespaces.IsEmpty && !cluster.Namespaces.Contains(chosen))
+            return Fail(stepNumber, DescribeForbiddenNamespace(name, cluster.Namespaces, chosen));
         return new PlannedKubeCluster
         {
             Name = cluster.Name,
@@ -48,12 +49,13 @@ internal sealed class StepClusterResolver(IReadOnlyDictionary<string, Kubernetes
             CertificateAuthority = cluster.CertificateAuthority,
             TlsServerName = cluster.TlsServerName,
             Credential = cluster.Credential,
-            DefaultNamespace = stepNamespace ?? cluster.DefaultNamespace,
+            DefaultNamespace = chosen ?? cluster.DefaultNamespace,
             Namespaces = cluster.Namespaces,
             WriteNamespaces = stepNamespace is null ? [] : [stepNamespace],
             Labels = cluster.Labels,
             AllowHelmSecrets = cluster.AllowHelmSecrets,
             Impersonate = cluster.Impersonate,
+            Files = step.TypedOptions?.Files,
         };
     }
 

@@ -117,6 +117,9 @@ public sealed record RunbookStep
     /// <summary>The file that an ad hoc step transfers. Authors cannot set it.</summary>
     internal FileCopy? Copy { get; init; }
 
+    /// <summary>What a typed command for a cluster has besides the fields of a runbook.</summary>
+    internal Kubernetes.TypedKubeOptions? TypedOptions { get; init; }
+
     /// <summary>The changes of a finished run that the step reverses. Authors cannot set it.</summary>
     internal PlannedUndo? Undo { get; init; }
 

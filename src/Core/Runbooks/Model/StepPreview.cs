@@ -146,6 +146,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
                 + (steps.Length == 1 ? step.Name : step.Name[..step.Name.LastIndexOf(" (", StringComparison.Ordinal)]),
             Command = preview.Command,
             IsPreview = true,
+            TypedOptions = step.TypedOptions,
             StepId = id,
             Outputs = [new StepOutputRule(EffectOutputName, null, null, null) { Ignore = preview.Ignore }],
             // The author declares that a preview changes nothing. Policy still evaluates the command itself.

@@ -81,6 +81,9 @@ public abstract record PlanningRequest
     /// <summary>Whether an emergency replaces approvals, which it does only for changes that can be rolled back.</summary>
     internal abstract bool IsEmergency { get; }
 
+    /// <summary>Whether the policy lets one person approve the deletion of a spare replica.</summary>
+    internal abstract bool CanDeleteReplicaAlone { get; }
+
     internal abstract ImmutableArray<DeclaredTool> Tools { get; }
 
     internal abstract IReadOnlySet<string> ShellBuiltins { get; }
@@ -92,6 +95,9 @@ public abstract record PlanningRequest
     internal abstract bool ProtectsRootLogin(PlannedStep step);
 
     internal abstract bool HasNoSideEffects(PlannedStep step);
+
+    /// <summary>Returns whether the step is a read inside a pod that the policy lets a grant cover.</summary>
+    internal abstract bool IsGrantablePodRead(PlannedStep step);
 
     internal abstract IEnumerable<CommandAnalysisResult> AnalyzeCommandAndRollback(PlannedStep step);
 }

@@ -252,7 +252,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
             foreach (var objection in objections.EnumerateArray()) yield return "Earlier, " + SanitizeText(objection.ToString(), MaxDetailLength);
         }
 
-        if (new[] { "effect_label", "effect" }.Select(GetFieldText).FirstOrDefault(text => text is { Length: > 0 }) is { } effect)
+        var effect = GetFieldText("effect_label") is { Length: > 0 } label ? label : GetFieldText("effect");
+        if (effect is { Length: > 0 })
             yield return $"Effect: {effect}.";
         var steps = HidesStepNumbers ? "" : $", step {GetFieldText("step_numbers")},";
         yield return $"Run {GetFieldText("session_id")}{TicketSuffix}{steps} needs {GetFieldText("quorum")}.";

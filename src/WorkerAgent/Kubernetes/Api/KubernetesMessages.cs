@@ -9,6 +9,8 @@ internal sealed record KubernetesRequest(KubernetesRequestInfo Info, string? Con
     /// <summary>The client's User-Agent. The API server derives the default field manager from it.</summary>
     internal string? UserAgent { get; init; }
 
+    internal bool IsFromHelm => UserAgent?.StartsWith("Helm/", StringComparison.Ordinal) == true;
+
     /// <summary>The JSON form to ask for if the response is read into memory.</summary>
     internal string Accept { get; init; } = "application/json";
 

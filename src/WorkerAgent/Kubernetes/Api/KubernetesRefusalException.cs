@@ -10,6 +10,9 @@ internal sealed class KubernetesRefusalException(string message, int statusCode 
 {
     internal int StatusCode { get; } = statusCode;
 
+    /// <summary>Why no rollback could undo the request, if that is the reason for refusing it.</summary>
+    internal string? Loss { get; init; }
+
     internal static KubernetesRefusalException ForBadRequest(string message) => new(message, 400);
 }
 

@@ -73,7 +73,8 @@ internal sealed partial class KubernetesPreviewRecorder
     {
         var info = request.Info;
         var stable = DryRunResultStabilizer.Stabilize(null, created);
-        AddDifference(request, info with { Verb = "create", Name = stable.FindText("metadata", "name") ?? "" }, null, stable, note);
+        var shown = info with { Verb = "create", Name = stable.FindText("metadata", "name") ?? "" };
+        AddDifference(request, shown, null, stable, note, Notes?.DescribeCreation(info, stable) ?? "");
         _pretended.AddCreated(info with { Name = created.FindText("metadata", "name") ?? "" }, created);
         if (info.QualifiedResource == PretendedTypes.DefinitionResource)
             _newTypes.Add(created);

@@ -6,7 +6,7 @@ using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 /// <summary>Sends a preview's dry runs, describes what each would change, and answers later reads as if the changes had been made.</summary>
-internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient client)
+internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient client, bool isTyped = false)
 {
     private const int MaxAttempts = 3;
     private readonly PretendedObjects _pretended = new();
@@ -16,6 +16,9 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
 
     /// <summary>The changes so far. Read it after the proxy has stopped.</summary>
     internal PreviewReport Report { get; } = new();
+
+    /// <summary>Null for the steps of runbooks, whose approved texts must not change.</summary>
+    internal TypedChangeNotes? Notes { get; } = isTyped ? new(client) : null;
 
     /// <summary>Returns whether the request is for a type that exists only in this preview. No change to it is sent to the API server.</summary>
     internal bool IsForNewType(KubernetesRequestInfo request) => _newTypes.Contains(request);
@@ -102,6 +105,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
             if (info.QualifiedResource == PretendedTypes.DefinitionResource)
                 _changedDefinitions.Add(info.Name);
             var (dependents, _) = await _dependents.DescribeUpdateAsync(info, before, after, cancellationToken);
+            dependents += Notes is null ? "" : await Notes.DescribeUpdateAsync(info, before, after, cancellationToken);
             AddDifference(
                 request, info with { Verb = "update", Subresource = "" }, before, DryRunResultStabilizer.Stabilize(before, after), "", dependents);
             return response;
@@ -121,6 +125,10 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
         // Helm deletes the object of a hook whether it exists or not, and then watches for it to go away.
         _pretended.MarkAffected(request.Info);
         var response = await client.SendAsync(request, cancellationToken);
+        // A drain would wait for a disruption budget, which may allow the eviction by then.
+        var isBlocked = Notes is not null && response.StatusCode == 429 && request.Info.Subresource == "eviction";
+        if (isBlocked)
+            response = KubernetesResponse.FromJson(201, new JsonObject { ["kind"] = "Status", ["apiVersion"] = "v1", ["status"] = "Success" });
         if (!response.IsSuccess)
             return response;
         var info = request.Info with { Verb = request.Info.Subresource == "eviction" ? "evict" : "delete", Subresource = "" };
@@ -130,8 +138,10 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
             {
                 { IsNamespaceObject: true } => "  (also deletes every object in the namespace)\n",
                 { QualifiedResource: PretendedTypes.DefinitionResource } => "  (also deletes every object of this type)\n",
+                _ when isBlocked => "Warning: a disruption budget forbids this now, so the drain would wait.\n",
                 _ => "",
             };
+            contents += Notes is null ? "" : await Notes.DescribeDeletionAsync(request.Info, deleted.Name, cancellationToken);
             var dependents = await _dependents.DescribeDeletionAsync(request, deleted, cancellationToken);
             Report.Add(request.Info, deleted, contents + dependents.Text, dependents.IsGeneric ? contents : null);
             _pretended.AddDeleted(deleted);

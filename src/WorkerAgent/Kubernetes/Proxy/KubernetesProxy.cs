@@ -40,7 +40,13 @@ internal sealed class KubernetesProxy(
     private readonly SemaphoreSlim _bufferedRequestLock = new(1, 1);
 
     /// <summary>Collects the changes of a preview. Null in the other modes.</summary>
-    internal KubernetesPreviewRecorder? Preview { get; } = mode == KubernetesAccessMode.Preview ? new(session.Client) : null;
+    internal KubernetesPreviewRecorder? Preview { get; } = mode == KubernetesAccessMode.Preview ? new(session.Client, session.Cluster.IsTyped) : null;
+
+    /// <summary>The paths of objects that must not be deleted. The client is told that they are gone.</summary>
+    internal ImmutableArray<string> KeptPaths { get; init; } = [];
+
+    /// <summary>The last request that the cluster's RBAC rules have refused.</summary>
+    internal KubernetesRequestInfo? ForbiddenRequest { get; private set; }
 
     /// <summary>
     /// The reason why a preview could not include one of the command's changes, or why a step went beyond its approved preview. Null if
@@ -157,6 +163,8 @@ internal sealed class KubernetesProxy(
         {
             var response = await SendBufferedAsync(context, info, cancellationToken);
             HasFailedRequest |= IsFailure(response.StatusCode);
+            if (response.StatusCode == StatusCodes.Status403Forbidden && response.GetErrorMessage().Contains("\" cannot ", StringComparison.Ordinal))
+                ForbiddenRequest = info;
             // A missing object is often expected, for example by `kubectl apply`.
             if (response.StatusCode >= 400 && (info.IsMutating || response.StatusCode != StatusCodes.Status404NotFound))
                 session.LastProblem = redactor.MaskText($"the API server rejected '{info}': {response.GetErrorMessage()}");
@@ -225,6 +233,8 @@ internal sealed class KubernetesProxy(
     private Task<KubernetesResponse> SendAuthorizedAsync(KubernetesRequest request, CancellationToken cancellationToken)
     {
         var info = request.Info;
+        if (info.Verb == "delete" && KeptPaths.Contains(info.ObjectPath!))
+            return Task.FromResult(KubernetesResponse.FromError(404, $"{info.QualifiedResource} \"{info.Name}\" not found"));
         if (Preview is not null && !info.IsSelfReview)
             return info.IsMutating ? Preview.RecordDryRunAsync(request, cancellationToken) : Preview.ReadAsync(request, cancellationToken);
         if (!info.IsMutating || info.IsDryRun)
@@ -270,6 +280,8 @@ internal sealed class KubernetesProxy(
         var headers = headerNames.SelectMany(name => context.Request.Headers[name].Select(value => KeyValuePair.Create(name, value!)));
         var response = await session.Client.OpenStreamAsync(request, request.Info.IsSecret ? [new("Accept", request.Accept)] : headers, cancellationToken);
         HasFailedRequest |= request.Info.IsResourceRequest && IsFailure((int)response.StatusCode);
+        if (response.StatusCode == System.Net.HttpStatusCode.Forbidden && request.Info.Verb == "get")
+            ForbiddenRequest = request.Info;
         if (response.StatusCode == System.Net.HttpStatusCode.Unauthorized)
             session.LastProblem = $"cluster {session.Cluster.Name} no longer accepts the credential (401 Unauthorized). It has expired or was revoked";
         return response;

@@ -19,6 +19,15 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
     /// <summary>The previous replica count if the step used the <c>scale</c> subresource. The rollback then uses it too.</summary>
     internal int? PreviousScale { get; init; }
 
+    /// <summary>Whether the change was saved for an offered undo, instead of for <c>rollback: auto</c>.</summary>
+    internal bool IsOffered { get; init; }
+
+    /// <summary>For an offered undo, the path of the Secret that records the Helm revision which made the change.</summary>
+    internal string? HelmRevision { get; init; }
+
+    /// <summary>Whether an undo deletes the created object only if its requester selects it.</summary>
+    internal bool IsKept => IsOffered && Before is null && ReversibilityRules.CanHoldData(Address, After);
+
     public string Path => $"{CollectionPath}/{Name}";
 
     internal KubernetesRequestInfo Address => KubernetesRequestParser.Parse("GET", CollectionPath) with { Name = Name };
@@ -32,6 +41,8 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
         {
             IsDeletion = (bool)json["deletion"]!,
             PreviousScale = (int?)json["previous_scale"],
+            IsOffered = (bool?)json["offered"] == true,
+            HelmRevision = (string?)json["helm_revision"],
         };
     }
 
@@ -50,6 +61,8 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
                 ["after"] = After?.DeepClone(),
                 ["deletion"] = IsDeletion,
                 ["previous_scale"] = PreviousScale,
+                ["offered"] = IsOffered,
+                ["helm_revision"] = HelmRevision,
             }.WriteTo(writer);
         }
 

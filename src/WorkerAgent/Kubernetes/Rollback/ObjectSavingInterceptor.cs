@@ -11,7 +11,9 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// Saves each object on the Cavra server before a step with <c>rollback: auto</c> changes it (ADR 37). The record includes the result of a
 /// dry run, so a rollback can recognize the step's change even if this worker dies before the API server responds.
 /// </summary>
-internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvider time) : IKubernetesMutationInterceptor
+/// <param name="findings">Set for an offered undo. A request that cannot be saved or undone is then noted and sent, instead of refused.</param>
+internal sealed class ObjectSavingInterceptor(SavedObjectClient store, TimeProvider time, FindingsCollector? findings = null)
+    : IKubernetesMutationInterceptor
 {
     /// <summary>The maximum number of objects that one <c>deletecollection</c> request can delete.</summary>
     internal const int MaxCollectionSize = 500;
@@ -22,11 +24,35 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvi
     /// <summary>How many times a request is sent for one saved object whose status keeps changing.</summary>
     private const int MaxSendsPerSave = 5;
 
+    private readonly ObjectRecorder _saved = new(store, findings);
     private DependentGuard? _dependents;
 
-    public void CheckConnect(KubernetesRequestInfo request) => ReversibilityRules.CheckRequest(request);
+    public void CheckConnect(KubernetesRequestInfo request)
+    {
+        if (findings is null)
+            ReversibilityRules.CheckRequest(request);
+        else
+            findings.AddLoss("what a command did in a container stays");
+    }
 
     public async Task<KubernetesResponse> InterceptAsync(KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
+    {
+        _saved.IsFromHelm = request.IsFromHelm;
+        try
+        {
+            return await SaveAndSendAsync(request, client, cancellationToken);
+        }
+        catch (KubernetesRefusalException error) when (findings is not null)
+        {
+            var response = await client.SendAsync(request, cancellationToken);
+            if (!IsRejected(response))
+                findings.AddLoss(error.Loss ?? $"Cavra could not save the object of '{request.Info}'");
+            return response;
+        }
+    }
+
+    private async Task<KubernetesResponse> SaveAndSendAsync(
+        KubernetesRequest request, KubernetesApiClient client, CancellationToken cancellationToken)
     {
         // Reviews are sent as POST requests, but they store nothing.
         if (request.Info.Group is "authorization.k8s.io" or "authentication.k8s.io")
@@ -135,24 +161,28 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvi
         if (await CanDryRunAsync(request.Info, client, cancellationToken))
         {
             var dryRun = await client.SendAsync(request with { Info = request.Info.WithParameter("dryRun", "All") }, cancellationToken);
-            // The real request would fail for the same reason.
-            if (!dryRun.IsSuccess)
+            // The real request would fail for the same reason, unless an admission webhook refuses dry runs.
+            if (!dryRun.IsSuccess && findings is null)
                 return dryRun;
-            predicted = dryRun.ParseObject();
+            predicted = dryRun.IsSuccess ? dryRun.ParseObject() : null;
         }
 
         var change = await DescribeWriteAsync(request.Info, predicted, client, cancellationToken);
         ReversibilityRules.CheckChange(request.Info, change);
-        await GetDependentGuard(client).CheckWriteAsync(request.Info, change, cancellationToken);
-        var position = await SaveAsync(change, cancellationToken);
+        await ListDependentsAsync(async () =>
+        {
+            await GetDependentGuard(client).CheckWriteAsync(request.Info, change, cancellationToken);
+            return [];
+        });
+        var position = await _saved.AddAsync(change, cancellationToken);
         var response = await SendIfUnchangedAsync(request, change, client, cancellationToken);
         if (response is null || IsRejected(response))
-            await TryUpdateAsync(saved.RemoveAsync(position, cancellationToken));
+            await TryUpdateAsync(_saved.RemoveAsync(position, cancellationToken));
         // An apply or update can also create an object, and no precondition covers that. The status shows whether the object existed.
         else if (response.StatusCode == 200 && change.Before is null && request.Info.Verb != "create")
-            await TryUpdateAsync(saved.ReplaceAsync(position, change with { After = null }, cancellationToken));
+            await TryUpdateAsync(_saved.ReplaceAsync(position, change with { After = null }, cancellationToken));
         else if (response.StatusCode == 201 && change.Before is not null)
-            await TryUpdateAsync(saved.ReplaceAsync(position, change with { Before = null, After = response.ParseObject() }, cancellationToken));
+            await TryUpdateAsync(_saved.ReplaceAsync(position, change with { Before = null, After = response.ParseObject() }, cancellationToken));
         else if (response.IsSuccess)
             await TryUpdateAsync(RecordResultAsync(position, change, response, client, cancellationToken));
         return response;
@@ -168,9 +198,9 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvi
         if (actual is null || GetName(actual).Length == 0 || GetGeneration(actual) > GetGeneration(change.Before) + 1)
             return;
         if (change.Before is not null && ObjectComparer.AreEquivalent(change.Before, actual))
-            await saved.RemoveAsync(position, cancellationToken);
+            await _saved.RemoveAsync(position, cancellationToken);
         else if (change is not { After: { } predicted, Name.Length: > 0 } || !ObjectComparer.AreEquivalent(predicted, actual))
-            await saved.ReplaceAsync(position, change with { Name = GetName(actual), After = actual }, cancellationToken);
+            await _saved.ReplaceAsync(position, change with { Name = GetName(actual), After = actual }, cancellationToken);
     }
 
     private async Task<KubernetesResponse?> TryDeleteAsync(
@@ -184,7 +214,7 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvi
         var positions = await SaveDeletionsAsync(request, [change], client, cancellationToken);
         var response = await SendIfUnchangedAsync(request, change, client, cancellationToken);
         foreach (var position in response is null || IsRejected(response) ? positions : [])
-            await TryUpdateAsync(saved.RemoveAsync(position, cancellationToken));
+            await TryUpdateAsync(_saved.RemoveAsync(position, cancellationToken));
         return response;
     }
 
@@ -196,7 +226,7 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvi
         foreach (var deletion in deletions)
         {
             ReversibilityRules.CheckChange(request.Info, deletion);
-            var dependents = await GetDependentGuard(client).PlanDeletionAsync(request, deletion, cancellationToken);
+            var dependents = await ListDependentsAsync(() => GetDependentGuard(client).PlanDeletionAsync(request, deletion, cancellationToken));
             if (!ReversibilityRules.IsDisposableHook(deletion))
                 changes.AddRange([.. dependents, deletion]);
             if (changes.Count > SavedObject.MaxPerRun)
@@ -205,7 +235,7 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvi
 
         var positions = new List<long>();
         foreach (var change in changes)
-            positions.Add(await SaveAsync(change, cancellationToken));
+            positions.Add(await _saved.AddAsync(change, cancellationToken));
         return positions;
     }
 
@@ -248,15 +278,17 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient saved, TimeProvi
         return await client.SendAsync(request with { Info = pinned }, cancellationToken);
     }
 
-    private async Task<long> SaveAsync(ObjectChange change, CancellationToken cancellationToken)
+    /// <summary>An offered undo saves the object itself even if some of its dependents are lost.</summary>
+    private async Task<List<ObjectChange>> ListDependentsAsync(Func<Task<List<ObjectChange>>> search)
     {
         try
         {
-            return await saved.AddAsync(change, cancellationToken);
+            return await search();
         }
-        catch (OrchestratorClientException error)
+        catch (KubernetesRefusalException error) when (findings is not null)
         {
-            throw new KubernetesRefusalException($"{change} was not changed, because its original state could not be saved for 'rollback: auto': {error.Message}");
+            findings.AddLoss(error.Loss ?? error.Message);
+            return [];
         }
     }
 

@@ -51,7 +51,15 @@ internal static class ReversibilityRules
         dependent.IsAccountToken ? "its token does not work for a recreated service account" : ExplainDeletion(dependent.Address);
 
     internal static KubernetesRefusalException CreateRefusal(KubernetesRequestInfo request, string reason) => new(
-        $"'rollback: auto' cannot undo '{request}': {reason}. Make this change in a step that has 'irreversible: true' or its own rollback command");
+        $"'rollback: auto' cannot undo '{request}': {reason}. Make this change in a step that has 'irreversible: true' or its own rollback command")
+    {
+        Loss = reason,
+    };
+
+    /// <summary>Returns whether deleting a created object could destroy data that was stored in it later.</summary>
+    internal static bool CanHoldData(KubernetesRequestInfo address, JsonObject? created) =>
+        (address.Resource is not ("pods" or "jobs" or "nodes") && ExplainDeletion(address) is not null)
+        || created.FindText("spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete";
 
     private static string? ExplainDeletion(KubernetesRequestInfo request) => (request.Group, request.Resource) switch
     {

@@ -14,13 +14,22 @@ internal static class HelmReleaseReader
     /// <exception cref="KubernetesRefusalException">The release is too large to read.</exception>
     internal static IEnumerable<SecretValue> ReadSecretValues(JsonObject secret)
     {
-        var release = Decompress(SecretValueReader.DecodeData(Encoding.UTF8.GetString(
-            SecretValueReader.DecodeData(secret.FindText("data", ReleaseKey) ?? ""))));
+        var release = ReadRelease(secret);
         return (release.Find("hooks") as JsonArray ?? []).Append(release)
             .SelectMany(part => (part.FindText("manifest") ?? "").Split("\n---"))
             .Where(document => document.Contains("Secret", StringComparison.Ordinal))
             .SelectMany(SecretValueReader.ReadYaml);
     }
+
+    /// <summary>Names the hooks that a rollback to the release runs.</summary>
+    internal static IEnumerable<string> ListRollbackHooks(JsonObject secret) =>
+        from hook in ReadRelease(secret).Find("hooks") as JsonArray ?? []
+        from name in hook.Find("events") as JsonArray ?? []
+        where $"{name}" is "pre-rollback" or "post-rollback"
+        select $"{hook.FindText("kind")}/{hook.FindText("name")} ({name})";
+
+    private static JsonObject? ReadRelease(JsonObject secret) => Decompress(
+        SecretValueReader.DecodeData(Encoding.UTF8.GetString(SecretValueReader.DecodeData(secret.FindText("data", ReleaseKey) ?? ""))));
 
     private static JsonObject? Decompress(byte[] compressed)
     {

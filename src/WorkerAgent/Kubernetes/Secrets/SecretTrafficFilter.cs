@@ -20,7 +20,7 @@ internal sealed class SecretTrafficFilter(KubernetesSession session, Redactor re
         if (OwnCredentialGuard.ContainsPlaceholder(request.Body.Span))
             throw new KubernetesRefusalException($"'{request.Info}' would store the placeholder for the cluster's own credential. Leave that Secret out");
         // Helm writes a new record of the release several times, and never prints it.
-        Observe(SecretValueReader.ReadRequest(request).Where(value => !(IsFromHelm(request) && value.Key == HelmReleaseReader.ReleaseKey)));
+        Observe(SecretValueReader.ReadRequest(request).Where(value => !(request.IsFromHelm && value.Key == HelmReleaseReader.ReleaseKey)));
         if (SecretMasker.CanPatchRevealValues(request) && request.Info.ObjectPath is { } path)
         {
             var live = await session.Client.GetAsync(path, cancellationToken);
@@ -63,8 +63,6 @@ internal sealed class SecretTrafficFilter(KubernetesSession session, Redactor re
     internal void ObserveToken(KubernetesResponse response) =>
         redactor.AddObservedValue("token", Encoding.UTF8.GetBytes(response.ParseObject().FindText("status", "token") ?? ""));
 
-    private static bool IsFromHelm(KubernetesRequest request) => request.UserAgent?.StartsWith("Helm/", StringComparison.Ordinal) == true;
-
     /// <summary>Returns whether the body was changed.</summary>
     private bool Filter(KubernetesRequest request, JsonObject body)
     {
@@ -75,9 +73,9 @@ internal sealed class SecretTrafficFilter(KubernetesSession session, Redactor re
         {
             isChanged |= session.OwnCredential.TryWithhold(secret);
             var isRelease = SecretMasker.IsHelmRelease(secret);
-            if (isRelease && !(IsFromHelm(request) && isHelmList))
+            if (isRelease && !(request.IsFromHelm && isHelmList))
                 Observe(HelmReleaseReader.ReadSecretValues(secret));
-            if (!(isRelease && IsFromHelm(request)))
+            if (!(isRelease && request.IsFromHelm))
                 Observe(SecretValueReader.ReadObject(secret));
         }
 

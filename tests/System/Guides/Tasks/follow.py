@@ -28,6 +28,7 @@ VARYING = re.compile("|".join([
     r"(?<=@)[\d.:]+|:\d{5}\b",  # Addresses and ports
     r"(?P<word>run|approve|approvals|undo|cancel|watch|result|appr|grant)[ -]\d+|^\d+(?= +(\d+ +)?[A-Z]+-\d)",  # Run IDs
 ]))
+SLOW_HINT = "running, with a time limit"
 PREPARE = """
 printf '#!/bin/sh\\nexec dotnet "$CLI" "$@"\\n' >cavra && chmod +x cavra
 echo 1.5 >version && echo ok >health && tar -czf shop-1.5.tar.gz version health
@@ -88,7 +89,7 @@ class Reader:
             self.wait_for_request()
         is_blocking = role != "approver" and not re.search("--detach|run undo|grant request|schedule run", command)
         actual = self.terminal.enter(command, self.approve if is_blocking else lambda _: None)
-        actual = [line.replace(str(self.folder), "/home/ann") for line in actual]
+        actual = [line.replace(str(self.folder), "/home/ann") for line in actual if not line.startswith(SLOW_HINT)]
         # On a development instance, the CLI acts as a user with the role that the command needs.
         if role in ("approver", "admin"):
             actual[0] = role + actual[0]

@@ -7,7 +7,7 @@ from pathlib import Path
 
 COLUMNS = 110
 TIMEOUT_SECONDS = 120
-PROMPT = re.compile(r"(?:|approver|admin|web-1:\S+(?: \[\d+ queued\])?)\$(?= |$)")
+PROMPT = re.compile(r"(?:|approver|admin|(?:web-1:\S+|prod-eu\S*)(?: \[\d+ queued\])?)\$(?= |$)")
 
 
 class Terminal:

@@ -131,6 +131,10 @@ public sealed record StepResultFrame : SessionFrame
     [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnsavedChange? Unsaved { get; init; }
 
+    /// <summary>What the worker has learned about a typed change.</summary>
+    [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ChangeFindings? Findings { get; init; }
+
     /// <summary>For a rollback that repeated the failed check, whether that passed. Absent otherwise, and from earlier workers.</summary>
     [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? HasCheckPassed { get; init; }

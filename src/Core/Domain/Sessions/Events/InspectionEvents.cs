@@ -63,6 +63,10 @@ internal sealed record InspectionEnded : SessionEvent
     /// <summary>Whether the report shows every effect of the command.</summary>
     public bool IsComplete { get; init; }
 
+    /// <summary>What the worker has learned about a typed change.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ChangeFindings? Findings { get; init; }
+
     /// <summary>Why the inspection failed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }

@@ -185,6 +185,10 @@ internal abstract record RunEnded : SessionEvent
     /// <summary>Set if the step, or the one that it previews, can run only without its undo.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnsavedChange? Unsaved { get; init; }
+
+    /// <summary>What the worker has learned about a typed change.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ChangeFindings? Findings { get; init; }
 }
 
 /// <summary>Recorded when a step succeeds.</summary>

@@ -46,7 +46,8 @@ internal static class GrantRules
     public static RuleHit ExplainFailedSearch(StepProgress inspection)
     {
         var host = inspection.Hosts.Values.FirstOrDefault(host => host.State == StepState.Failed);
-        return new(Grant.NotCoveredRuleId, $"The grant does not cover this read on {host?.Host ?? "its hosts"}: {host?.Detail ?? inspection.Detail}.");
+        var reason = host?.Detail ?? inspection.Detail;
+        return new(Grant.NotCoveredRuleId, $"The grant does not cover this read on {host?.Host ?? "its target"}: {reason}.");
     }
 
     public static PlannedGate CreateGate(PlannedStep step, Grant grant) =>

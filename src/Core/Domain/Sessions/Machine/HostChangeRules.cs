@@ -13,6 +13,8 @@ internal static class HostChangeRules
     /// <summary>Returns what the worker must know about the other steps and its approval, or null if that is nothing.</summary>
     public static HostChangeScope? CreateScope(Session session, PlannedStep step, bool isRollback)
     {
+        if (ReplicaDeletionRules.NeedsTwoApprovals(session, step))
+            return new(GetRunKey(session)) { CanDeleteLastReplica = true };
         if (step is { HostChange: null, Guard: null, Inspection: null })
             return RefusedUndoRules.CanRunUnsaved(session, step) ? new(GetRunKey(session)) { CanRunUnsaved = true } : null;
         var scope = HealthRules.AddToScope(new(GetRunKey(session)), session, step.Number, isRollback);

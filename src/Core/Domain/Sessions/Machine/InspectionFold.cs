@@ -100,7 +100,7 @@ internal static class InspectionFold
         var isInterrupted = e.Outcome == StepOutcome.Unknown;
         if (RecheckRules.FindRunning(step) is not { } recheck)
         {
-            var inspection = step.Inspection! with { State = state, IsPreviewComplete = e.IsComplete, Detail = e.Detail };
+            var inspection = step.Inspection! with { State = state, IsPreviewComplete = e.IsComplete, Detail = e.Detail, Findings = e.Findings };
             return step with { InspectedAttempt = isInterrupted ? 0 : step.Attempt, Inspection = inspection };
         }
 

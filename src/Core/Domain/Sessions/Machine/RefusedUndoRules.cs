@@ -86,6 +86,8 @@ internal static class RefusedUndoRules
     /// <summary>Corrects the planned effect with what the target has reported.</summary>
     public static StepEffect Apply(StepEffect effect, Session session, PlannedStep step)
     {
+        if (step.OfferedUndo is not null)
+            return effect with { Reversal = OfferedUndoRules.GetReversal(session, step) };
         if (!IsOptional(step))
             return effect;
         var hasFinished = session.Steps[step.Number - 1].State is StepState.Succeeded or StepState.RolledBack;
@@ -111,6 +113,8 @@ internal static class RefusedUndoRules
         var progress = session.Steps[step.Number - 1];
         if (FindUnsaved(session, step) is { } unsaved)
             return new(ImpossibleRuleId, $"`{step.Name}` has no automatic undo: {unsaved.Reason}.");
+        if (step.OfferedUndo is not null && OfferedUndoRules.FindFindings(session, step)?.Loss is { } loss)
+            return new(ImpossibleRuleId, $"No undo can take back all of `{step.Name}`: {loss}.");
         if (step.Inspection is null)
             return EstimateRules.ExplainGap(session, progress) is { } gap ? new(UncheckedRuleId, $"`{step.Name}` was not checked: {gap}") : null;
         if (LacksUndo(session, step) && FindObstacle(session, step) is { } obstacle)

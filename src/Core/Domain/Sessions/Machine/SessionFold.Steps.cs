@@ -103,6 +103,7 @@ internal static partial class SessionFold
             WasReportedUnchanged = e is StepFailed { IsUnchanged: true },
             IsPreviewComplete = (e as StepCompleted)?.IsPreviewComplete,
             Unsaved = s.WasUnsavedBefore ? s.Unsaved : e.Unsaved,
+            Findings = e.Findings,
             ExitCode = e.ExitCode,
             ExecutionMs = e.ExecutionMs,
             CompletedAt = e.OccurredAt,

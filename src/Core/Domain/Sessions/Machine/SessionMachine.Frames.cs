@@ -224,12 +224,14 @@ internal static partial class SessionMachine
                     IsUnchanged = verdict.IsUnchanged && turn.DecisionContext.HasNinthFormat,
                     ShellChanges = shellChanges,
                     Unsaved = frame.Unsaved,
+                    Findings = frame.Findings,
                 }
                 : new StepCompleted
                 {
                     Outputs = frame.Outputs.IsDefaultOrEmpty ? default : frame.Outputs,
                     IsPreviewComplete = turn.DecisionContext.HasNinthFormat ? frame.IsPreviewComplete : null,
                     Unsaved = frame.Unsaved,
+                    Findings = frame.Findings,
                     ShellChanges = shellChanges,
                     KeptFiles = frame.KeptFiles.IsDefaultOrEmpty ? default : frame.KeptFiles,
                     Step = number,

@@ -48,6 +48,7 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         var attempts = GetCurrentAttempts(session, steps);
+        (quorum, rules) = ReplicaDeletionRules.Apply(session, steps, quorum, rules);
         rules = RuleValueFormatter.NameSteps(session, RuleValueFormatter.FillValues(session, steps, rules));
         // A replacement approval must cover the same worker, even if the session has since released it.
         var worker = session.Placement.Worker?.Value ?? breached?.Request.Worker ?? previousWorker;

@@ -86,9 +86,16 @@ internal static partial class SessionMachine
             Step = frame.StepNumber,
             Outcome = wasStopped ? StepOutcome.Unknown : outcome,
             IsComplete = frame.IsPreviewComplete == true,
+            Findings = frame.Findings,
             Detail = isEstimate && frame.Reason == StepReason.Cancelled ? "its target did not answer in time" : frame.Detail,
         });
         var isRefusal = !isEstimate && frame.Reason is StepReason.BecomeRefused or StepReason.ExpectationFailed or StepReason.PolicyDenied;
+        if (frame.Findings?.Refusal is { } refusal)
+        {
+            isRefusal = true;
+            frame = frame with { Reason = StepReason.CredentialError, Detail = refusal };
+        }
+
         if (run.Stop is { Pauses: false } stop)
             StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
         else if (!wasStopped && recheck is not null)

@@ -138,6 +138,8 @@ internal sealed record StepProgress
     /// <summary>Set if a target without hosts cannot save the step, or the one that it previews.</summary>
     public UnsavedChange? Unsaved { get; init; }
 
+    public ChangeFindings? Findings { get; init; }
+
     /// <summary>Whether the step failed and no attempt left a change. The hosts' results prove this even if the step's result was lost.</summary>
     public bool IsUnchanged => State == StepState.Failed && !ActedBefore && (WasReportedUnchanged || StepHostFold.AreAllUnchanged(Hosts));
 

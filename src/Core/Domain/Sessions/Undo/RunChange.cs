@@ -25,7 +25,10 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
     /// <summary>Whether the undo runs the step's own command again, instead of reversing it.</summary>
     public bool IsRepeated { get; init; }
 
-    public bool IsIrreversible => IrreversibleChangeRules.IsIrreversible(Run, Step.Number) && !Kind.IsMaintenance(Step);
+    /// <summary>Whether the requester has selected the objects that <see cref="ChangeFindings.Kept"/> names.</summary>
+    public bool DeletesKept { get; init; }
+
+    public bool IsIrreversible => Step.OfferedUndo is null && IrreversibleChangeRules.IsIrreversible(Run, Step.Number) && !Kind.IsMaintenance(Step);
 
     /// <summary>Whether the change is irreversible by its nature or its author's word, and not merely because Cavra does not know it.</summary>
     public bool IsKnownIrreversible

@@ -23,6 +23,7 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
 
     /// <summary>Returns when the first saved copy expires, or null if the run left no automatic changes.</summary>
     public static DateTimeOffset? GetExpiry(Session session) => !session.Ended ? null : session.Plan.Steps
+        .Select(step => OfferedUndoRules.ToUndone(session, step))
         .Where(step => IsAutomatic(step) && session.Steps[step.Number - 1].MayHaveActed && !RefusedUndoRules.LacksUndo(session, step))
         .Min(step => (session.Steps[step.Number - 1].StartedAt ?? session.StartedAt)?.AddSeconds(step.Rollback!.LifetimeSeconds));
 
@@ -66,9 +67,11 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
     [
         .. from step in Enumerable.Reverse(run.Plan.Steps)
            where (run.Steps[step.Number - 1].MayHaveActed || RollbackStepSelector.CanRollBack(run, step.Number)) && IsChange(step)
+           where !OfferedUndoRules.HasChangedNothing(run, step)
            let hosts = ListChangedHosts(run, step).Except(ListRestoredHosts(run, step), StringComparer.Ordinal).ToImmutableArray()
            where !hosts.IsEmpty
-           select new RunChange(run, RefusedUndoRules.LacksUndo(run, step) ? step with { Rollback = null, Irreversible = true } : step, hosts),
+           let undone = OfferedUndoRules.ToUndone(run, step)
+           select new RunChange(run, RefusedUndoRules.LacksUndo(run, step) ? step with { Rollback = null, Irreversible = true } : undone, hosts),
     ];
 
     /// <summary>Returns the run that reversed the last of this run's automatic changes, or null if some remain.</summary>

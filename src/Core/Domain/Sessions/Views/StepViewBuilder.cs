@@ -55,6 +55,8 @@ public static class StepViewBuilder
             IsPreview = PhraseFallback.IsPreviewStepName(planned.Name),
             PreviewId = planned.Preview?.PreviewStepId,
             Copy = planned.Copy,
+            LocalFiles = planned.Cluster?.Files,
+            OffersUndo = planned.OfferedUndo is not null,
             Probe = planned.HostChange?.Probe,
             Undo = planned.Undo,
             Database = planned.Database,

@@ -1,44 +1,26 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Kubernetes;
 
 namespace Cavra.Actors.SystemTests.Kubernetes;
 
-/// <summary>Runs reads and changes in prod-standard under the team preset, with a real server, worker and API server.</summary>
-public sealed class TeamPresetSystemTests
+public sealed partial class TeamClusterTests
 {
     private static readonly Poller Poller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200));
 
     [RealKubernetesFact]
     public async Task Run_ReadsJustRun_AndTwoPreviewedChangesWithChecksNeedOneApproval()
     {
-        var starting = RealKubernetesFixture.GetSharedAsync();
-        var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
-        var policy = Path.Combine(folder, "team.yaml");
-        await File.WriteAllTextAsync(policy, "preset: team\n", TestContext.Current.CancellationToken);
-        var settings = new Dictionary<string, string>
-        {
-            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
-            ["CAVRA_POLICY__DATA"] = policy,
-            ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
-            ["PATH"] = $"{KubernetesPrograms.Folder}:/usr/bin:/bin",
-        };
-        await using var installation = await RunningInstallation.StartAsync(folder, workerCount: 1, startedWorkerCount: 1, settings);
-        using var client = new RetryingSessionClient(installation);
-        var worker = await Poller.ReadUntilAsync(() => client.GetWorkerAsync("local-1"), found => found["sandbox"] is JsonArray { Count: > 0 });
-        var profiles = worker["sandbox"]!.AsArray();
-        Assert.SkipUnless(profiles.Any(profile => (string?)profile == "prod-standard"), "prod needs a writable cgroup hierarchy");
-        var cluster = await starting;
+        fixture.SkipUnlessProdCanRun();
+        var cluster = fixture.Cluster;
+        var client = fixture.Client;
         var name = await cluster.CreateNamespaceAsync();
         foreach (var deployment in new[] { "web", "api" })
             await cluster.RunKubectlAsync(["create", "deployment", deployment, "--image=web:1", "--replicas=2", "--namespace", name]);
-        await SystemTestCliRunner.RunSuccessfulCommandAsync(
-            installation, cluster.Folder, "kube", "add", "shop", "--kubeconfig", cluster.AdminKubeconfigFile, "--environment", "prod");
         await client.PutRunbookAsync("rb-scale", $$$"""
             runbook_id: rb-scale
             title: Scale
-            cluster: shop
+            cluster: prod-eu
             namespace: {{{name}}}
             steps:
               - {name: Find, id: find, command: [kubectl, get, deployment, web, -o, name], outputs: [{name: object}]}
@@ -54,16 +36,14 @@ public sealed class TeamPresetSystemTests
         request["payload"]!["step_numbers"]!.ToJsonString().ShouldBe("[4,5,6,7]");
         (await GetReplicasAsync()).ShouldBe((2, 2));
         // The request appears in the list shortly after its event.
-        var listed = await Poller.ReadUntilAsync(
-            () => SystemTestCliRunner.RunSuccessfulCommandAsync(installation, cluster.Folder, "approvals", $"{run}"),
-            output => output.Contains("replicas: 2"));
+        var listed = await Poller.ReadUntilAsync(() => fixture.RunCliAsync("approvals", $"{run}"), output => output.Contains("replicas: 2"));
         listed.ShouldMatch(@"(?s)kubectl get deployments.*\+   replicas: 3.*\+   replicas: 4");
         await client.ApproveStepAsync(run, 4);
         var events = (await client.WaitForEndAsync(run)).ConvertAll(e => e["event"]!.ToString());
         (events[^1], events.Count(e => e == "approval.requested")).ShouldBe(("session.completed", 1));
         (await GetReplicasAsync()).ShouldBe((3, 4));
 
-        var copy = await SystemTestCliRunner.RunSuccessfulCommandAsync(installation, cluster.Folder, "run", "rerun", $"{run}", "-o", "json");
+        var copy = await fixture.RunCliAsync("run", "rerun", $"{run}", "-o", "json");
         var repeated = await client.WaitForEventAsync(JsonNode.Parse(copy)!["session_id"]!.GetValue<long>(), "approval.requested");
         repeated[^1]["payload"]!["step_numbers"]!.ToJsonString().ShouldBe("[4,5,6,7]");
 

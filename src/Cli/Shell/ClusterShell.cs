@@ -1,0 +1,182 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Kubernetes.Typed;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.Runbooks.Kubernetes;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Shell;
+
+/// <summary>Routes the lines that are typed for a cluster. As with plain kubectl, files and variables are those of the requester's machine.</summary>
+internal sealed class ClusterShell(ShellSettings settings, CliContext context) : ShellTarget(settings)
+{
+    private static readonly string[] LocalReaders = ["cat", "diff", "echo", "grep", "head", "ls", "printf", "pwd", "tail"];
+
+    private readonly ClusterVariables _variables = new(context.GetVariable);
+    private string _directory = context.CurrentDirectory;
+    private string? _namespace;
+
+    internal override bool StopsOnError => false;
+
+    internal override string FormatPrompt(ChangeQueue queue, string queueStatus) =>
+        $"{Settings.Target}{(_namespace is null ? "" : "/" + _namespace)}{queueStatus}$ ";
+
+    internal override bool IsComplete(string text) => TypedLine.IsComplete(text);
+
+    internal override string Prepare(string text) => _variables.Substitute(text is ['k', ' ', ..] ? "kubectl" + text[1..] : text);
+
+    internal override async Task<LineResult> EnterAsync(ApiCommandContext call, string text, ChangeQueue queue)
+    {
+        call = InDirectory(call);
+        var (first, others) = TypedLine.SplitFirst(text);
+        if (await TrySetStateAsync(call, first, queue))
+            return others.Length == 0 ? LineResult.Ok : await EnterAsync(call, others, queue);
+        if (IsLocal(new(text)))
+        {
+            var (exitCode, output) = await LocalProgram.RunAsync(call, "bash", ["-c", text], _variables.Values);
+            await call.Context.Out.WriteAsync(TerminalTextEscaper.EscapeMultiline(output));
+            return new(exitCode);
+        }
+
+        var prepared = Prepare(await ComputeLiteralsAsync(call, text, queue));
+        if (queue.Items.Count == 0 && await TrySaveOutputAsync(call, prepared))
+            return LineResult.Ok;
+        if (await CreateEntryAsync(call, text, prepared, queue) is not { } entry)
+            return LineResult.Ok;
+        if (queue.Items.Count == 0 && await TryReadAsync(call, entry) is { } result)
+            return result;
+        await queue.AddAsync(call, entry);
+        return LineResult.Ok;
+    }
+
+    internal override async Task<LineResult> EnqueueAsync(ApiCommandContext call, string text, ChangeQueue queue)
+    {
+        call = InDirectory(call);
+        if (await CreateEntryAsync(call, text, Prepare(await ComputeLiteralsAsync(call, text, queue)), queue) is { } entry)
+            await queue.AddAsync(call, entry);
+        return LineResult.Ok;
+    }
+
+    /// <summary>These lines only show local files and variables, or manage the requester's own chart repositories.</summary>
+    private static bool IsLocal(TypedLine line) => line.Calls.Count > 0 && !line.Outputs.Any() && line.Calls.All(call =>
+        LocalReaders.Contains(call.Program) || call is { Program: "helm", Arguments: ["repo" or "search" or "show" or "dependency" or "pull", ..] });
+
+    private static bool MaySetNamespace(string text) => text.Split(' ') is ["k" or "kubectl", "config", ..] or ["kubens", _] or ["oc", "project", _];
+
+    private static string? FindNamespace(string text) => PlainCommandParser.Parse(text) switch
+    {
+        ["kubens", var name] => name,
+        ["oc", "project", var name] => name,
+        _ => KubeCall.ParsePlain(text) is { IsHelm: false, Texts: ["config", "set-context", ..] } call ? call.Namespace : null,
+    };
+
+    private ApiCommandContext InDirectory(ApiCommandContext call) => call with { Context = call.Context with { CurrentDirectory = _directory } };
+
+    private CommandOfHandRequest CreateRequest(string text) =>
+        new() { Command = text, Cluster = Settings.Target, DefaultNamespace = _namespace, Timeout = Settings.Timeout };
+
+    private async Task<bool> TrySetStateAsync(ApiCommandContext call, string text, ChangeQueue queue)
+    {
+        if (ClusterVariables.ParseAssignment(text) is var (name, source))
+            _variables.Values[name] = _variables.Expand(source, isSplit: false) ?? await ComputeAsync(call, source, queue);
+        else if (PlainCommandParser.SplitArguments(text) is ["unset", var unset])
+            _variables.Values.Remove(unset);
+        else if (text.StartsWith("cd ", StringComparison.Ordinal) && _variables.Expand(text[3..].Trim(), isSplit: true) is { } path)
+            ChangeDirectory(Path.GetFullPath(path, _directory));
+        else if (new TypedLine(text).OnlySetsState)
+            throw CliFailureException.WithCode(ApiError.StateNotKept, "this prompt keeps only NAME=VALUE, unset NAME and cd PATH, one at a time.");
+        else if (MaySetNamespace(text) && FindNamespace(Prepare(text)) is { } space)
+            SetNamespace(space);
+        else
+            return false;
+        return true;
+    }
+
+    private void SetNamespace(string name) => _namespace =
+        Actors.Kubernetes.KubernetesCluster.IsValidNamespace(name) ? name : throw new CliFailureException($"{name} is not a valid namespace.");
+
+    private void ChangeDirectory(string path) =>
+        _directory = Directory.Exists(path) ? path : throw new CliFailureException($"{path} is not a directory.");
+
+    /// <summary>A value that needs no cluster, such as a new password, is computed here and never recorded.</summary>
+    private async Task<string> ComputeAsync(ApiCommandContext call, string source, ChangeQueue queue)
+    {
+        var script = $"value={source} && printf %s \"$value\"";
+        if (KubeCall.FindAll(new(script)).Count == 0)
+        {
+            var (exitCode, output) = await LocalProgram.RunAsync(call, "bash", ["-c", script], _variables.Values);
+            return exitCode == 0 ? output : throw new CliFailureException($"the command exited with {exitCode}, so the variable is unchanged.");
+        }
+
+        if (queue.Items.Count > 0)
+            throw CliFailureException.WithCode(ApiError.StateNotKept, "the value would be read before the queue runs. Use :submit first, or :now.");
+        return await ReadAsync(call, Prepare(script));
+    }
+
+    /// <summary>A generated value of <c>--from-literal</c> must be the same in the preview and the change.</summary>
+    private async Task<string> ComputeLiteralsAsync(ApiCommandContext call, string text, ChangeQueue queue)
+    {
+        if (KubeCall.FindAll(new(text)).Find(kube => kube.Call.Words[0].Start == 0) is not { } first)
+            return text;
+        var edits = new TextEdits(text);
+        foreach (var word in first.Options.Where(option => option is { Name: "--from-literal", Last.IsLiteral: false }).Select(option => option.Last))
+        {
+            var source = text[word.Start..word.End];
+            if (source.Contains("$(", StringComparison.Ordinal) && KubeCall.FindAll(new("echo " + source)).Count == 0)
+                edits.Replace(word, ShellQuoting.Quote(await ComputeAsync(call, source, queue)));
+        }
+
+        return edits.Apply();
+    }
+
+    private async Task<string> ReadAsync(ApiCommandContext call, string text)
+    {
+        var request = CreateRequest(text);
+        request.Reason = Settings.Reason;
+        var output = (await new OutputReader(call, Submitter).ReadAsync(request))[0];
+        return output.Contains("***", StringComparison.Ordinal)
+            ? throw CliFailureException.WithCode("output_not_intact", "Cavra has masked a secret in the output, so it was not kept.")
+            : output;
+    }
+
+    /// <summary>Writes the output of a read that ends in <c>&gt; FILE</c> to a local file. Returns false for any other line.</summary>
+    private async Task<bool> TrySaveOutputAsync(ApiCommandContext call, string text)
+    {
+        if (new TypedLine(text).Outputs.ToList() is not [{ IsLiteral: true } file] || file.End != text.Length
+            || text[..file.Start].TrimEnd() is not [.. var command, ' ', '>'] || TypedLine.SplitFirst(command).Others.Length > 0)
+            return false;
+        var output = await ReadAsync(call, command);
+        await File.WriteAllTextAsync(Path.GetFullPath(file.Text, _directory), output, call.CancellationToken);
+        return true;
+    }
+
+    /// <summary>Returns null if an editor was left without a change.</summary>
+    private async Task<QueuedChange?> CreateEntryAsync(ApiCommandContext call, string typed, string prepared, ChangeQueue queue)
+    {
+        if (prepared.Contains("<<", StringComparison.Ordinal) && KubeCommandPreparer.HasSecretManifest(prepared))
+            throw CliFailureException.WithCode(ApiError.SecretInCommand, "others can read this line. Put the Secret in a file for `apply -f`.");
+        var request = CreateRequest(prepared);
+        if (!KubeCommandPreparer.AppliesTo(request))
+            return new(typed, request);
+        var preparer = new KubeCommandPreparer(call) { MayLackFiles = queue.Items.Any(item => KubeCommandRules.CanCreateFiles(item.Label)) };
+        return await preparer.TryPrepareAsync(request, Submitter) ? new(typed, request) { Upload = await preparer.UploadAsync(request) } : null;
+    }
+
+    /// <summary>Returns null if the line must wait in the queue.</summary>
+    private async Task<LineResult?> TryReadAsync(ApiCommandContext call, QueuedChange entry)
+    {
+        try
+        {
+            var result = await Runner.ReadAsync(call, entry);
+            await (entry.Upload?.ReleaseAsync(call) ?? Task.CompletedTask);
+            return result;
+        }
+        catch (CliFailureException error) when (error.Code == ApiError.NotReadOnly)
+        {
+            return null;
+        }
+    }
+}

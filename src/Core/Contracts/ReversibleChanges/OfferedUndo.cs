@@ -1,0 +1,32 @@
+using System.Text.Json.Serialization;
+
+namespace Cavra.Actors.Sessions;
+
+/// <summary>
+/// An undo that a typed change gets without asking for one. The worker saves what it can, and never stops the command for that. Policy and
+/// rollbacks treat the step as one without a rollback, and only a requested undo uses what was saved (ADR 37).
+/// </summary>
+/// <param name="Reversal">How much the undo is expected to take back.</param>
+/// <param name="LifetimeSeconds">How long the saved objects are kept.</param>
+[GenerateSerializer, Alias("cavra.offered-undo"), Immutable]
+public sealed record OfferedUndo(Reversal Reversal, int LifetimeSeconds);
+
+/// <summary>What a worker has learned about a typed change, from the change itself or from its dry run.</summary>
+[GenerateSerializer, Alias("cavra.change-findings"), Immutable]
+public sealed record ChangeFindings
+{
+    /// <summary>Whether an undo can restore any of the changes.</summary>
+    [Id(0), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasSaved { get; init; }
+
+    /// <summary>What no undo can bring back.</summary>
+    [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Loss { get; init; }
+
+    /// <summary>The created objects that can hold data, which an undo deletes only if its requester selects them.</summary>
+    [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Kept { get; init; }
+
+    /// <summary>Why the command is certain to fail, so that nobody is asked to approve it.</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Refusal { get; init; }
+
+    /// <summary>Whether the pod that the command deletes belongs to a Deployment with another ready replica.</summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsSpareReplica { get; init; }
+}

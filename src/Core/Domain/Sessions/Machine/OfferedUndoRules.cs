@@ -1,0 +1,47 @@
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>Corrects a step's <see cref="OfferedUndo"/> with what its worker has found.</summary>
+internal static class OfferedUndoRules
+{
+    /// <summary>Returns the findings of the step itself, or those of its dry run until it has ended.</summary>
+    public static ChangeFindings? FindFindings(Session session, PlannedStep step)
+    {
+        var progress = session.Steps[step.Number - 1];
+        return HasEnded(progress) ? progress.Findings : InspectionFold.FindProgress(session, InspectionFold.WithEstimate(session, step))?.Findings;
+    }
+
+    public static Reversal GetReversal(Session session, PlannedStep step)
+    {
+        var planned = step.OfferedUndo!.Reversal;
+        var progress = session.Steps[step.Number - 1];
+        return FindFindings(session, step) switch
+        {
+            // A worker of an earlier release saves nothing, and reports nothing.
+            null when progress is { Outcome: StepOutcome.Succeeded or StepOutcome.Failed, ActedBefore: false } => Reversal.None,
+            { Loss: not null, HasSaved: false, Kept: null } when !progress.ActedBefore => Reversal.None,
+            { Loss: not null } => Reversal.Partial,
+            _ => planned,
+        };
+    }
+
+    /// <summary>Returns whether the step has ended without changing its target.</summary>
+    public static bool HasChangedNothing(Session session, PlannedStep step) => step.OfferedUndo is not null
+        && session.Steps[step.Number - 1] is { ActedBefore: false, Findings: { HasSaved: false, Loss: null, Kept: null } } progress
+        && HasEnded(progress);
+
+    /// <summary>Returns the step as a requested undo sees it: with an automatic rollback, or without any undo.</summary>
+    public static PlannedStep ToUndone(Session session, PlannedStep step)
+    {
+        if (step.OfferedUndo is not { } offered)
+            return step;
+        if (GetReversal(session, step) == Reversal.None || HasChangedNothing(session, step))
+            return step with { OfferedUndo = null };
+        var rollback = new RollbackAction(new() { Argv = [AdHocCommand.AutoRollback] }, step.TimeoutSeconds, []);
+        return step with { Rollback = rollback with { Automatic = true, LifetimeSeconds = offered.LifetimeSeconds }, Irreversible = false };
+    }
+
+    private static bool HasEnded(StepProgress progress) => progress.Outcome is StepOutcome.Succeeded or StepOutcome.Failed or StepOutcome.Unknown;
+}

@@ -1,0 +1,101 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Execution.Folders;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
+using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Kubernetes;
+
+/// <summary>Runs a command in a sandbox whose only way to its cluster is a <see cref="KubernetesProxy"/>.</summary>
+/// <param name="clientSearchPath">The folders in which to look for Kubernetes clients that are installed outside <c>/usr</c>.</param>
+internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxLauncher launcher, string? clientSearchPath)
+{
+    /// <summary>Runs the command as a dry run, and replaces its output with the changes.</summary>
+    /// <param name="keptPaths">The objects that the command's deletions must leave alone.</param>
+    /// <param name="heading">Text to print before the changes.</param>
+    internal async Task<StepExecutionResult> DryRunAsync(
+        CommandInvocation invocation, KubernetesSession session, ImmutableArray<string> keptPaths, string heading,
+        CancellationToken cancellationToken)
+    {
+        var step = invocation.Step;
+        using var scratch = new ScratchDirectory();
+        var workFolderCopy = WorkFolderCopier.TryCopy(step, scratch, launcher.User?.Id);
+        using var proxy = new KubernetesProxy(session, KubernetesAccessMode.Preview, step.Redactor, interceptor: null, approvedChanges: null)
+        {
+            KeptPaths = keptPaths,
+        };
+        var dryRun = invocation with
+        {
+            Step = step with { WorkFolder = workFolderCopy ?? step.WorkFolder },
+            ConfigureSandbox = request => KubernetesSandboxSetup.RestrictToDryRun(request, workFolderCopy is not null),
+            ReplaceOutput = (exitCode, errorTail) => heading + FormatPreview(step, proxy, exitCode, errorTail),
+        };
+        var result = await RunAsync(dryRun, session, proxy, cancellationToken);
+        var report = proxy.Preview!.Report;
+        return result with { Preview = report, HasPreviewGap = report.HasGap, Findings = GetFindings(result, step, proxy) };
+    }
+
+    internal async Task<StepExecutionResult> RunAsync(
+        CommandInvocation invocation, KubernetesSession session, KubernetesProxy proxy, CancellationToken cancellationToken)
+    {
+        var step = invocation.Step;
+        var archive = session.Cluster.Files is { } files ? await LocalFileLoader.LoadAsync(files, step, cancellationToken) : null;
+        var proxied = invocation with
+        {
+            ConfigureSandbox = request =>
+            {
+                request = KubernetesSandboxSetup.AddProxy(invocation.ConfigureSandbox(request), session.Cluster, proxy, clientSearchPath);
+                return archive is null ? request : KubernetesSandboxSetup.AddLocalFiles(request, archive);
+            },
+        };
+        var result = await commands.RunAsync(proxied, cancellationToken);
+        if (step.Redactor.IsMaskingEverything)
+            await invocation.Pump.WriteStatusAsync(
+                "the step handled more Secret values than Cavra can mask, so the rest of its output is hidden. Select fewer Secrets\n");
+        return session.AddToResult(CheckResult(result, step, proxy, session), step.Redactor);
+    }
+
+    private static ChangeFindings? GetFindings(StepExecutionResult result, StepExecution step, KubernetesProxy proxy)
+    {
+        if (proxy.Preview!.Notes is not { } notes)
+            return null;
+        if (result.Outcome == StepOutcome.Succeeded)
+            return notes.Findings.ToFindings(step.Redactor.MaskText);
+        return proxy.ForbiddenRequest is not { } request ? null : new()
+        {
+            Refusal = step.Redactor.MaskText($"the cluster's RBAC rules do not let Cavra {request}, so nobody was asked. ")
+                + $"An admin can bind a role that allows it. To see the permissions: cavra kube check {step.Kube!.Cluster.Name}",
+        };
+    }
+
+    private static string FormatPreview(StepExecution step, KubernetesProxy proxy, int? exitCode, string errorTail)
+    {
+        if (step.Redactor.IsMaskingEverything)
+            proxy.RefusedChange = "the command handles more Secret values than Cavra can mask. Split the change into several steps";
+        var completeness = exitCode != 0 || proxy.RefusedChange is not null ? PreviewCompleteness.Failed
+            : PreviewCompletenessEvaluator.Evaluate(step.Command, errorTail, proxy.HasFailedRequest);
+        var report = proxy.Preview!.Report;
+        report.HasGap = completeness is PreviewCompleteness.HadErrors or PreviewCompleteness.Failed;
+        report.MaskDetails(step.Redactor.MaskText);
+        // Otherwise, a command could hide an object from approvers by putting its name in a Secret.
+        step.Redactor.ForgetObservedValues();
+        return report.Format(completeness);
+    }
+
+    /// <summary>Fails a command that went on after Cavra refused a change, or whose outputs would silently be masks.</summary>
+    private static StepExecutionResult CheckResult(StepExecutionResult result, StepExecution step, KubernetesProxy proxy, KubernetesSession session)
+    {
+        var problem = proxy.RefusedChange is not null ? proxy.Preview is null ? "the step did not match its preview" : "the preview is incomplete"
+            : !result.Outputs.IsDefault && step.Redactor.HasMaskedObservedValue
+                && result.Outputs.FirstOrDefault(output => output.Value.Contains("***", StringComparison.Ordinal)) is { Name: { } name }
+                ? $"the output {name} contains the value of a Kubernetes Secret. Read the Secret in the step that needs it"
+            : null;
+        if (problem is null)
+            return result;
+        session.LastProblem = proxy.RefusedChange;
+        return result.Outcome != StepOutcome.Succeeded ? result
+            : result with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = problem, Outputs = default };
+    }
+}

@@ -1,0 +1,53 @@
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
+
+/// <summary>Stores a step's changes on the server. For an offered undo, it also notes which Helm revision has made each one.</summary>
+/// <param name="findings">Null for <c>rollback: auto</c>.</param>
+internal sealed class ObjectRecorder(SavedObjectClient saved, FindingsCollector? findings)
+{
+    private string? _helmRevision;
+
+    /// <summary>Whether Helm has sent the current request.</summary>
+    internal bool IsFromHelm { get; set; }
+
+    internal async Task<long> AddAsync(ObjectChange change, CancellationToken cancellationToken)
+    {
+        // Helm records a revision before it changes any of the release's objects.
+        if (IsFromHelm && change is { Before: null, Address.IsSecret: true } && SecretMasker.IsHelmRelease(change.After))
+            _helmRevision = change.Path;
+        change = Mark(change);
+        try
+        {
+            var position = await saved.AddAsync(change, cancellationToken);
+            findings?.Set(position, change);
+            return position;
+        }
+        catch (OrchestratorClientException error)
+        {
+            throw new KubernetesRefusalException(
+                $"{change} was not changed, because its original state could not be saved for 'rollback: auto': {error.Message}")
+            {
+                Loss = $"Cavra could not save everything: {error.Message}",
+            };
+        }
+    }
+
+    internal Task ReplaceAsync(long position, ObjectChange change, CancellationToken cancellationToken)
+    {
+        findings?.Set(position, Mark(change));
+        return saved.ReplaceAsync(position, Mark(change), cancellationToken);
+    }
+
+    internal Task RemoveAsync(long position, CancellationToken cancellationToken)
+    {
+        findings?.Remove(position);
+        return saved.RemoveAsync(position, cancellationToken);
+    }
+
+    private ObjectChange Mark(ObjectChange change) =>
+        findings is null ? change : change with { IsOffered = true, HelmRevision = IsFromHelm ? _helmRevision : null };
+}

@@ -1,0 +1,80 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Presets;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Kubernetes;
+
+public sealed class TypedKubePlanTests
+{
+    private const string Written = "settings: {read_grants: offer, pod_reads: grant, replica_deletions: one_approval}\n";
+
+    [Theory]
+    [InlineData("kubectl scale deployment web --replicas=3", Reversal.Exact)]
+    [InlineData("kubectl set image deploy/web web=web:2 && kubectl rollout status deploy/web", Reversal.Exact)]
+    [InlineData("kubectl cordon node-1", Reversal.Exact)]
+    [InlineData("kubectl rollout restart deploy/web", Reversal.State)]
+    [InlineData("kubectl drain node-1 --ignore-daemonsets", Reversal.Partial)]
+    [InlineData("helm rollback web 3", Reversal.Exact)]
+    public void TypedChange_IsInspectedAndOffersUndo_WithoutARollback(string command, Reversal reversal)
+    {
+        var step = Plan(command).Steps.ShouldHaveSingleItem();
+
+        step.OfferedUndo.ShouldNotBeNull().Reversal.ShouldBe(reversal);
+        step.Rollback.ShouldBeNull();
+        step.Inspection.ShouldNotBeNull().Command!.Argv.ShouldNotContain(word => word.Contains("status", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("kubectl get pods")]
+    [InlineData("kubectl delete pvc data")]
+    [InlineData("kubectl exec web-1 -- rm /tmp/lock")]
+    public void CommandWithNothingToSave_OffersNoUndo(string command) => Plan(command).Steps[0].OfferedUndo.ShouldBeNull();
+
+    [Theory]
+    [InlineData("kubectl -n shop exec deploy/web -- df -h")]
+    [InlineData("kubectl -n shop exec web-1 -c app -- cat /etc/resolv.conf")]
+    [InlineData("kubectl -n shop exec web-1 -- ps aux | grep java")]
+    public void ReadInPod_CanBeGrantedForItsNamespace_OnlyWithTheSetting(string command)
+    {
+        var plan = Plan(command);
+
+        plan.GrantScope.ShouldNotBeNull().Targets.ShouldHaveSingleItem().Account.ShouldBe("the pods of shop");
+        plan.Steps[0].EnforceReadOnly.ShouldBeFalse("the proxy would refuse the stream");
+        Plan(command, "settings: {read_grants: offer}\n").GrantScope.ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData("env")]
+    [InlineData("cat /proc/1/environ")]
+    [InlineData("cat /proc/1/root/etc/db/password")]
+    [InlineData("cat password")]
+    [InlineData("cat /tmp/../etc/db/password")]
+    [InlineData("ps axe")]
+    [InlineData("sh -c 'echo $PASSWORD'")]
+    [InlineData("rm /tmp/lock")]
+    [InlineData("df; kubectl delete pod web-1")]
+    public void OtherCommandInPod_IsNeverGranted(string command) => Plan($"kubectl exec web-1 -- {command}").GrantScope.ShouldBeNull();
+
+    [Theory]
+    [InlineData("kubectl -n shop delete pod web-1", Written, false)]
+    [InlineData("kubectl -n shop delete pod web-1", "", true)]
+    [InlineData("kubectl -n shop delete pod web-1 --force", Written, true)]
+    [InlineData("kubectl -n shop delete pod web-1 --grace-period=0", Written, true)]
+    [InlineData("kubectl -n shop delete pod web-1 web-2", Written, true)]
+    [InlineData("kubectl -n shop delete pod -l app=web", Written, true)]
+    public void DeletePod_OnlyOneNamedPodCanNeedOneApprover(string command, string policy, bool needsTwo) =>
+        Plan(command, policy).Steps[0].Decision.TwoKey.ShouldBe(needsTwo);
+
+    private static SessionPlan Plan(string text, string policy = Written)
+    {
+        var request = KubePlanFixture.CreateRequest("steps: [{name: S, command: [df]}]", EnvironmentProfile.ProdStandard) with
+        {
+            Runbook = AdHocRunbookBuilder.BuildRunbook(new AdHocCommand(text) { Cluster = "prod-eu" }, out _)!,
+            Policy = TeamPlanFixture.LoadPolicy(policy),
+        };
+        return new ReadGrantPlanner(request).Apply(PlanCompiler.Compile(request).Plan!, new Actor { Subject = "ada", Tenant = new("demo") });
+    }
+}

@@ -1,0 +1,194 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Kubernetes;
+
+namespace Cavra.Actors.SystemTests.Kubernetes;
+
+/// <summary>Works in prod under the <c>team</c> preset, with a real server, worker and API server. Plain kubectl and Helm are the oracle.</summary>
+public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClassFixture<TeamClusterFixture>, IDisposable
+{
+    private const string Setup = """
+        mkdir -p base overlay chart/templates
+        kubectl create configmap settings --from-literal=mode=slow --dry-run=client -o yaml >base/settings.yaml
+        kubectl -n $NS apply -f base/settings.yaml
+        kubectl -n $NS create deployment web --image=web:1 --replicas=2
+        kubectl -n $NS create secret generic db --from-literal=password=first-Pa55word --save-config
+        kubectl -n $NS create cronjob report --image=web:1 --schedule='0 0 1 1 *'
+        sed s/slow/file/ base/settings.yaml >new.yaml
+        echo 'resources: [settings.yaml]' >base/kustomization.yaml
+        echo '{resources: [../base], labels: [{pairs: {tier: web}}]}' >overlay/kustomization.yaml
+        echo '{apiVersion: v2, name: app, version: 1.0.0}' >chart/Chart.yaml
+        echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: app}, data: {size: "{{ .Values.size }}"}}' >chart/templates/map.yaml
+        echo 'size: 9' >values.yaml
+        """;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("cavra-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [RealKubernetesTheory]
+    [InlineData("kubectl apply -f new.yaml\nkubectl scale deployment web --replicas=3", @"(?s)- +mode: slow.*\+ +mode: file")]
+    [InlineData("kubectl apply -k overlay\nkubectl create job now --from=cronjob/report", @"(?s)\+ +tier: web.*no undo takes back the work of a job")]
+    [InlineData("TAG=2\nkubectl set image deployment/web web=web:$TAG\nkubectl delete configmap settings",
+        @"(?s)\+ +image: web:2.*delete configmaps")]
+    [InlineData("""
+        kubectl create secret generic db --from-literal=password="$(echo second-Pa55word)" --dry-run=client -o yaml | kubectl apply -f -
+        """, "update secrets/db")]
+    public async Task TypedChanges_OneApproval_MatchPlainKubectlAndCanBeUndone(string lines, string expectedReview)
+    {
+        var name = await PrepareAsync();
+        var plain = await PrepareAsync();
+        var before = await ReadStateAsync(name);
+        await fixture.RunBashAsync(_folder, $"kubectl() {{ command kubectl -n {plain} \"$@\"; }}\n{lines}");
+        var states = new List<string>();
+
+        var job = await fixture.RunShellAsync(
+            _folder, $"kubens {name}\n{lines}\n:submit\n:undo", whileWaiting: async () => states.Add(await ReadStateAsync(name)));
+
+        job.ExitCode.ShouldBe(0);
+        states.ShouldBe([before, await ReadStateAsync(plain)]);
+        states[1].ShouldNotBe(before);
+        (await ReadStateAsync(name)).ShouldBe(before);
+        job.Reviews[0].ShouldMatch(expectedReview);
+        job.Reviews[0].ShouldContain("on request, from the saved objects");
+        string.Concat(job.Reviews).ShouldNotMatch("Pa55word|c2Vjb25k|Zmlyc3Qt");
+    }
+
+    [RealKubernetesFact]
+    public async Task HelmUpgrade_WithLocalChart_ShowsItsDiffAndIsUndoneByHelm()
+    {
+        var name = await PrepareAsync();
+        await fixture.RunBashAsync(_folder, $"helm install app ./chart -n {name} --set size=1");
+
+        var job = await fixture.RunShellAsync(_folder, $"helm upgrade app ./chart -n {name} -f values.yaml --wait\n:submit\n:undo");
+
+        job.ExitCode.ShouldBe(0);
+        job.Reviews.Length.ShouldBe(2);
+        job.Reviews[0].ShouldMatch("""(?s)- +size: "1".*\+ +size: "9""");
+        job.Reviews[1].ShouldContain($"helm rollback app 1 --namespace {name}");
+        (await fixture.RunBashAsync(_folder, $"helm history app -n {name} | tail -n 1")).ShouldMatch("^3.*deployed.*Rollback to 1");
+        (await ReadStateAsync(name)).ShouldContain("\"size\":\"1\"");
+    }
+
+    [RealKubernetesTheory]
+    [InlineData("other", 0, "fast")]
+    [InlineData("mode", 1, "theirs")]
+    public async Task Edit_SomebodyWritesMeanwhile_FailsOnlyForTheSameField(string field, int exitCode, string mode)
+    {
+        var name = await PrepareAsync();
+        var path = $"/api/v1/namespaces/{name}/configmaps/settings";
+
+        var job = await fixture.RunShellAsync(_folder, $"kubectl -n {name} edit configmap settings\n:submit",
+            whileWaiting: () => fixture.Cluster.PatchAsync(path, $$$"""{"data":{"{{{field}}}":"theirs"}}"""));
+
+        job.ExitCode.ShouldBe(exitCode);
+        var data = (await fixture.Cluster.GetAsync(path))["data"]!;
+        data["mode"]!.ToString().ShouldBe(mode);
+        data[field]!.ToString().ShouldBe("theirs");
+    }
+
+    [RealKubernetesFact]
+    public async Task Undo_CreatedVolumeClaim_IsKept()
+    {
+        var name = await PrepareAsync();
+        await File.AppendAllTextAsync(Path.Combine(_folder, "new.yaml"), """
+            ---
+            {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
+             spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+            """);
+        var before = await ReadStateAsync(name);
+
+        var job = await fixture.RunShellAsync(_folder, $"kubectl -n {name} apply -f new.yaml\n:submit\n:undo");
+
+        job.Reviews[0].ShouldContain("an undo keeps it");
+        (await ReadStateAsync(name)).ShouldBe(before);
+        (await fixture.Cluster.GetAsync($"/api/v1/namespaces/{name}/persistentvolumeclaims/data"))["metadata"]!["deletionTimestamp"].ShouldBeNull();
+    }
+
+    [RealKubernetesFact]
+    public async Task DeletePod_NeedsOneApproverOnlyWhileAnotherReplicaIsReady()
+    {
+        var name = await PrepareAsync();
+        await fixture.Cluster.StartControllerManagerAsync();
+        var path = $"/api/v1/namespaces/{name}/pods";
+        var list = await Poller.ReadUntilAsync(() => fixture.Cluster.GetAsync(path), found => found["items"]!.AsArray().Count == 2);
+        var pods = list["items"]!.AsArray().Select(pod => pod!["metadata"]!["name"]!.ToString()).ToList();
+        await fixture.Cluster.PatchAsync($"{path}/{pods[1]}/status", """{"status":{"conditions":[{"type":"Ready","status":"True"}]}}""");
+
+        var job = await fixture.RunShellAsync(_folder, string.Concat(pods.Select(pod => $"kubectl -n {name} delete pod {pod}\n:submit\n")));
+
+        job.ExitCode.ShouldBe(0);
+        job.Reviews.Select(review => review.Contains("2 of approver", StringComparison.Ordinal)).ShouldBe([false, true]);
+    }
+
+    [RealKubernetesFact]
+    public async Task Change_CannotWork_IsRefusedBeforeAnyoneIsAsked()
+    {
+        var name = await PrepareAsync();
+        var token = await fixture.Cluster.CreateServiceAccountTokenAsync(
+            name, "viewer", """[{"apiGroups":["*"],"resources":["*"],"verbs":["get"]}]""");
+        var kubeconfig = Path.Combine(_folder, "viewer.conf");
+        await File.WriteAllTextAsync(kubeconfig, fixture.Cluster.CreateKubeconfig(token));
+        await fixture.RunCliAsync("kube", "add", "viewed", "--kubeconfig", kubeconfig, "--environment", "prod");
+        var refusals = new Dictionary<string, string>
+        {
+            ["scale deployment web --replicas=3"] = "RBAC rules do not let Cavra",
+            ["apply -f missing.yaml"] = "missing.yaml does not exist",
+            ["exec -it deploy/web -- sh"] = "kubectl exec POD -- COMMAND",
+        };
+
+        foreach (var (arguments, expected) in refusals)
+        {
+            var job = await fixture.RunShellAsync(_folder, $"kubectl -n {name} {arguments}\n:submit", "viewed");
+
+            job.ExitCode.ShouldNotBe(0);
+            job.Output.ShouldContain(expected);
+            job.Reviews.ShouldBeEmpty();
+        }
+    }
+
+    [RealKubernetesFact]
+    public async Task TaskGuide_Typed_PrintsWhatThePageShows()
+    {
+        fixture.SkipUnlessProdCanRun();
+        await fixture.RunBashAsync(_folder, """
+            kubectl create namespace shop
+            kubectl -n shop create configmap api-config --from-literal=POOL_SIZE=2 --from-literal=LOG_LEVEL=info
+            kubectl -n shop create deployment api --image=registry.example/api:2.3 --replicas=2
+            """);
+        var scripts = Path.Combine(WorkingCopy.Root, "tests/System/Guides/Tasks");
+        var cli = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
+
+        await SetupProgramRunner.RunAsync(scripts, "python3", "-B", "follow.py", cli, fixture.Installation.Data.Root, "kubernetes-incidents");
+
+        (await ReadStateAsync("shop")).ShouldContain("\"POOL_SIZE\":\"2\"");
+        (await fixture.Cluster.RunKubectlAsync(["-n", "shop", "get", "hpa", "-o", "name"])).ShouldContain("/api");
+    }
+
+    private async Task<string> PrepareAsync()
+    {
+        fixture.SkipUnlessProdCanRun();
+        var name = await fixture.Cluster.CreateNamespaceAsync();
+        await fixture.RunBashAsync(_folder, $"NS={name}\n{Setup}");
+        return name;
+    }
+
+    /// <summary>Returns what users have set in the namespace's objects, without what the control plane generates.</summary>
+    private async Task<string> ReadStateAsync(string name)
+    {
+        var lines = new List<string>();
+        foreach (var collection in new[] { "/api/v1/*/configmaps", "/api/v1/*/secrets", "/apis/apps/v1/*/deployments", "/apis/batch/v1/*/jobs" })
+        {
+            var list = await fixture.Cluster.GetAsync(collection.Replace("*", "namespaces/" + name, StringComparison.Ordinal));
+            foreach (var item in list["items"]!.AsArray().OfType<JsonObject>().Where(item => item["metadata"]!["deletionTimestamp"] is null))
+            {
+                var metadata = item["metadata"]!;
+                var content = collection.EndsWith("jobs", StringComparison.Ordinal) ? null : item["spec"] ?? item["data"];
+                if (metadata["name"]!.ToString() != "kube-root-ca.crt")
+                    lines.Add($"{metadata["name"]} {metadata["labels"]?["tier"]} {content?.ToJsonString()}");
+            }
+        }
+
+        return string.Join('\n', lines);
+    }
+}
