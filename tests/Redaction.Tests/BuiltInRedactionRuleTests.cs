@@ -83,6 +83,7 @@ public sealed class BuiltInRedactionRuleTests
     [InlineData("az login --service-principal -u x -p hunter2", "az login --service-principal -u x -p ***")]
     [InlineData("gh secret set TOKEN --body hunter2", "gh secret set TOKEN --body ***")]
     [InlineData("kubectl create secret generic x --from-literal=a=hunter2", "kubectl create secret generic x --from-literal=a=***")]
+    [InlineData("kubectl create secret generic x --from-literal=a='hunter 2'", "kubectl create secret generic x --from-literal=a='***'")]
     [InlineData("aws configure set aws_secret_access_key hunter2", "aws configure set aws_secret_access_key ***")]
     [InlineData("MYSQL_PWD=hunter2 mysql", "MYSQL_PWD=*** mysql")]
     [InlineData("PGPASSWORD=hunter2 psql", "PGPASSWORD=*** psql")]

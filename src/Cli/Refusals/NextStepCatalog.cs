@@ -73,7 +73,9 @@ internal static class NextStepCatalog
         ([NoSuchHost], r => [r.Suggest("To list the run's hosts", "run hosts", r.Run ?? "ID")]),
         (
             [NoSuchFile, RangeNotSatisfiable],
-            r => r.Path is "do" or "shell" ? [] : [r.Suggest("To list the run's artifacts", "run files", r.Run ?? "ID")]
+            r => r.Path is "do" or "shell"
+                ? [r.SuggestLocal("To see how a command gets its input", r.Path, "--help")]
+                : [r.Suggest("To list the run's artifacts", "run files", r.Run ?? "ID")]
         ),
         ([SessionArchived, FilesFull], r => [r.SuggestToAdmin("An admin can see what is kept with", "retention status")]),
         ([CommandsRunning], r => [r.Suggest("To find the active commands", "run list", r.Path == "do" ? [] : ["--ticket", GetTicket(r)])]),

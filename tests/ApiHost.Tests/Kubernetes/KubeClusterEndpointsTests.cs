@@ -80,7 +80,7 @@ public sealed class KubeClusterEndpointsTests(ApiFixture fixture)
         opened["environment_profile"].GetString().ShouldBe("dev-flex");
         var preview = await tenant.Operator.PostAsync(
             $"/api/v1/investigations/{opened["investigation_id"]}/commands/preview",
-            new { command = "kubectl cordon a", then = new[] { new { command = "kubectl apply -f app.yaml", cluster = "us", @namespace = "shop" } } });
+            new { command = "kubectl cordon a", then = new[] { new { command = "kubectl apply -f -", cluster = "us", @namespace = "shop" } } });
         preview["steps"].EnumerateArray().Select(step => step.GetProperty("targets")[0].GetString()).ShouldBe(["kube:eu", "kube:us/shop"]);
     }
 

@@ -20,11 +20,12 @@ public sealed class TypedKubePlanTests
     [InlineData("helm rollback web 3", Reversal.Exact)]
     public void TypedChange_IsInspectedAndOffersUndo_WithoutARollback(string command, Reversal reversal)
     {
-        var step = Plan(command).Steps.ShouldHaveSingleItem();
+        var compiled = PlanCompiler.Compile(CreateRequest(command, Written) with { InspectsChanges = true });
 
+        var step = compiled.Plan!.Steps.ShouldHaveSingleItem();
         step.OfferedUndo.ShouldNotBeNull().Reversal.ShouldBe(reversal);
         step.Rollback.ShouldBeNull();
-        step.Inspection.ShouldNotBeNull().Command!.Argv.ShouldNotContain(word => word.Contains("status", StringComparison.Ordinal));
+        compiled.Estimates.ShouldHaveSingleItem().Inspection.Command.Argv.ShouldNotContain(word => word.Contains("status", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -70,11 +71,14 @@ public sealed class TypedKubePlanTests
 
     private static SessionPlan Plan(string text, string policy = Written)
     {
-        var request = KubePlanFixture.CreateRequest("steps: [{name: S, command: [df]}]", EnvironmentProfile.ProdStandard) with
+        var request = CreateRequest(text, policy);
+        return new ReadGrantPlanner(request).Apply(PlanCompiler.Compile(request).Plan!, new Actor { Subject = "ada", Tenant = new("demo") });
+    }
+
+    private static CompileRequest CreateRequest(string text, string policy) =>
+        KubePlanFixture.CreateRequest("steps: [{name: S, command: [df]}]", EnvironmentProfile.ProdStandard) with
         {
             Runbook = AdHocRunbookBuilder.BuildRunbook(new AdHocCommand(text) { Cluster = "prod-eu" }, out _)!,
             Policy = TeamPlanFixture.LoadPolicy(policy),
         };
-        return new ReadGrantPlanner(request).Apply(PlanCompiler.Compile(request).Plan!, new Actor { Subject = "ada", Tenant = new("demo") });
-    }
 }

@@ -35,7 +35,6 @@ public sealed class InspectionStageTests
     [InlineData("{hosts: web-1, command: cat /srv/a.conf, critical: true}")]
     [InlineData("{hosts: web-1, command: sed -i s/a/b/ /srv/a.conf, preview: auto, irreversible: true}")]
     [InlineData("{cluster: prod-eu, command: kubectl exec web -- touch /ready, irreversible: true}")]
-    [InlineData("{cluster: prod-eu, command: 'kubectl rollout restart deploy/web && kubectl rollout status deploy/web', irreversible: true}")]
     public void ReadOrPreviewedOrUnboundedStep_GetsNoEstimate(string step) => Compile(CreateRequest(step)).Estimates.ShouldBeEmpty();
 
     [Theory]

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Investigations;
@@ -66,25 +65,13 @@ internal sealed class KubeObjectEditor(ApiCommandContext call, CommandSubmitter 
             if (await LocalEditor.RunAsync(editor, file, call.Context.CancellationToken) != 0)
                 throw new FormatException("the editor failed");
             var edited = await File.ReadAllTextAsync(file, call.Context.CancellationToken);
-            var patch = string.IsNullOrWhiteSpace(edited) ? [] : CreatePatch(original, edited);
+            var patch = string.IsNullOrWhiteSpace(edited) ? null : ObjectPatchBuilder.FromEdit(original, edited);
             folder.Delete(recursive: true);
-            return patch.Count == 0 ? null : patch.ToJsonString();
+            return patch;
         }
         catch (FormatException error)
         {
             throw new CliFailureException($"nothing was sent: {error.Message}. Your text is in {file}");
         }
-    }
-
-    /// <summary>In YAML, a mask that is a whole value would be an alias.</summary>
-    private static JsonArray CreatePatch(string original, string edited)
-    {
-        const string Mask = "masked-by-cavra";
-        var patch = ObjectPatchBuilder.Build(Parse(original), Parse(edited));
-        return patch.ToJsonString().Contains(Mask, StringComparison.Ordinal)
-            ? throw new FormatException("a changed field contains a masked secret. Set the whole field with kubectl patch --patch-file")
-            : patch;
-
-        static JsonObject Parse(string text) => ObjectPatchBuilder.ParseYaml(text.Replace("***", Mask, StringComparison.Ordinal));
     }
 }

@@ -56,8 +56,11 @@ internal sealed record PodRead(string Namespace, string Target, ImmutableArray<F
         call is { IsLiteral: true, Texts: ["exec", [not '-', ..]], Command: [var program, ..], Call.HasInput: false }
         && call.Call.Words[0].Text is "kubectl" or "oc"
         && Programs.Contains(program.Text)
-        && !call.Command.Exists(word => word.Text.Split('/').Contains(".."))
+        && !call.Command.Exists(word => CanLeaveContainer(word.Text.Split('/')))
         && call.Options.TrueForAll(option => option.Name is "-n" or "--namespace" or "-c" or "--container" or "-i" or "-t" or "-it" or "-ti");
+
+    /// <summary>In a pod that shares the node's processes, the root of a process can be the node's.</summary>
+    private static bool CanLeaveContainer(string[] names) => names.Contains("..") || (names.Contains("proc") && names.Contains("root"));
 
     /// <summary>The container's directory is unknown, and the links of a process lead anywhere.</summary>
     private static bool IsCheckable(FileSearch search) => search.Path.StartsWith('/')

@@ -98,5 +98,6 @@ internal static class PasswordArgumentRules
             $@"[^\s""'\\{separator}]{{0,128}}{separator}([^\s""']+)",
             $@"\\{{0,3}}""[^""\r\n{separator}]{{0,128}}{separator}([^""\r\n]+)",
             $@"'[^'\r\n{separator}]{{0,128}}{separator}([^'\r\n]+)",
+            .. separator == AfterEquals ? (string[])[@"[^\s""'\\=]{1,128}=[""']([^""'\r\n]+)"] : [],
         ];
 }

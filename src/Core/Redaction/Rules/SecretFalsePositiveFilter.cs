@@ -40,9 +40,6 @@ internal static class SecretFalsePositiveFilter
         // `$'...'` is a quoted literal, not a variable reference.
         if (value == "$" && text.AsSpan(match.End).StartsWith("'")) return false;
         if (IsVariableOrSubstitution(value) || IsPath(value) || IsPlaceholder(value) || IsEmptyValue(before, value)) return true;
-        // After `--from-literal=`, the match also includes the key.
-        if (before.EndsWith("--from-literal=", StringComparison.Ordinal) && value.Contains('=', StringComparison.Ordinal))
-            return IsVariableOrSubstitution(text[(text.IndexOf('=', match.Start) + 1)..].TrimStart('"').Split(' ', '"')[0]);
         var key = before.TrimEnd(' ', '\t', '=', ':', '"', '\'');
         if (SecretNames.Any(name => key.EndsWith(name, StringComparison.OrdinalIgnoreCase))) return true;
         if (IsJoinCondition(key, value)) return true;
@@ -118,6 +115,7 @@ internal static class SecretFalsePositiveFilter
         ["sudo", "-u", _, .. var rest] => IsUnrelatedOption(rest, value),
         ["sudo", .. var rest] => IsUnrelatedOption(rest, value),
         ["ssh", _, "-p"] => value.All(char.IsAsciiDigit),
+        ["openssl", "rand", ..] => true,
         [var program, ..] => PlainPrograms.Contains(program),
         _ => false,
     };

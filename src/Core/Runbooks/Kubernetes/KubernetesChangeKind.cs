@@ -81,6 +81,8 @@ internal sealed class KubernetesChangeKind : ChangeKind
             yield return PlannedKubeCluster.TypedCapability;
     }
 
+    public override bool NeedsSpareReplica(PlannedStep step) => step.Cluster?.DeletesReplica == true;
+
     public override bool CanAffectHosts => false;
 
     public override bool CanEnforceReads => true;
@@ -133,7 +135,7 @@ internal sealed class KubernetesChangeKind : ChangeKind
         Writable = [],
         Services = default,
         OfferedUndo = null,
-        Cluster = step.Cluster! with { ReadsPod = false },
+        Cluster = step.Cluster is { ReadsPod: true } cluster ? cluster with { ReadsPod = false } : step.Cluster,
     };
 
     public override Reversal GetReversal(PlannedStep step) => KubeUndoForecast.ForRollback(step.Command);

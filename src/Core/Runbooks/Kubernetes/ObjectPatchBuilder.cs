@@ -33,6 +33,21 @@ public static partial class ObjectPatchBuilder
             : throw new FormatException("the text must be one object");
     }
 
+    /// <summary>Returns the patch, or null if nothing was changed.</summary>
+    /// <exception cref="FormatException">A text is invalid, or a changed field contains a mask.</exception>
+    public static string? FromEdit(string original, string edited)
+    {
+        const string Mask = "masked-by-cavra";
+        var patch = Build(Parse(original), Parse(edited));
+        var text = patch.Count == 0 ? null : patch.ToJsonString();
+        return text?.Contains(Mask, StringComparison.Ordinal) == true
+            ? throw new FormatException("a changed field contains a masked secret. Set the whole field with kubectl patch --patch-file")
+            : text;
+
+        // In YAML, a mask that is a whole value would be an alias.
+        static JsonObject Parse(string text) => ParseYaml(text.Replace("***", Mask, StringComparison.Ordinal));
+    }
+
     public static JsonArray Build(JsonObject before, JsonObject after)
     {
         var operations = new JsonArray();

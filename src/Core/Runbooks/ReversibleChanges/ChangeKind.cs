@@ -91,6 +91,9 @@ internal abstract class ChangeKind
     /// <summary>Lists what a worker must support for the step's target, apart from its connector.</summary>
     public virtual IEnumerable<string> ListCapabilities(PlannedStep step) => [];
 
+    /// <summary>Whether one approver is enough only if the step's inspection finds a spare replica of what it deletes.</summary>
+    public virtual bool NeedsSpareReplica(PlannedStep step) => false;
+
     /// <summary>Returns the step's time limit, with the time that saving or restoring needs.</summary>
     public virtual int ExtendTimeout(PlannedStep step, int seconds, bool isRestore) => seconds;
 

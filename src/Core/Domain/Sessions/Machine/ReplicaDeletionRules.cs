@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -11,13 +12,15 @@ internal static class ReplicaDeletionRules
         new("two-key.only-replica", "Deleting a pod needs two approvals, unless Cavra has seen another ready replica of its Deployment.");
 
     public static bool NeedsTwoApprovals(Session session, PlannedStep step) =>
-        step.Cluster is { DeletesReplica: true } && session.Steps[step.Number - 1].Inspection?.Findings is not { IsSpareReplica: true };
+        ChangeKindRegistry.FindForStep(step)?.NeedsSpareReplica(step) == true
+        && session.Steps[step.Number - 1].Inspection?.Findings is not { IsSpareReplica: true };
 
     public static (string Quorum, ImmutableArray<RuleHit> Rules) Apply(
         Session session, ImmutableArray<int> steps, string quorum, ImmutableArray<RuleHit> rules)
     {
         if (rules.Contains(Unconfirmed) || !steps.Any(number => NeedsTwoApprovals(session, session.Plan.Steps[number - 1])))
             return (quorum, rules);
-        return (QuorumExpression.Parse(quorum).WithTwoKeys().Text, [Unconfirmed, .. rules]);
+        var required = quorum == QuorumExpression.OneApprover.Text ? QuorumExpression.TwoKeys : QuorumExpression.Parse(quorum).WithTwoKeys();
+        return (required.Text, [Unconfirmed, .. rules]);
     }
 }
