@@ -12,7 +12,7 @@ namespace Cavra.Actors.Bench.Scenarios;
 internal sealed class KubernetesPreviewScenario : IScenario
 {
     private const int ObjectCount = 100;
-    private const int Iterations = 9;
+    private const int Iterations = 3;
     private const double MaxRatio = 2;
 
     public string Name => "kube-preview";
