@@ -46,13 +46,46 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
+      # The slow tier installs Vault, Kubernetes and Compose with micromamba.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: mysql
+          create-args: --override-channels --channel conda-forge mysql-server=9
       # The tests create SSH hosts, network namespaces and control groups, which needs root.
       - name: Build, test and lint
         run: |
           sudo chown -R root: .
-          sudo env "PATH=$PATH" "CAVRA_NIGHTLY=$CAVRA_NIGHTLY" .ci/run ${{ matrix.part }}
+          sudo env "PATH=$PATH" "CAVRA_NIGHTLY=$CAVRA_NIGHTLY" "CAVRA_TEST_MYSQLD=$MAMBA_ROOT_PREFIX/envs/mysql/bin/mysqld" .ci/run ${{ matrix.part }}
+      - name: Check for skipped tests
+        run: sudo .ci/skips
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
           name: test-results-${{ strategy.job-index }}
           path: artifacts/test-results
+
+  packages:
+    name: package tests
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Build and test the packages
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y --no-install-recommends debootstrap debian-archive-keyring
+          sudo chown -R root: .
+          sudo env "PATH=$PATH" ./cavra test Packages
+      - name: Check for skipped tests
+        run: sudo .ci/skips
