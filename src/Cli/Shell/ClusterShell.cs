@@ -13,7 +13,8 @@ namespace Cavra.Actors.Cli.Shell;
 /// <summary>Routes the lines that are typed for a cluster. As with plain kubectl, files and variables are those of the requester's machine.</summary>
 internal sealed class ClusterShell(ShellSettings settings, CliContext context) : ShellTarget(settings)
 {
-    private static readonly string[] LocalReaders = ["cat", "diff", "echo", "grep", "head", "ls", "printf", "pwd", "tail"];
+    private static readonly string[] LocalPrograms =
+        ["base64", "cat", "cp", "diff", "echo", "grep", "head", "jq", "ls", "mkdir", "printf", "pwd", "sed", "tail", "tr", "yq"];
 
     private readonly ClusterVariables _variables = new(context.GetVariable);
     private string _directory = context.CurrentDirectory;
@@ -24,27 +25,33 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
     internal override string FormatPrompt(ChangeQueue queue, string queueStatus) =>
         $"{Settings.Target}{(_namespace is null ? "" : "/" + _namespace)}{queueStatus}$ ";
 
+    internal static string ExpandAlias(string text) => text is ['k', ' ', ..] ? "kubectl" + text[1..] : text;
+
     internal override bool IsComplete(string text) => TypedLine.IsComplete(text);
 
-    internal override string Prepare(string text) => _variables.Substitute(text is ['k', ' ', ..] ? "kubectl" + text[1..] : text);
+    internal override string Prepare(string text) => _variables.Substitute(ExpandAlias(text));
 
     internal override async Task<LineResult> EnterAsync(ApiCommandContext call, string text, ChangeQueue queue)
     {
         call = InDirectory(call);
         var (first, others) = TypedLine.SplitFirst(text);
-        if (await TrySetStateAsync(call, first, queue))
+        if (await TrySetStateAsync(call, first, queue) || (queue.Items.Count == 0 && await TrySaveOutputAsync(call, first)))
             return others.Length == 0 ? LineResult.Ok : await EnterAsync(call, others, queue);
         if (IsLocal(new(text)))
+            return await RunLocallyAsync(call, text);
+        if (others.Length > 0 && IsLocal(new(first)))
         {
-            var (exitCode, output) = await LocalProgram.RunAsync(call, "bash", ["-c", text], _variables.Values);
-            await call.Context.Out.WriteAsync(TerminalTextEscaper.EscapeMultiline(output));
-            return new(exitCode);
+            var local = await RunLocallyAsync(call, first);
+            return local == LineResult.Ok ? await EnterAsync(call, others, queue) : local;
         }
 
-        var prepared = Prepare(await ComputeLiteralsAsync(call, text, queue));
-        if (queue.Items.Count == 0 && await TrySaveOutputAsync(call, prepared))
-            return LineResult.Ok;
-        if (await CreateEntryAsync(call, text, prepared, queue) is not { } entry)
+        if (new TypedLine(text).Outputs.Any())
+        {
+            throw CliFailureException.WithCode(
+                ApiError.StateNotKept, "the file would stay on the worker. Enter `COMMAND > FILE` alone while nothing is queued, or use :add.");
+        }
+
+        if (await CreateEntryAsync(call, text, queue) is not { } entry)
             return LineResult.Ok;
         if (queue.Items.Count == 0 && await TryReadAsync(call, entry) is { } result)
             return result;
@@ -54,15 +61,14 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
 
     internal override async Task<LineResult> EnqueueAsync(ApiCommandContext call, string text, ChangeQueue queue)
     {
-        call = InDirectory(call);
-        if (await CreateEntryAsync(call, text, Prepare(await ComputeLiteralsAsync(call, text, queue)), queue) is { } entry)
+        if (await CreateEntryAsync(InDirectory(call), text, queue) is { } entry)
             await queue.AddAsync(call, entry);
         return LineResult.Ok;
     }
 
-    /// <summary>These lines only show local files and variables, or manage the requester's own chart repositories.</summary>
-    private static bool IsLocal(TypedLine line) => line.Calls.Count > 0 && !line.Outputs.Any() && line.Calls.All(call =>
-        LocalReaders.Contains(call.Program) || call is { Program: "helm", Arguments: ["repo" or "search" or "show" or "dependency" or "pull", ..] });
+    /// <summary>These lines only use local files and variables, or manage the requester's own chart repositories.</summary>
+    private static bool IsLocal(TypedLine line) => line.Calls.Count > 0 && line.Calls.All(call =>
+        LocalPrograms.Contains(call.Program) || call is { Program: "helm", Arguments: ["repo" or "search" or "show" or "dependency" or "pull", ..] });
 
     private static bool MaySetNamespace(string text) => text.Split(' ') is ["k" or "kubectl", "config", ..] or ["kubens", _] or ["oc", "project", _];
 
@@ -77,6 +83,13 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
 
     private CommandOfHandRequest CreateRequest(string text) =>
         new() { Command = text, Cluster = Settings.Target, DefaultNamespace = _namespace, Timeout = Settings.Timeout };
+
+    private async Task<LineResult> RunLocallyAsync(ApiCommandContext call, string text)
+    {
+        var (exitCode, output) = await LocalProgram.RunAsync(call, "bash", ["-c", text], _variables.Values);
+        await call.Context.Out.WriteAsync(TerminalTextEscaper.EscapeMultiline(output));
+        return new(exitCode);
+    }
 
     private async Task<bool> TrySetStateAsync(ApiCommandContext call, string text, ChangeQueue queue)
     {
@@ -116,53 +129,96 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
         return await ReadAsync(call, Prepare(script));
     }
 
-    /// <summary>A generated value of <c>--from-literal</c> must be the same in the preview and the change.</summary>
-    private async Task<string> ComputeLiteralsAsync(ApiCommandContext call, string text, ChangeQueue queue)
+    /// <summary>A Secret's generated value must be the same in the preview and the change, and must not become part of the command.</summary>
+    private async Task<string> ComputeSecretValuesAsync(ApiCommandContext call, string text, ChangeQueue queue)
     {
-        if (KubeCall.FindAll(new(text)).Find(kube => kube.Call.Words[0].Start == 0) is not { } first)
+        if (KubeCall.FindAll(new(text)).Find(kube => kube.Call.Words[0].Start == 0) is not { } first || !KubeCommandPreparer.IsAboutSecret(first))
             return text;
         var edits = new TextEdits(text);
-        foreach (var word in first.Options.Where(option => option is { Name: "--from-literal", Last.IsLiteral: false }).Select(option => option.Last))
+        foreach (var word in first.Options.Where(option => option.Name is "--from-literal" or "-p" or "--patch").Select(option => option.Last))
         {
             var source = text[word.Start..word.End];
-            if (source.Contains("$(", StringComparison.Ordinal) && KubeCall.FindAll(new("echo " + source)).Count == 0)
+            var needsShell = !word.IsLiteral && _variables.Expand(source, isSplit: true) is null;
+            if (needsShell && KubeCall.FindAll(new("echo " + source)).Count == 0)
                 edits.Replace(word, ShellQuoting.Quote(await ComputeAsync(call, source, queue)));
         }
 
         return edits.Apply();
     }
 
+    /// <summary>Runs what a line pipes into a Secret here. Returns the rest of the line and its input, or the whole line and null.</summary>
+    private async Task<(string Text, byte[]? Input)> ComputeSecretInputAsync(ApiCommandContext call, string text)
+    {
+        if (KubeCall.FindAll(new(text)) is not [var first, ..] || text[..first.Call.Words[0].Start].TrimEnd() is not [.. var producer, '|'])
+            return (text, null);
+        if (!KubeCommandPreparer.IsAboutSecret(first) || !TypedLine.IsComplete(producer) || TypedLine.SplitFirst(producer).Others.Length > 0)
+            return (text, null);
+        var (exitCode, output) = await LocalProgram.RunAsync(call, "bash", ["-o", "pipefail", "-c", $"{producer} | base64"], _variables.Values);
+        return exitCode == 0
+            ? (text[first.Call.Words[0].Start..], Convert.FromBase64String(output))
+            : throw new CliFailureException($"the command exited with {exitCode}, so nothing was sent.");
+    }
+
     private async Task<string> ReadAsync(ApiCommandContext call, string text)
     {
         var request = CreateRequest(text);
         request.Reason = Settings.Reason;
+        var preparer = new KubeCommandPreparer(call);
+        if (!await preparer.TryPrepareAsync(request, Submitter))
+            return "";
+        var upload = await preparer.UploadAsync(request);
         var output = (await new OutputReader(call, Submitter).ReadAsync(request))[0];
+        await (upload?.ReleaseAsync(call) ?? Task.CompletedTask);
         return output.Contains("***", StringComparison.Ordinal)
             ? throw CliFailureException.WithCode("output_not_intact", "Cavra has masked a secret in the output, so it was not kept.")
             : output;
     }
 
     /// <summary>Writes the output of a read that ends in <c>&gt; FILE</c> to a local file. Returns false for any other line.</summary>
-    private async Task<bool> TrySaveOutputAsync(ApiCommandContext call, string text)
+    private async Task<bool> TrySaveOutputAsync(ApiCommandContext call, string typed)
     {
-        if (new TypedLine(text).Outputs.ToList() is not [{ IsLiteral: true } file] || file.End != text.Length
-            || text[..file.Start].TrimEnd() is not [.. var command, ' ', '>'] || TypedLine.SplitFirst(command).Others.Length > 0)
+        if (new TypedLine(typed) is var line && (!line.Outputs.Any() || IsLocal(line)))
+            return false;
+        var text = Prepare(typed);
+        if (new TypedLine(text).Outputs.ToList() is not [{ IsLiteral: true } file] || file.End != text.Length)
+            return false;
+        var before = text[..file.Start].TrimEnd();
+        if (before.TrimEnd('>') is not [.. var command, ' '])
             return false;
         var output = await ReadAsync(call, command);
-        await File.WriteAllTextAsync(Path.GetFullPath(file.Text, _directory), output, call.CancellationToken);
+        var path = Path.GetFullPath(file.Text, _directory);
+        await (before.EndsWith(">>", StringComparison.Ordinal)
+            ? File.AppendAllTextAsync(path, output, call.CancellationToken)
+            : File.WriteAllTextAsync(path, output, call.CancellationToken));
         return true;
     }
 
     /// <summary>Returns null if an editor was left without a change.</summary>
-    private async Task<QueuedChange?> CreateEntryAsync(ApiCommandContext call, string typed, string prepared, ChangeQueue queue)
+    private async Task<QueuedChange?> CreateEntryAsync(ApiCommandContext call, string typed, ChangeQueue queue)
     {
-        if (prepared.Contains("<<", StringComparison.Ordinal) && KubeCommandPreparer.HasSecretManifest(prepared))
+        var (text, input) = await ComputeSecretInputAsync(call, ExpandAlias(typed));
+        var request = CreateRequest(Prepare(await ComputeSecretValuesAsync(call, text, queue)));
+        if (HasVisibleSecret(request.Command!))
             throw CliFailureException.WithCode(ApiError.SecretInCommand, "others can read this line. Put the Secret in a file for `apply -f`.");
-        var request = CreateRequest(prepared);
         if (!KubeCommandPreparer.AppliesTo(request))
             return new(typed, request);
         var preparer = new KubeCommandPreparer(call) { MayLackFiles = queue.Items.Any(item => KubeCommandRules.CanCreateFiles(item.Label)) };
-        return await preparer.TryPrepareAsync(request, Submitter) ? new(typed, request) { Upload = await preparer.UploadAsync(request) } : null;
+        if (!await preparer.TryPrepareAsync(request, Submitter, input))
+            return null;
+        return new(typed, request) { Upload = await preparer.UploadAsync(request) };
+    }
+
+    /// <summary>Returns whether the line has a Secret's value that cannot travel as a file, such as a variable that is assigned before it.</summary>
+    private static bool HasVisibleSecret(string text)
+    {
+        if (text.Contains("<<", StringComparison.Ordinal) && KubeCommandPreparer.HasSecretManifest(text))
+            return true;
+        var calls = KubeCall.FindAll(new(text)).FindAll(KubeCommandPreparer.IsAboutSecret);
+        return calls.Exists(kube => kube.Has("--docker-password"))
+            || (calls.Count > 0 && ClusterVariables.ParseAssignment(text.Split('\n')[0]) is not null && calls.Exists(HasComputedValue));
+
+        static bool HasComputedValue(KubeCall kube) =>
+            kube.Call.HasInput || kube.Options.Exists(option => option is { Name: "--from-literal" or "-p" or "--patch", Last.IsLiteral: false });
     }
 
     /// <summary>Returns null if the line must wait in the queue.</summary>

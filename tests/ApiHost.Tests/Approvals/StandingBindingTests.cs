@@ -185,7 +185,7 @@ public sealed class StandingBindingTests(ApiFixture fixture)
         const string Path = "/api/v1/schedules/early";
         await using var scenario = await StandingScenario.CreateAsync(fixture);
         var owner = scenario.Teams.Member;
-        await SaveAsync(2);
+        await SaveAsync(5);
         var early = await AcceptAsync();
         await scenario.Site.ShouldAskAsync(early);
         await Expect(owner.PostAsync(Path + "/pause", new { reason = "until it is approved" }));

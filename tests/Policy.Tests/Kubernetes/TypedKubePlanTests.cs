@@ -30,6 +30,7 @@ public sealed class TypedKubePlanTests
 
     [Theory]
     [InlineData("kubectl get pods")]
+    [InlineData("kubectl get secret db -o yaml")]
     [InlineData("kubectl delete pvc data")]
     [InlineData("kubectl exec web-1 -- rm /tmp/lock")]
     public void CommandWithNothingToSave_OffersNoUndo(string command) => Plan(command).Steps[0].OfferedUndo.ShouldBeNull();
@@ -54,6 +55,8 @@ public sealed class TypedKubePlanTests
     [InlineData("cat password")]
     [InlineData("cat /tmp/../etc/db/password")]
     [InlineData("ps axe")]
+    [InlineData("date -uf /etc/db/password")]
+    [InlineData("wc --files0-from=/etc/db/password")]
     [InlineData("sh -c 'echo $PASSWORD'")]
     [InlineData("rm /tmp/lock")]
     [InlineData("df; kubectl delete pod web-1")]

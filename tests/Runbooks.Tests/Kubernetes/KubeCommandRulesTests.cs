@@ -22,6 +22,8 @@ public sealed class KubeCommandRulesTests
     [InlineData("kubectl get cm app -o yaml >app.yaml; kubectl apply -f app.yaml")]
     [InlineData("kubectl apply -f - <<EOF\nkind: ConfigMap\nEOF")]
     [InlineData("kubectl logs -f web-1")]
+    [InlineData("helm list -f '^api'")]
+    [InlineData("oc rsh web-1 tail -f app.log")]
     [InlineData("kubectl edit --help")]
     public void Check_CommandCanWork_IsAccepted(string command) => KubeCommandRules.Check(new(command) { Cluster = "eu" }).ShouldBeNull();
 }

@@ -18,7 +18,8 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
         echo 'resources: [settings.yaml]' >base/kustomization.yaml
         echo '{resources: [../base], labels: [{pairs: {tier: web}}]}' >overlay/kustomization.yaml
         echo '{apiVersion: v2, name: app, version: 1.0.0}' >chart/Chart.yaml
-        echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: app}, data: {size: "{{ .Values.size }}"}}' >chart/templates/map.yaml
+        echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: "{{ .Release.Name }}"}, data: {size: "{{ .Values.size }}"}}' \
+          >chart/templates/map.yaml
         echo 'size: 9' >values.yaml
         """;
 
@@ -34,12 +35,22 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
     [InlineData("""
         kubectl create secret generic db --from-literal=password="$(echo second-Pa55word)" --dry-run=client -o yaml | kubectl apply -f -
         """, "update secrets/db")]
+    [InlineData("""
+        PW=$(echo 'third*Pa55word')
+        printf %s "$PW" | kubectl create secret generic piped --from-file=key=/dev/stdin
+        kubectl patch secret db -p "{\"data\":{\"dsn\":\"$(printf %s "$PW" | base64)\"}}"
+        """, "create secrets/piped")]
+    [InlineData("""
+        kubectl create configmap more --from-file=values.yaml --dry-run=client -o yaml > more.yaml && sed -i s/9/7/ more.yaml
+        kubectl apply -f more.yaml,new.yaml
+        """, "size: 7")]
     public async Task TypedChanges_OneApproval_MatchPlainKubectlAndCanBeUndone(string lines, string expectedReview)
     {
         var name = await PrepareAsync();
         var plain = await PrepareAsync();
         var before = await ReadStateAsync(name);
         await fixture.RunBashAsync(_folder, $"kubectl() {{ command kubectl -n {plain} \"$@\"; }}\n{lines}");
+        File.Delete(Path.Combine(_folder, "more.yaml"));
         var states = new List<string>();
 
         var job = await fixture.RunShellAsync(
@@ -51,23 +62,24 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
         (await ReadStateAsync(name)).ShouldBe(before);
         job.Reviews[0].ShouldMatch(expectedReview);
         job.Reviews[0].ShouldContain("on request, from the saved objects");
-        string.Concat(job.Reviews).ShouldNotMatch("Pa55word|c2Vjb25k|Zmlyc3Qt");
+        string.Concat(job.Reviews).ShouldNotMatch("Pa55word|c2Vjb25k|Zmlyc3Qt|dGhpcmQq");
     }
 
     [RealKubernetesFact]
     public async Task HelmUpgrade_WithLocalChart_ShowsItsDiffAndIsUndoneByHelm()
     {
         var name = await PrepareAsync();
-        await fixture.RunBashAsync(_folder, $"helm install app ./chart -n {name} --set size=1");
+        await fixture.RunBashAsync(_folder, $"for app in app canary; do helm install $app ./chart -n {name} --set size=1; done");
 
-        var job = await fixture.RunShellAsync(_folder, $"helm upgrade app ./chart -n {name} -f values.yaml --wait\n:submit\n:undo");
+        var job = await fixture.RunShellAsync(
+            _folder, $"helm upgrade app ./chart -n {name} -f values.yaml --wait && helm uninstall canary -n {name}\n:submit\n:undo");
 
         job.ExitCode.ShouldBe(0);
         job.Reviews.Length.ShouldBe(2);
         job.Reviews[0].ShouldMatch("""(?s)- +size: "1".*\+ +size: "9""");
         job.Reviews[1].ShouldContain($"helm rollback app 1 --namespace {name}");
         (await fixture.RunBashAsync(_folder, $"helm history app -n {name} | tail -n 1")).ShouldMatch("^3.*deployed.*Rollback to 1");
-        (await ReadStateAsync(name)).ShouldContain("\"size\":\"1\"");
+        (await ReadStateAsync(name)).ShouldMatch("(?s)app .*\"size\":\"1\".*canary ");
     }
 
     [RealKubernetesTheory]
@@ -134,6 +146,7 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
         {
             ["scale deployment web --replicas=3"] = "RBAC rules do not let Cavra",
             ["apply -f missing.yaml"] = "missing.yaml does not exist",
+            ["delete cm settings >deleted.txt 2>errors.txt"] = "the file would stay on the worker",
             ["exec -it deploy/web -- sh"] = "kubectl exec POD -- COMMAND",
         };
 

@@ -25,7 +25,7 @@ internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
     internal static bool NeedsFile(string command, byte[] input)
     {
         var text = Encoding.UTF8.GetString(input);
-        return KubeCall.FindAll(new(command)).Exists(IsAboutSecret) || HasSecretManifest(text) || HardcodedSecretFinding.FindSecrets(text).Any()
+        return IsAboutSecret(command) || HasSecretManifest(text) || HardcodedSecretFinding.FindSecrets(text).Any()
             || input.Length > PipedInputReader.MaxBytes || input.Contains((byte)0);
     }
 
@@ -43,10 +43,11 @@ internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
             return request.Command is not null;
         }
 
+        text = KubeFileFinder.SplitLists(text);
         var edits = new TextEdits(text);
         await AddFilesAsync(text, edits);
         text = edits.Apply();
-        request.Command = input is null ? text : Redirect(text.Trim(), _archive.AddSecret("stdin", input));
+        request.Command = input is null ? text : Redirect(text.Trim(), AddInput(text, input));
         return true;
     }
 
@@ -60,7 +61,9 @@ internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
         return isPipeline ? text.Insert(first.Length, " <" + path) : $"{{\n{text}\n}} <{path}";
     }
 
-    private static bool IsAboutSecret(KubeCall kube) =>
+    internal static bool IsAboutSecret(string text) => KubeCall.FindAll(new(text)).Exists(IsAboutSecret);
+
+    internal static bool IsAboutSecret(KubeCall kube) =>
         !kube.IsHelm && kube.Texts is ["create" or "patch", var type, ..] && type.Split('/')[0] is "secret" or "secrets";
 
     private static bool IsValidKey(string key) => key.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.');
@@ -90,6 +93,11 @@ internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
             directory = parent;
         return directory;
     }
+
+    /// <summary>The worker finds the Secrets in a manifest, and the rest of it must stay readable in the diff.</summary>
+    private string AddInput(string text, byte[] input) => !IsAboutSecret(text) && input.AsSpan().IndexOf("apiVersion"u8) >= 0
+        ? _archive.Add("stdin.yaml", input)
+        : _archive.AddSecret("stdin", input);
 
     private async Task AddFilesAsync(string text, TextEdits edits)
     {
@@ -132,11 +140,14 @@ internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
     /// <summary>The command may write the file itself, or mean one that is installed on the worker.</summary>
     private bool IsOnWorker(KubeFileArgument file, string path, TypedLine line)
     {
-        var isWritten = line.Outputs.Concat(line.Calls.Where(other => other.Program == "tee").SelectMany(tee => tee.Words))
-            .Any(word => word.Text == file.Path);
-        var mayBeCreated = MayLackFiles || line.Outputs.Any() || line.Calls.Any(other => other.Program is "mkdir" or "cp" or "tar" or "cd")
+        var isWritten = line.Outputs.Concat(line.Calls.Where(other => other.Program == "tee").SelectMany(tee => tee.Words.Skip(1)))
+            .Where(word => word.Start < file.Word.Start)
+            .Any(word => Path.GetRelativePath(path, Path.GetFullPath(word.Text, call.Context.CurrentDirectory)) is not ['.', '.', ..]);
+        if (isWritten || (line.ChangesDirectory && !Path.IsPathRooted(file.Path)))
+            return true;
+        var mayBeCreated = MayLackFiles || line.Outputs.Any() || line.Calls.Any(other => other.Program is "mkdir" or "cp" or "tar")
             || KubeCall.FindAll(line).Exists(kube => kube.IsHelm && kube.Verb is "create" or "pull" or "package");
-        return isWritten || (!Path.Exists(path) && (file.Path.StartsWith('/') || (mayBeCreated && file.Kind != KubeFileKind.Chart)));
+        return !Path.Exists(path) && (file.Path.StartsWith('/') || (mayBeCreated && file.Kind != KubeFileKind.Chart));
     }
 
     /// <summary>The files keep their relative positions, which a kustomization relies on.</summary>

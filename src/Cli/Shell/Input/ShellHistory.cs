@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Kubernetes.Typed;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Redaction;
@@ -26,7 +27,8 @@ internal sealed class ShellHistory
         if (Entries.LastOrDefault() == text)
             return;
         Entries.Add(text);
-        if (text.Contains('\n', StringComparison.Ordinal) || CommandSecretFinding.FindFirstSecret(text, RedactionRules.BuiltIn) is not null)
+        if (text.Contains('\n', StringComparison.Ordinal) || CommandSecretFinding.FindFirstSecret(text, RedactionRules.BuiltIn) is not null
+            || KubeCommandPreparer.IsAboutSecret(ClusterShell.ExpandAlias(text)))
             return;
         UseFile(path =>
         {

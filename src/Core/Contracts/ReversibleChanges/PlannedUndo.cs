@@ -41,7 +41,10 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     /// </summary>
     [Id(521), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionId? EarlierUndo { get; init; }
 
-    /// <summary>The steps, as <c>RUN/STEP</c>, whose <see cref="ChangeFindings.Kept"/> objects the requester has selected. Default: none.</summary>
+    /// <summary>
+    /// The steps, as <c>RUN/STEP</c>, whose <see cref="ChangeFindings.Kept"/> objects the requester has selected. It is the default only if no
+    /// step has an offered undo, because an older worker would delete those objects too.
+    /// </summary>
     [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> DeletesKept { get; init; }
 
     /// <summary>Whether the step needs <see cref="JobCapability"/>.</summary>

@@ -56,8 +56,17 @@ internal sealed record PodRead(string Namespace, string Target, ImmutableArray<F
         call is { IsLiteral: true, Texts: ["exec", [not '-', ..]], Command: [var program, ..], Call.HasInput: false }
         && call.Call.Words[0].Text is "kubectl" or "oc"
         && Programs.Contains(program.Text)
+        && !call.Command.Exists(word => NamesInputFile(program.Text, word.Text))
         && !call.Command.Exists(word => CanLeaveContainer(word.Text.Split('/')))
         && call.Options.TrueForAll(option => option.Name is "-n" or "--namespace" or "-c" or "--container" or "-i" or "-t" or "-it" or "-ti");
+
+    /// <summary>These options read a file, and an error then quotes its content.</summary>
+    private static bool NamesInputFile(string program, string word) => (program, word) switch
+    {
+        ("date" or "du" or "ss" or "wc", ['-', '-', 'f', ..]) => true,
+        ("date" or "ss", ['-', not '-', ..]) => word.Contains('f', StringComparison.OrdinalIgnoreCase),
+        _ => false,
+    };
 
     /// <summary>In a pod that shares the node's processes, the root of a process can be the node's.</summary>
     private static bool CanLeaveContainer(string[] names) => names.Contains("..") || (names.Contains("proc") && names.Contains("root"));

@@ -32,6 +32,8 @@ internal static class KubeUndoForecast
     public static Reversal ForOffer(StepCommand command)
     {
         var changes = ListCalls(command).FindAll(call => call is { Program: "kubectl" or "oc" or "helm", AppearsReadOnly: false, IsInPod: false });
+        // A read of a Secret needs an approval, but leaves nothing to undo.
+        changes.RemoveAll(call => call.Subcommand.Verb?.Text is "get" or "describe" or "status");
         if (changes.TrueForAll(call => FindIrreversibleAction(call) is not null && call.Subcommand.Verb?.Text != "drain"))
             return Reversal.None;
         return changes.Exists(call => FindIrreversibleAction(call) is not null) ? Reversal.Partial : ForRollback(command);

@@ -17,8 +17,8 @@ internal sealed class ObjectRecorder(SavedObjectClient saved, FindingsCollector?
     internal async Task<long> AddAsync(ObjectChange change, CancellationToken cancellationToken)
     {
         // Helm records a revision before it changes any of the release's objects.
-        if (IsFromHelm && change is { Before: null, Address.IsSecret: true } && SecretMasker.IsHelmRelease(change.After))
-            _helmRevision = change.Path;
+        if (IsFromHelm && change.Address.IsSecret && SecretMasker.IsHelmRelease(change.After ?? change.Before))
+            _helmRevision = change.Before is null ? change.Path : KeepRevisionOfRelease(change.Path);
         change = Mark(change);
         try
         {
@@ -47,6 +47,10 @@ internal sealed class ObjectRecorder(SavedObjectClient saved, FindingsCollector?
         findings?.Remove(position);
         return saved.RemoveAsync(position, cancellationToken);
     }
+
+    /// <summary>An uninstall records no revision, so its changes must not count as those of an earlier call for another release.</summary>
+    private string? KeepRevisionOfRelease(string path) =>
+        _helmRevision?.StartsWith(path.TrimEnd([.. "0123456789"]), StringComparison.Ordinal) == true ? _helmRevision : null;
 
     private ObjectChange Mark(ObjectChange change) =>
         findings is null ? change : change with { IsOffered = true, HelmRevision = IsFromHelm ? _helmRevision : null };

@@ -89,10 +89,11 @@ internal sealed class UndoPartBuilder
             before.AddRange(other.Changes);
         // A host finds the later steps of the same run by itself.
         var isKnownToHost = before.TrueForAll(change => change.Run.Id == newest.Run && change.Step.Number > newest.Steps[0]);
+        var isOffered = group.Changes.Exists(change => change.Step.OfferedUndo is not null);
         var deletions = group.Changes.FindAll(change => change.DeletesKept);
         return new(newest.Run, newest.RunKey, newest.Steps, newest.ConfirmedSteps)
         {
-            DeletesKept = deletions.Count == 0 ? default : [.. deletions.Select(change => change.SelectionId)],
+            DeletesKept = isOffered ? [.. deletions.Select(change => change.SelectionId)] : default,
             Older = runs.Length > 1 ? runs[1..] : default,
             Assumed = isKnownToHost || !canExtend ? default : ListRuns(before.OrderBy(change => ages[change]), group.Target.Host),
             Restarts = group.Restarts.Count == 0 ? default : [.. group.Restarts.Select(restart => restart.Item).Distinct()],
