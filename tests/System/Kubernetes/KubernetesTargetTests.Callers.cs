@@ -17,7 +17,7 @@ public sealed partial class KubernetesTargetTests
                 caller, $"kubectl -n {name} scale deployment/web --replicas=5", async () => (await GetReplicasAsync(name)).ShouldBe(2));
 
             outcome.Review.ShouldMatch(@"(?s)- +replicas: 2.*\+ +replicas: 5", caller);
-            var hadPreviewStep = caller is "terminal" or "script" or "console";
+            var hadPreviewStep = caller is "terminal" or "script" or "shell" or "console";
             outcome.Review.Contains("Estimate", StringComparison.Ordinal).ShouldBe(!hadPreviewStep, caller);
             outcome.Run["steps"]!.AsArray().Count.ShouldBe(hadPreviewStep ? 2 : 1, caller);
             (await GetReplicasAsync(name)).ShouldBe(5);

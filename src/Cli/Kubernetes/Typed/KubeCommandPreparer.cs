@@ -13,6 +13,8 @@ namespace Cavra.Actors.Cli.Kubernetes.Typed;
 /// <summary>Sends what a typed command needs from the requester's machine, and points the command at it. An instance serves one command.</summary>
 internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
 {
+    private const string StandardInput = "/dev/stdin";
+
     private readonly LocalFileArchive _archive = new();
 
     /// <summary>Whether an earlier command of the same run may create a file that is missing here.</summary>
@@ -53,13 +55,18 @@ internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
 
     internal Task<PreparedUpload?> UploadAsync(CommandOfHandRequest request) => _archive.UploadAsync(call, request);
 
-    /// <summary>In a pipeline, only the first call reads the input.</summary>
+    /// <summary>A command that names the file gets a dry run, which one with a redirection may not.</summary>
     private static string Redirect(string text, string path)
     {
-        var first = text.Split(" | ")[0];
-        var isPipeline = PlainCommandParser.Parse(first) is not null && !text.AsSpan().ContainsAny("\n&;");
-        return isPipeline ? text.Insert(first.Length, " <" + path) : $"{{\n{text}\n}} <{path}";
+        if (KubeCall.FindAll(new(text)).Find(kube => kube.Call.Words[0].Start == 0)?.Options.FindAll(ReadsInput) is not [var option])
+            return $"{{\n{text}\n}} <{path}";
+        var edits = new TextEdits(text);
+        Replace(edits, new(option.Last, option.Value == "-" ? "-" : StandardInput, KubeFileKind.Data), path);
+        return edits.Apply();
     }
+
+    private static bool ReadsInput(KubeOption option) => option.Last.IsLiteral
+        && (option is { Name: "-f" or "--filename" or "--values", Value: "-" } || option.Value?.Split('=')[^1] == StandardInput);
 
     internal static bool IsAboutSecret(string text) => KubeCall.FindAll(new(text)).Exists(IsAboutSecret);
 
