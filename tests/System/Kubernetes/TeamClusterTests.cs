@@ -41,9 +41,9 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
         kubectl patch secret db -p "{\"data\":{\"dsn\":\"$(printf %s "$PW" | base64)\"}}"
         """, "create secrets/piped")]
     [InlineData("""
-        kubectl create configmap more --from-file=values.yaml --dry-run=client -o yaml > more.yaml && sed -i s/9/7/ more.yaml
+        kubectl create configmap more --from-file=values.yaml --dry-run=client -o yaml > more.yaml && sed -i s/size/count/ more.yaml
         kubectl apply -f more.yaml,new.yaml
-        """, "size: 7")]
+        """, "count: 9")]
     public async Task TypedChanges_OneApproval_MatchPlainKubectlAndCanBeUndone(string lines, string expectedReview)
     {
         var name = await PrepareAsync();
