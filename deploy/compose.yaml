@@ -1,5 +1,5 @@
-# The whole system on one machine, to try it as a cluster: deploy/compose/prepare, then docker compose -f deploy/compose.yaml up --build (docs/guides/install.md).
-# Everything is published on loopback only; tokens are the development issuer's: docker compose exec api-1 cat /var/lib/cavra/dev.json
+# A cluster on one machine (docs/guides/install.md). In this folder, run: compose/prepare && docker compose up --build
+# Ports are published only on loopback. For the development issuer's tokens: docker compose exec api-1 cat /var/lib/cavra/dev-api.json
 name: cavra
 
 x-common: &common
@@ -46,16 +46,36 @@ x-worker: &worker
   # Steps are held by namespaces that the worker makes: seccomp must let it, and AppArmor's default for containers forbids the mounts.
   # On Ubuntu, first load the AppArmor profiles on the host (docs/guides/kubernetes.md#worker-node-requirements).
   security_opt: ["no-new-privileges:true", "seccomp=seccomp/worker.json", "apparmor=unconfined", "systempaths=unconfined"]
-  depends_on:
-    api-1: { condition: service_healthy }
-    api-2: { condition: service_healthy }
-    vault: { condition: service_healthy }
+  # A container cannot create a control group for each step, so prod steps share these limits.
+  mem_limit: 4g
+  memswap_limit: 4g
+  pids_limit: 2048
   secrets: [vault-certificate, vault-secret-id]
   environment:
+    CAVRA_SANDBOX__LIMITS: container
+    CAVRA_WORKER__ENVIRONMENTS: dev,staging,prod
+    # Accepts the default policy, and the team preset once the admins choose it.
+    CAVRA_WORKER__POLICY: team
     CAVRA_VAULT__ADDRESS: https://vault:8200
     CAVRA_VAULT__CA_FILE: /run/secrets/vault-certificate
     CAVRA_VAULT__ROLE_ID: cavra-worker
     CAVRA_VAULT__SECRET_ID_FILE: /run/secrets/vault-secret-id
+
+# Copies one worker's certificate into that worker's volume, so that no worker mounts the servers' keys.
+x-keys: &keys
+  <<: *common
+  image: cavra-host:1.1.0
+  build: { context: .., dockerfile: deploy/Dockerfile, target: host }
+  restart: "no"
+  depends_on: { api-1: { condition: service_healthy } }
+  entrypoint:
+    - sh
+    - -ec
+    - |
+      mkdir -p /var/lib/cavra/workers && cd /var/lib/cavra/workers
+      [ -d "$$1" ] || { cp -aT "/installation/workers/$$1" new && mv new "$$1"; }
+      cp -p "/installation/workers/$$1"/*.crt "/installation/workers/$$1"/*.key "$$1"
+    - copy
 
 services:
   postgres:
@@ -100,17 +120,27 @@ services:
     ports: ["127.0.0.1:8081:8080"]
     volumes: ["installation:/var/lib/cavra"]
 
+  keys-1:
+    <<: *keys
+    command: [local-1]
+    volumes: ["installation:/installation:ro", "worker-1:/var/lib/cavra"]
+
   worker-1:
     <<: *worker
-    command: ["--name", "local-1", "--api", "https://api-1:8443,https://api-2:8443", "--capabilities", "shell,postgres,openssl", "--environments", "dev,staging"]
-    volumes:
-      - { type: volume, source: installation, target: /var/lib/cavra/workers/local-1, volume: { subpath: workers/local-1 } }
+    depends_on: { keys-1: { condition: service_completed_successfully }, vault: { condition: service_healthy } }
+    command: ["--name", "local-1", "--api", "https://api-1:8443,https://api-2:8443", "--capabilities", "shell,postgres,openssl"]
+    volumes: ["worker-1:/var/lib/cavra"]
+
+  keys-2:
+    <<: *keys
+    command: [local-2]
+    volumes: ["installation:/installation:ro", "worker-2:/var/lib/cavra"]
 
   worker-2:
     <<: *worker
-    command: ["--name", "local-2", "--api", "https://api-2:8443,https://api-1:8443", "--capabilities", "shell,postgres,openssl", "--environments", "dev,staging"]
-    volumes:
-      - { type: volume, source: installation, target: /var/lib/cavra/workers/local-2, volume: { subpath: workers/local-2 } }
+    depends_on: { keys-2: { condition: service_completed_successfully }, vault: { condition: service_healthy } }
+    command: ["--name", "local-2", "--api", "https://api-2:8443,https://api-1:8443", "--capabilities", "shell,postgres,openssl"]
+    volumes: ["worker-2:/var/lib/cavra"]
 
   # For trying out: it forgets everything at its end. Put a secret in: docker compose exec vault vault kv put secret/app/db password=...
   vault:
@@ -160,6 +190,8 @@ volumes:
   silo-1:
   silo-2:
   installation:
+  worker-1:
+  worker-2:
   prometheus:
   grafana:
 

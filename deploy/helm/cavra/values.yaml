@@ -55,12 +55,13 @@ worker:
   tenant: demo
   # orleans connects them to the silos as grain clients. Only for trusted workers: one that is compromised could approve steps.
   transport: websocket
+  # Prod steps need the memory limit, which they share.
   resources:
     requests: { cpu: 500m, memory: 512Mi }
     limits: { memory: 4Gi }
   storage: { size: 10Gi, className: "" }
   settings: {}
-  #  CAVRA_WORKER__ENVIRONMENTS: dev,staging     # not prod: pods have no writable control group
+  #  CAVRA_WORKER__ENVIRONMENTS: dev,staging,prod
   pod: {}
   volumes: []
   volumeMounts: []

@@ -43,6 +43,10 @@ spec:
             - { name: CAVRA_WORKER__CAPABILITIES, value: "shell,postgres,openssl" }
             - { name: CAVRA_WORKER__ENVIRONMENTS, value: dev }
             - { name: CAVRA_WORKER__SEGMENT, value: cluster }
+            # Accepts the default policy, and the team preset once the admins choose it.
+            - { name: CAVRA_WORKER__POLICY, value: team }
+            # A pod cannot create a control group for each step, so prod steps share the memory limit below.
+            - { name: CAVRA_SANDBOX__LIMITS, value: container }
           resources:
             requests: { cpu: 500m, memory: 512Mi }
             limits: { memory: 4Gi }

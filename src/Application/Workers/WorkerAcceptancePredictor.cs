@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
@@ -32,6 +33,7 @@ public static class WorkerAcceptancePredictor
             Environment = plan.Environment,
             Requirements = plan.Requirements,
             SandboxProfile = plan.SandboxProfile,
+            Segment = SegmentRules.FindRequiredSegment(plan.Steps),
         };
         var available = workers.Where(IsAvailable).ToList();
         var eligible = available.FindAll(w => WorkerMatcher.FindUnmetRequirement(w, request) is null);

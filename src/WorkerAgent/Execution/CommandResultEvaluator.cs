@@ -34,9 +34,20 @@ internal static class CommandResultEvaluator
     {
         var (exitCode, changes) = running.Connector?.DecodeExitCode(exit.ExitCode) ?? (exit.ExitCode, RemainingChanges.NotReported);
         var result = EvaluateExit(running, exit with { ExitCode = exitCode }, remoteStderr, stopInfo, captured);
+        if (exit.ExhaustedContainer is { } container && result.Outcome != StepOutcome.Succeeded && stopInfo.Cause == StepStopCause.None)
+            return AddExhaustedMemory(result, container, running.Step.Planned is { MaxRetries: > 0 });
         if (result.Outcome != StepOutcome.Failed || changes == RemainingChanges.NotReported)
             return result;
         return result with { IsUnchanged = changes == RemainingChanges.None, IsPartial = changes == RemainingChanges.Some };
+    }
+
+    /// <summary>A client that the kernel has killed may have sent its command, and a retry would exhaust the memory again.</summary>
+    private static StepExecutionResult AddExhaustedMemory(StepExecutionResult result, ContainerLimits container, bool hasRetries)
+    {
+        var cause = $"the kernel killed a process because the worker's container reached its limit ({container.Description})";
+        result = result with { Detail = $"{result.Detail}: {cause}".TrimStart(':', ' ') };
+        var couldRepeat = result.Outcome == StepOutcome.NotRun || hasRetries;
+        return couldRepeat ? result with { Outcome = StepOutcome.Unknown, Reason = StepReason.ConnectionLost } : result;
     }
 
     private static StepExecutionResult EvaluateExit(

@@ -25,6 +25,7 @@ internal static class MachineDiagnostics
     {
         var sandbox = machine.DetectedControls[SandboxControlNames.Namespaces];
         var namespaces = sandbox.Ok ? DiagnosticCheck.ForSuccess("user_namespaces", "available") : DescribeUserNamespaces(settingsFolder);
+        var hasContainerLimits = machine.DetectedControls.ContainsKey(SandboxControlNames.ContainerLimits);
         DiagnosticCheck Describe(string name, string control, string? fix = null)
         {
             var (isAvailable, detail) = machine.DetectedControls[control];
@@ -44,7 +45,7 @@ internal static class MachineDiagnostics
             namespaces,
             Describe("step_user", SandboxControlNames.UidMapping),
             Describe("seccomp", SandboxControlNames.Seccomp),
-            Describe("cgroups", SandboxControlNames.Cgroup),
+            Describe("cgroups", hasContainerLimits ? SandboxControlNames.ContainerLimits : SandboxControlNames.Cgroup),
             Describe("apparmor", SandboxControlNames.Mac),
         ];
     }

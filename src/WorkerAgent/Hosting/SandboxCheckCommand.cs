@@ -25,6 +25,7 @@ internal static class SandboxCheckCommand
                 Name = "check",
                 DataFolder = folder,
                 MacAssumed = Environment.GetEnvironmentVariable("CAVRA_SANDBOX__MAC") == "available",
+                UsesContainerLimits = WorkerAgentOptionsReader.ReadLimits(Environment.GetEnvironmentVariable("CAVRA_SANDBOX__LIMITS")),
             };
             var setup = await SandboxInfrastructure.CreateAsync(options, TimeProvider.System);
             Console.WriteLine(

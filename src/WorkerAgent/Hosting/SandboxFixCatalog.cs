@@ -1,3 +1,4 @@
+using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Wire;
@@ -18,6 +19,8 @@ internal enum WorkerSupervisor
 /// <summary>The commands that repair a sandbox control. Each can be pasted as it is.</summary>
 internal static class SandboxFixCatalog
 {
+    internal const string MissingMemoryLimit = "the container has no memory limit";
+
     private const string UnitFile = "/usr/lib/systemd/system/cavra-worker@.service";
     private const string DropInFolder = "/etc/systemd/system/cavra-worker@.service.d";
     private const string RestartCommand = "sudo systemctl try-restart 'cavra-worker@*'";
@@ -33,7 +36,8 @@ internal static class SandboxFixCatalog
     {
         var runner = supervisor ?? DetectSupervisor();
         // A test sandbox fails as a whole if its control group cannot be created.
-        if (control == SandboxControlNames.Cgroup || detail.Contains("/sys/fs/cgroup", StringComparison.Ordinal)) return GetCgroupFix(runner);
+        if (control == SandboxControlNames.Cgroup || detail.Contains("/sys/fs/cgroup", StringComparison.Ordinal))
+            return GetCgroupFix(runner, detail);
         return control switch
         {
             SandboxControlNames.UidMapping => FormatSetting(runner, $"CAVRA_SANDBOX__UID={FindUnusedUserId()}", "an unused user ID"),
@@ -49,7 +53,7 @@ internal static class SandboxFixCatalog
         WorkerSupervisor.Pod =>
             $"kubectl rollout restart {StatefulSet}  # after preparing the nodes: docs/guides/kubernetes.md#worker-node-requirements",
         WorkerSupervisor.Container =>
-            FormatDockerRun("--security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined"),
+            FormatDockerRun("--security-opt seccomp=seccomp/worker.json --security-opt apparmor=unconfined --security-opt systempaths=unconfined"),
         // The kernel refuses a fresh /proc while parts of the existing one are covered.
         WorkerSupervisor.Systemd when detail.Contains("mount proc", StringComparison.Ordinal) =>
             FormatDropIn("proc", "ProtectKernelTunables=no ProtectKernelLogs=no ProtectHostname=no"),
@@ -58,10 +62,11 @@ internal static class SandboxFixCatalog
             : ReinstallCommand,
     };
 
-    private static string GetCgroupFix(WorkerSupervisor runner) => runner switch
+    private static string GetCgroupFix(WorkerSupervisor runner, string detail) => runner switch
     {
-        WorkerSupervisor.Pod => FormatSetting(runner, "CAVRA_WORKER__ENVIRONMENTS=dev,staging", "pods have no writable control group"),
-        WorkerSupervisor.Container => FormatDockerRun("--privileged --cgroupns=private"),
+        WorkerSupervisor.Pod when detail == MissingMemoryLimit => $"kubectl set resources {StatefulSet} --limits memory=4Gi",
+        WorkerSupervisor.Pod => FormatSetting(runner, "CAVRA_SANDBOX__LIMITS=container", "the pod's memory limit then applies to prod steps"),
+        WorkerSupervisor.Container => FormatDockerRun("--memory 4g --env CAVRA_SANDBOX__LIMITS=container"),
         WorkerSupervisor.Systemd => FormatDropIn("cgroups", "Delegate=yes ProtectControlGroups=no"),
         _ when Environment.IsPrivilegedProcess && File.Exists("/sys/fs/cgroup/cgroup.controllers") =>
             $"systemd-run --scope --property=Delegate=yes {WorkerExecutable.ShellCommand} --check  # start the worker in the same way",
@@ -99,7 +104,10 @@ internal static class SandboxFixCatalog
     private static WorkerSupervisor DetectSupervisor() =>
         Environment.GetEnvironmentVariable("SYSTEMD_EXEC_PID") == Environment.ProcessId.ToString(CultureInfo.InvariantCulture)
             ? WorkerSupervisor.Systemd
-        : Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is not null ? WorkerSupervisor.Pod
-        : File.Exists("/.dockerenv") || File.Exists("/run/.containerenv") ? WorkerSupervisor.Container
-        : WorkerSupervisor.Shell;
+            : ServiceCommands.DetectPlatform() switch
+            {
+                ServiceCommands.Kubernetes => WorkerSupervisor.Pod,
+                ServiceCommands.Docker => WorkerSupervisor.Container,
+                _ => WorkerSupervisor.Shell,
+            };
 }

@@ -53,6 +53,9 @@ internal sealed class SandboxInfrastructure
 
     internal CgroupHierarchy? Cgroups { get; private set; }
 
+    /// <summary>The limits that replace <see cref="Cgroups"/>, or null.</summary>
+    internal ContainerLimits? Container { get; private set; }
+
     /// <summary>Returns the label that identifies the sandboxes belonging to a data folder.</summary>
     internal static string GetSandboxLabel(string dataFolder) => OrphanedSandboxKiller.GetSandboxLabel(dataFolder);
 
@@ -89,13 +92,16 @@ internal sealed class SandboxInfrastructure
             if (Cgroups is null) (Cgroups, _cgroupDetail) = cgroups;
         }
 
-        _launcher.UseControls(Cgroups, _mac.Ok ? AppArmorProfileManager.SandboxProfileName : null);
+        var usesContainer = Cgroups is null && _options.UsesContainerLimits;
+        Container = usesContainer ? Container ?? ContainerLimits.Read() : null;
+        _launcher.UseControls(Cgroups, _mac.Ok ? AppArmorProfileManager.SandboxProfileName : null, Container);
+        Proofs.HasContainerLimits = Container is not null;
         Proofs.ActiveControls = (_mac.Ok, Cgroups is not null);
         (bool Ok, string Detail)? passedTest = test.Ok && before == Proofs.ActiveControls ? test : null;
         var detected = await MachineSandboxSupport.DetectControlsAsync(
             _launcher, _cgroupDetail, Cgroups is not null, _mac, _options.MacAssumed, _probeFolder, _label,
             earlierTest: shouldRetest ? null : passedTest, resultOnTimeout: passedTest);
-        Machine.DetectedControls = detected.DetectedControls;
+        Machine.DetectedControls = usesContainer ? AddContainerLimits(detected.DetectedControls) : detected.DetectedControls;
     }
 
     /// <summary>Returns why each profile cannot run, sorted by name. The others can run.</summary>
@@ -112,6 +118,13 @@ internal sealed class SandboxInfrastructure
 
         return problems.ToImmutable();
     }
+
+    private ImmutableDictionary<string, (bool Ok, string Detail)> AddContainerLimits(
+        ImmutableDictionary<string, (bool Ok, string Detail)> controls) =>
+        Container is null
+            ? controls.SetItem(SandboxControlNames.Cgroup, (false, SandboxFixCatalog.MissingMemoryLimit))
+            : controls.SetItem(SandboxControlNames.Cgroup, (false, "a container has no control group for each step"))
+                .Add(SandboxControlNames.ContainerLimits, (true, $"the container's limits apply: {Container.Description}"));
 
     private void RequestCheck() => _checkRequests.Writer.TryWrite(true);
 }

@@ -53,6 +53,9 @@ public sealed record WorkerAgentOptions
     /// </summary>
     public RedactionRules Redaction { get; init; } = RedactionRules.BuiltIn;
 
+    /// <summary>Whether the container's limits may replace control groups per step (<c>CAVRA_SANDBOX__LIMITS=container</c>).</summary>
+    public bool UsesContainerLimits { get; init; }
+
     /// <summary>Whether the operator has declared that mandatory access control is in place (<c>CAVRA_SANDBOX__MAC=available</c>).</summary>
     public bool MacAssumed { get; init; }
 

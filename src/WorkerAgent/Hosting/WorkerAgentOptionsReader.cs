@@ -39,6 +39,7 @@ public static class WorkerAgentOptionsReader
             FolderCacheBytes = ReadNumber("CAVRA_WORKER__FOLDER_CACHE", settings["Worker:Folder_Cache"]) ?? defaults.FolderCacheBytes,
             Redaction = ReadRedactionRules(settings["Redaction:Patterns"], currentFolder),
             MacAssumed = string.Equals(settings["Sandbox:Mac"], "available", StringComparison.OrdinalIgnoreCase),
+            UsesContainerLimits = ReadLimits(settings["Sandbox:Limits"]),
             StepUserId = (int)(ReadNumber("CAVRA_SANDBOX__UID", settings["Sandbox:Uid"]) is { } uid
                 ? Math.Min(uid, int.MaxValue)
                 : defaults.StepUserId),
@@ -48,6 +49,14 @@ public static class WorkerAgentOptionsReader
             Vault = ReadVault(settings),
         };
     }
+
+    /// <summary>Returns whether the value of <c>CAVRA_SANDBOX__LIMITS</c> selects the container's limits.</summary>
+    internal static bool ReadLimits(string? value) => value switch
+    {
+        null or "" or "step" => false,
+        "container" => true,
+        _ => throw new WorkerStartupException($"CAVRA_SANDBOX__LIMITS: '{value}' is not valid. Use step or container"),
+    };
 
     /// <summary>Returns the instance's private paths and any other configured locations of the worker's own files.</summary>
     private static ImmutableArray<string> GetPrivatePaths(DataDirectory data, IConfiguration settings, string currentFolder) =>

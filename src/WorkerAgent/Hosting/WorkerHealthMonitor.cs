@@ -51,9 +51,16 @@ internal sealed partial class WorkerHealthMonitor(
         }
     }
 
-    /// <summary>Returns a registration label for each profile that cannot run.</summary>
-    internal IEnumerable<KeyValuePair<string, string>> CreateLabels() =>
-        Problems.Select(problem => WorkerSandboxRules.CreateLabel(problem.Key, problem.Value));
+    /// <summary>Returns the registration labels for the worker's container, and for each profile that cannot run.</summary>
+    internal IEnumerable<KeyValuePair<string, string>> CreateLabels()
+    {
+        foreach (var problem in Problems)
+            yield return WorkerSandboxRules.CreateLabel(problem.Key, problem.Value);
+        if (ServiceCommands.DetectPlatform() is { } platform)
+            yield return new(WorkerSandboxRules.PlatformLabel, platform);
+        if (setup.Container is { } container)
+            yield return new(WorkerSandboxRules.ContainerLimitsLabel, container.Description);
+    }
 
     /// <summary>Records the result of a connection attempt.</summary>
     /// <param name="problem">Why the attempt failed, or null if the worker is connected.</param>

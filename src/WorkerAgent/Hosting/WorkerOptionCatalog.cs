@@ -73,6 +73,8 @@ public static class WorkerOptionCatalog
             "bytes",
             "The maximum output stored per step. Longer output is truncated in the middle, and a marker shows where."
         ),
+        new("CAVRA_SANDBOX__LIMITS", "", "step", "step or container",
+            "With `container`, a worker that cannot create control groups runs `prod-standard` steps under its container's memory limit."),
         new(
             "CAVRA_SANDBOX__PROOF_MAX_AGE",
             "",

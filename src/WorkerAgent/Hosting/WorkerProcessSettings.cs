@@ -91,7 +91,8 @@ internal sealed record WorkerProcessSettings
           --apparmor-profile      print the AppArmor profiles for apparmor_parser
 
         You can also use environment variables for all settings: CAVRA_WORKER__SEGMENT, CAVRA_OUTPUT__LIMIT, CAVRA_SANDBOX__MAC, CAVRA_SANDBOX__UID,
-        CAVRA_SANDBOX__NETWORK_ALLOW, CAVRA_SANDBOX__PROOF_MAX_AGE, CAVRA_POLICY__DATA, CAVRA_REDACTION__PATTERNS, CAVRA_WORKERS__PING, CAVRA_LOG_LEVEL.
+        CAVRA_SANDBOX__LIMITS, CAVRA_SANDBOX__NETWORK_ALLOW, CAVRA_SANDBOX__PROOF_MAX_AGE, CAVRA_POLICY__DATA, CAVRA_REDACTION__PATTERNS,
+        CAVRA_WORKERS__PING, CAVRA_LOG_LEVEL.
         Vault settings: CAVRA_VAULT__ADDRESS, __ROLE_ID, __SECRET_ID_FILE, __CLUSTER and others (docs/guides/credentials.md).
         Log sinks and levels per category: the Serilog section, reloaded on SIGHUP (docs/guides/operations.md).
         """;

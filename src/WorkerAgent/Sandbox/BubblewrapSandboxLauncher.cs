@@ -27,6 +27,7 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
     private readonly string _sandboxLabel;
     private readonly Lock _lock = new();
     private CgroupHierarchy? _cgroups;
+    private ContainerLimits? _container;
     private string? _appArmorProfile;
     private Task<string>? _etcMountSource;
     private int _cgroupCounter;
@@ -69,7 +70,8 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
     public string ProgramPath => _bubblewrap;
 
     /// <summary>Applies controls that have become available since startup to the sandboxes that start from now on.</summary>
-    internal void UseControls(CgroupHierarchy? cgroups, string? appArmorProfile) => (_cgroups, _appArmorProfile) = (cgroups, appArmorProfile);
+    internal void UseControls(CgroupHierarchy? cgroups, string? appArmorProfile, ContainerLimits? container = null) =>
+        (_cgroups, _appArmorProfile, _container) = (cgroups, appArmorProfile, container);
 
     /// <summary>
     /// The ports that no sandbox may reach, directly or through a jump host. This launcher starts all steps, connectors and SSH logins, so
@@ -124,11 +126,12 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
             scope = CreateCgroupScope(request);
             files = await SandboxMountSet.PrepareMountsAsync(request, user, GetIdMapCache(user));
             pipes = new SandboxPipes(request.HasInput);
-            var monitor = ProcessFdHandle.OpenIfExists(await SpawnBubblewrapAsync(request, user, pipes, files))
-                ?? throw new InvalidOperationException("cannot open a descriptor for the child process");
+            var monitor = ProcessFdHandle.OpenIfExists(await SpawnBubblewrapAsync(request, user, pipes, files));
             pipes.CloseChildEnds();
-            return await SandboxStartBarrier.PrepareAndHoldAsync(
-                new SandboxStartBarrier.PendingSandbox(request, monitor, pipes, scope, files, user), cancellationToken);
+            if (monitor is null)
+                throw new SandboxException(SandboxControlNames.Namespaces, await pipes.ReadEarlyErrorAsync());
+            var pending = new SandboxStartBarrier.PendingSandbox(request, monitor, pipes, scope, files, user, _container);
+            return await SandboxStartBarrier.PrepareAndHoldAsync(pending, cancellationToken);
         }
         catch (Exception error)
         {

@@ -6,7 +6,7 @@ namespace Cavra.Actors.WorkerAgent.Sandbox;
 /// </summary>
 internal sealed class CgroupHierarchy
 {
-    private const string MountRoot = "/sys/fs/cgroup";
+    internal const string MountRoot = "/sys/fs/cgroup";
     private const string FolderPrefix = "cavra-";
     private const string LeafSuffix = "-worker";
     private readonly Dictionary<string, string> _folders;
@@ -135,7 +135,7 @@ internal sealed class CgroupHierarchy
             File.WriteAllText($"{folder}/cgroup.subtree_control", "+cpu");
     }
 
-    private static Dictionary<string, string> ReadCurrentCgroups()
+    internal static Dictionary<string, string> ReadCurrentCgroups()
     {
         var groups = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var line in File.ReadLines("/proc/self/cgroup"))

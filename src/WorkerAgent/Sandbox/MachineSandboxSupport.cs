@@ -15,7 +15,7 @@ internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok
     /// <summary>Returns each of the profile's controls, with whether it is available and whether it is required.</summary>
     internal ImmutableArray<SandboxControlCheckResult> CheckControls(SandboxProfile profile) =>
     [
-        .. profile.Required.Select(name => CheckControl(name, isRequired: true)),
+        .. profile.Required.Select(name => CheckControl(FindEquivalent(profile, name), isRequired: true)),
         .. profile.Optional.Select(name => CheckControl(name, isRequired: false)),
     ];
 
@@ -26,6 +26,13 @@ internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok
     /// <summary>The names of the profiles that this machine supports, as sent in the worker's registration.</summary>
     internal ImmutableArray<string> SupportedProfiles =>
         [.. SandboxProfile.Names.Where(name => FindMissingControl(SandboxProfile.FindByName(name)!) is null)];
+
+    /// <summary>Returns whether the container's limits stand in for the profile's control group.</summary>
+    internal bool UsesContainerLimits(SandboxProfile profile) =>
+        profile.AcceptsContainerLimits && DetectedControls.ContainsKey(SandboxControlNames.ContainerLimits);
+
+    private string FindEquivalent(SandboxProfile profile, string control) =>
+        control == SandboxControlNames.Cgroup && UsesContainerLimits(profile) ? SandboxControlNames.ContainerLimits : control;
 
     private SandboxControlCheckResult CheckControl(string name, bool isRequired)
     {

@@ -41,6 +41,15 @@ internal sealed class SandboxPipes : IDisposable
 
     internal SafeFileHandle TakeStatusReadEnd() => _statusRead;
 
+    /// <summary>Returns the explanation of a bwrap that has already exited. A worker that is process 1 reaps its children at once.</summary>
+    internal async Task<string> ReadEarlyErrorAsync()
+    {
+        await using var stream = new FileStream(ErrorRead, FileAccess.Read, bufferSize: 0);
+        var buffer = new byte[1024];
+        var text = System.Text.Encoding.UTF8.GetString(buffer, 0, await stream.ReadAsync(buffer)).Trim();
+        return text.Length > 0 ? text : "bubblewrap exited without an explanation";
+    }
+
     internal void CloseChildEnds()
     {
         InputRead.Dispose();

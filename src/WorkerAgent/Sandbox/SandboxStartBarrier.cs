@@ -22,7 +22,8 @@ internal static class SandboxStartBarrier
         SandboxPipes Pipes,
         StepCgroupScope? Cgroup,
         SandboxMountSet Files,
-        StepUser? User
+        StepUser? User,
+        ContainerLimits? Container
     );
 
     /// <summary>Prepares the sandbox and returns its process, which is waiting at the start barrier.</summary>
@@ -49,7 +50,7 @@ internal static class SandboxStartBarrier
         }
 
         var process = new SandboxedProcess(
-            sandbox.Monitor, child, status, sandbox.Pipes, sandbox.Cgroup)
+            sandbox.Monitor, child, status, sandbox.Pipes, sandbox.Cgroup, sandbox.Container)
         { HoldsConnection = sandbox.Request.HoldsConnection, BackgroundProgram = sandbox.Request.BackgroundProgram };
         if (child is null)
             return process;
@@ -84,6 +85,8 @@ internal static class SandboxStartBarrier
             child.Pid, sandbox.Request.Profile.Limits, memoryByCgroup: sandbox.Cgroup is not null, sandbox.User);
         if (!await WaitUntilReadyAsync(child))
             throw new SandboxException(SandboxControlNames.Namespaces, await KillAndReadStderrAsync(process));
+        if (sandbox.Container is not null)
+            ContainerLimits.PreferAsVictim(child.Pid);
         if (sandbox.User is { } user && child.GetEffectiveUserId() != user.Id)
             throw new SandboxException(SandboxControlNames.UidMapping, "the sandbox is not running as the step's user");
         sandbox.Files.VerifyMounts(child.Pid);

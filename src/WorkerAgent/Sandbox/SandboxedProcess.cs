@@ -16,6 +16,9 @@ namespace Cavra.Actors.WorkerAgent.Sandbox;
 /// <param name="IsOutOfMemory">Whether the kernel killed a process in the tree for exceeding the memory limit.</param>
 internal sealed record SandboxExitStatus(int? ExitCode, bool AllProcessesExited, bool IsOutOfMemory = false)
 {
+    /// <summary>The limits of the worker's container, if the kernel killed one of its processes while the tree ran.</summary>
+    internal ContainerLimits? ExhaustedContainer { get; init; }
+
     /// <summary>The names of the processes that the command left running. They were killed with the sandbox.</summary>
     internal ImmutableArray<string> LeftoverProcesses { get; init; } = [];
 
@@ -40,11 +43,16 @@ internal sealed class SandboxedProcess : ICommandProcess
     private readonly SandboxStatusReader _status;
     private readonly SandboxPipes _pipes;
     private readonly StepCgroupScope? _cgroup;
+    private readonly ContainerLimits? _container;
+    private readonly long? _earlierKills;
     private readonly TaskCompletionSource<ImmutableArray<string>> _leftovers = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal SandboxedProcess(
-        ProcessFdHandle monitor, ProcessFdHandle? init, SandboxStatusReader status, SandboxPipes pipes, StepCgroupScope? cgroup)
+        ProcessFdHandle monitor, ProcessFdHandle? init, SandboxStatusReader status, SandboxPipes pipes, StepCgroupScope? cgroup,
+        ContainerLimits? container)
     {
+        _container = container;
+        _earlierKills = container?.CountKills();
         (_monitor, _init, _status, _pipes, _cgroup) = (monitor, init, status, pipes, cgroup);
         Input = pipes.InputWrite is { } input ? CreateWriteStream(input) : null;
         Output = CreateReadStream(pipes.OutputRead);
@@ -157,7 +165,7 @@ internal sealed class SandboxedProcess : ICommandProcess
         var leftovers = exitCode is null ? [] : await _leftovers.Task;
         var exitStatus = new SandboxExitStatus(
             exitCode, (_cgroup is null || await _cgroup.TryKillAndRemoveAsync()) && hasExited, isOutOfMemory)
-        { LeftoverProcesses = leftovers };
+        { LeftoverProcesses = leftovers, ExhaustedContainer = _container?.CountKills() > _earlierKills ? _container : null };
         foreach (var service in AttachedServices)
             await service.DisposeAsync();
         return exitStatus with

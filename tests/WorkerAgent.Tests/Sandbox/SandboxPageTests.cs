@@ -77,7 +77,8 @@ public sealed class SandboxPageTests
             Every step runs in its own bubblewrap sandbox. Each [environment profile](policy.md#profiles) requires a set of security controls. If the
             worker's machine lacks one of them, the worker refuses the step instead of running it with weaker isolation. The error code is
             `sandbox.CONTROL`, where `CONTROL` is the name of the missing control.
-            The only exception is AppArmor: set `CAVRA_SANDBOX__MAC=available` to run steps on a kernel that does not support it.
+            There are two exceptions. `CAVRA_SANDBOX__MAC=available` runs steps on a kernel without AppArmor. In `prod-standard`,
+            `CAVRA_SANDBOX__LIMITS=container` replaces `cgroup` with [the container's limits](../guides/kubernetes.md#limits-of-prod-steps).
 
             To see which controls a machine supports, run `/usr/lib/cavra/Cavra.Actors.WorkerAgent --check-sandbox`.
 

@@ -38,7 +38,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     public async Task E08_Probes_WithoutSandbox_ReportFailures()
     {
         var machineName = Environment.MachineName;
-        var probeContext = new SandboxProbeContext(100_000, 1, "none", 0, Environment.ProcessId, RequiresMac: true);
+        var probeContext = new SandboxProbeContext(100_000, 1, "none", 0, ProcessIsolationProbes.ReadPidNamespace(), RequiresMac: true);
         var startInfo = new ProcessStartInfo(WorkerExecutable.BuildArgv(WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder)[0])
         {
             RedirectStandardOutput = true,
@@ -80,7 +80,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     [Fact]
     public async Task ForkBombProbe_RuntimeNeedsJitThread_StillCompletes()
     {
-        var probeContext = new SandboxProbeContext(SandboxProfile.FindByName("dev-flex")!.Limits.Processes, 1, "none", 0, Environment.ProcessId, RequiresMac: false);
+        var probeContext = new SandboxProbeContext(SandboxProfile.FindByName("dev-flex")!.Limits.Processes, 1, "none", 0, "pid:[1]", RequiresMac: false);
         var (argv, tools) = WorkerExecutable.BuildSandboxCommand([SandboxProbeProgram.ModeArgument, "dev-flex", .. probeContext.ToArguments()]);
         var environment = WorkerExecutable.EnvironmentVariables.Add("DOTNET_TC_BackgroundWorkerTimeoutMs", "0").Add("DOTNET_TC_CallCountingDelayMs", "1");
 

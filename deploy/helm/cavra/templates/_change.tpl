@@ -90,3 +90,17 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- $_ := unset $spec "replicas" }}
 {{- end }}
 {{- end }}
+
+{{- /* Workers that a chart before 1.2 installed accept only their own policy. An upgrade must not loosen that. */}}
+{{- define "cavra.keepWorkerPolicy" }}
+{{- $marker := "cavra.io/default-policy" }}
+{{- with lookup "apps/v1" "StatefulSet" .root.Release.Namespace "cavra-worker" }}
+{{- $isEarlier := not (contains "CAVRA_SANDBOX__LIMITS" (toJson (first .spec.template.spec.containers).env)) }}
+{{- if or $isEarlier (hasKey (.metadata.annotations | default dict) $marker) }}
+{{- $_ := set $.object.metadata "annotations" (dict $marker "local") }}
+{{- range (first $.object.spec.template.spec.containers).env }}
+{{- if eq .name "CAVRA_WORKER__POLICY" }}{{ $_ := set . "value" "local" }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

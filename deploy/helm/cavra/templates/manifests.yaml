@@ -24,6 +24,7 @@
 {{- else if eq $id "Deployment/cavra-api" }}
 {{- include "cavra.workload" (dict "root" $root "object" $object "values" $values.api "image" $values.images.host) }}
 {{- else if eq $id "StatefulSet/cavra-worker" }}
+{{- include "cavra.keepWorkerPolicy" (dict "root" $root "object" $object) }}
 {{- include "cavra.workload" (dict "root" $root "object" $object "values" $values.worker "image" $values.images.worker) }}
 {{- else if eq $id "HorizontalPodAutoscaler/cavra-api" }}
 {{- $_ := set $object.spec "minReplicas" $values.api.replicas.min }}

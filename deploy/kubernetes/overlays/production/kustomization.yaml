@@ -1,4 +1,4 @@
-# Three silos on three machines; workers for staging that log in to Vault. Prod steps need workers outside Kubernetes (docs/guides/kubernetes.md).
+# Three silos on three machines; workers for staging and prod that log in to Vault (docs/guides/kubernetes.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: cavra
@@ -26,7 +26,7 @@ patches:
   - target: { kind: StatefulSet, name: cavra-worker }
     patch: |-
       - { op: replace, path: /spec/replicas, value: 4 }
-      - { op: replace, path: /spec/template/spec/containers/0/env/5/value, value: staging }
+      - { op: replace, path: /spec/template/spec/containers/0/env/5/value, value: "staging,prod" }
       # Each pod logs in with a token of its own, good at Vault only: vault write auth/kubernetes/role/cavra-worker audience=vault
       # bound_service_account_names=cavra-worker bound_service_account_namespaces=cavra token_policies=cavra-worker token_ttl=5m
       - { op: add, path: /spec/template/spec/containers/0/env/-, value: { name: CAVRA_VAULT__ADDRESS, value: "https://vault.example:8200" } }

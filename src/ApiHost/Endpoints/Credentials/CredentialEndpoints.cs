@@ -1,5 +1,6 @@
 using System.Net;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
@@ -181,6 +182,11 @@ internal sealed class CredentialEndpoints(
     internal static async ValueTask<bool> RequireSecureTransportAsync(HttpContext context)
     {
         if (context.Request.IsHttps || context.Connection.RemoteIpAddress is not { } peer || IPAddress.IsLoopback(peer))
+            return true;
+
+        // A trial in containers is published on its machine's loopback address, which the container sees as its gateway.
+        if (context.RequestServices.GetRequiredService<ApiSettings>() is { IsDevelopment: true, AllowRemoteDevelopmentTokens: true } settings
+            && Uri.TryCreate(settings.PublicUrl, UriKind.Absolute, out var url) && url.IsLoopback)
             return true;
         await ProblemResponseWriter.WriteAsync(
             context, ApiError.InsecureTransport, "Credentials can be sent only over TLS or from the server's own machine.");

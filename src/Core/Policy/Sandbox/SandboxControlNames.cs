@@ -38,6 +38,9 @@ public static class SandboxControlNames
     /// <summary>Cgroups limit the process count, memory and CPU time of the whole step, and kill all its processes together.</summary>
     public const string Cgroup = "cgroup";
 
+    /// <summary>The memory limit of the worker's container, which replaces <see cref="Cgroup"/> where a profile accepts it.</summary>
+    public const string ContainerLimits = "container_limits";
+
     /// <summary>
     /// The environment contains only <c>PATH</c>, <c>HOME</c>, <c>LANG</c>, <c>TERM</c> and the step's credential variables. No file
     /// descriptors are inherited from the worker.

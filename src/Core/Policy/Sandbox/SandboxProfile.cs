@@ -59,7 +59,8 @@ public sealed record SandboxProfile(
             SeccompKind.DenyList,
             true,
             new(256, 1 * GiB, 200, 1024, 4 * GiB, 256 * MiB)
-        ),
+        )
+        { AcceptsContainerLimits = true },
         new(
             "staging-standard",
             [.. BaseControls, SandboxControlNames.EgressByList],
@@ -80,6 +81,9 @@ public sealed record SandboxProfile(
 
     /// <summary>The profile names, strictest first.</summary>
     public static ImmutableArray<string> Names { get; } = ["prod-critical", "prod-standard", "staging-standard", "dev-flex"];
+
+    /// <summary>Whether a worker that is set up for it may use its container's limits instead of a control group per step.</summary>
+    public bool AcceptsContainerLimits { get; init; }
 
     /// <summary>All controls, with the required ones first.</summary>
     public ImmutableArray<string> Controls => [.. Required, .. Optional];

@@ -11,11 +11,16 @@ namespace Cavra.Actors.Policy.Workers;
 /// </summary>
 public static class WorkerSandboxRules
 {
+    /// <summary>The label of a worker in a container: <c>docker</c> or <c>kubernetes</c>.</summary>
+    public const string PlatformLabel = "platform";
+
+    /// <summary>The label of a worker that runs prod steps under its container's limits. Its value describes them.</summary>
+    public const string ContainerLimitsLabel = "container_limits";
+
     private const string LabelPrefix = "cannot_run.";
 
     // Servers reject a registration with a longer label.
     private const int MaxLabelLength = 128;
-    private const string Advice = "For the fix, run `cavra doctor` on its machine";
 
     /// <summary>Creates the label that reports why a profile cannot run.</summary>
     public static KeyValuePair<string, string> CreateLabel(string profile, string cause)
@@ -32,7 +37,7 @@ public static class WorkerSandboxRules
     public static string? FindProfileProblem(WorkerView worker, string profile)
     {
         if (worker.Labels.TryGetValue(LabelPrefix + profile, out var cause))
-            return $"cannot run the sandbox profile {profile}: {cause.TrimEnd('.')}. {Advice}";
+            return $"cannot run the sandbox profile {profile}: {cause.TrimEnd('.')}. {GetAdvice(worker)}";
 
         // A worker that declares neither profiles nor problems validates the profile in its pre-flight check.
         return worker.Sandbox.IsEmpty || worker.Sandbox.Contains(profile, StringComparer.Ordinal)
@@ -42,7 +47,7 @@ public static class WorkerSandboxRules
 
     /// <summary>Returns the problems that the worker reports for the profiles of its environments, with the fix, or null.</summary>
     public static string? FindProblem(WorkerView worker) =>
-        DescribeCauses(worker) is { } causes ? $"Worker {worker.WorkerId} {causes}. {Advice}." : null;
+        DescribeCauses(worker) is { } causes ? $"Worker {worker.WorkerId} {causes}. {GetAdvice(worker)}." : null;
 
     /// <summary>Like <see cref="FindProblem"/>, without the worker's name and the fix.</summary>
     public static string? DescribeCauses(WorkerView worker)
@@ -52,4 +57,7 @@ public static class WorkerSandboxRules
             .Select(profiles => $"cannot run {string.Join(", ", profiles)}: {profiles.Key.TrimEnd('.')}").ToList();
         return causes.Count == 0 ? null : string.Join(". It ", causes);
     }
+
+    private static string GetAdvice(WorkerView worker) =>
+        worker.Labels.ContainsKey(PlatformLabel) ? "Its container's log has the fix" : "For the fix, run `cavra doctor` on its machine";
 }

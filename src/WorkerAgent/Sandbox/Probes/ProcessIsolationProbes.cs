@@ -25,9 +25,13 @@ internal static class ProcessIsolationProbes
             .ToList();
         if (others.Count > 0)
             return $"process {others[0]} is visible inside the sandbox";
-        return self != context.WorkerPid && LibC.Kill(context.WorkerPid, 0) == 0
-            ? "a sandboxed process can send signals to the worker" : null;
+
+        // A signal to the worker's number proves nothing: in a container that can be 1, like the sandbox's own first process.
+        return ReadPidNamespace() == context.WorkerNamespace ? "a sandboxed process can send signals to the worker" : null;
     }
+
+    internal static string ReadPidNamespace() =>
+        new FileInfo("/proc/self/ns/pid").LinkTarget ?? throw new IOException("the kernel does not show the PID namespace");
 
     /// <summary>
     /// Checks that <c>sethostname</c> is denied. The invalid length makes the call harmless, and the kernel checks permission before the

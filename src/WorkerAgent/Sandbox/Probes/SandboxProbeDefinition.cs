@@ -18,13 +18,13 @@ internal sealed record SandboxProbeDefinition(string Name, string Control, strin
 /// <param name="BlockedPort">A loopback port that the worker listens on and that the sandbox must not reach.</param>
 /// <param name="AbstractSocketName">The name of an abstract Unix socket that the worker listens on.</param>
 /// <param name="AllowedPort">A port that the sandbox is allowed to reach, or 0 if the profile denies network access.</param>
-/// <param name="WorkerPid">The worker's PID outside the sandbox.</param>
+/// <param name="WorkerNamespace">Identifies the worker's PID namespace.</param>
 /// <param name="RequiresMac">Whether mandatory access control must be active.</param>
 internal sealed record SandboxProbeContext(
-    int MaxProcesses, int BlockedPort, string AbstractSocketName, int AllowedPort, int WorkerPid, bool RequiresMac)
+    int MaxProcesses, int BlockedPort, string AbstractSocketName, int AllowedPort, string WorkerNamespace, bool RequiresMac)
 {
     /// <summary>Converts the context to command-line arguments for the probe process.</summary>
-    internal string[] ToArguments() => [$"{MaxProcesses}", $"{BlockedPort}", AbstractSocketName, $"{AllowedPort}", $"{WorkerPid}", $"{RequiresMac}"];
+    internal string[] ToArguments() => [$"{MaxProcesses}", $"{BlockedPort}", AbstractSocketName, $"{AllowedPort}", WorkerNamespace, $"{RequiresMac}"];
 
     internal static SandboxProbeContext FromArguments(string[] arguments) =>
         new(
@@ -32,7 +32,7 @@ internal sealed record SandboxProbeContext(
             int.Parse(arguments[1]),
             arguments[2],
             int.Parse(arguments[3]),
-            int.Parse(arguments[4]),
+            arguments[4],
             bool.Parse(arguments[5])
         );
 }
@@ -76,7 +76,7 @@ internal static class SandboxProbeCatalog
             "other_processes",
             SandboxControlNames.Namespaces,
             "View or signal other processes",
-            "Looks for the worker in /proc and tries to signal it",
+            "Looks for other processes in /proc, and checks that the PID namespace is not the worker's",
             ProcessIsolationProbes.ProbeProcessVisibility
         ),
         new("hosts_names", SandboxControlNames.Namespaces, "Change the hostname", "Tries to call sethostname",

@@ -54,6 +54,9 @@ internal sealed class SandboxVerifier(
     /// <summary>Whether mandatory access control is active and sandboxes have cgroups. Both can become true after a repair.</summary>
     internal (bool IsMacActive, bool HasCgroups) ActiveControls { get; set; } = (macActive, hasCgroups);
 
+    /// <summary>Whether the container's limits replace cgroups in the profiles that accept them.</summary>
+    internal bool HasContainerLimits { get; set; }
+
     /// <summary>Returns the cached result if it passed and is still valid; otherwise null.</summary>
     internal SandboxVerificationResult? GetValidCachedResult(SandboxProfile profile) =>
         _results.TryGetValue(profile.Name, out var proof)
@@ -149,7 +152,7 @@ internal sealed class SandboxVerifier(
             listeners.BlockedPort,
             listeners.AbstractSocketName,
             listeners.AllowedPort,
-            Environment.ProcessId,
+            ProcessIsolationProbes.ReadPidNamespace(),
             ActiveControls.IsMacActive
         );
         var (argv, tools) = WorkerExecutable.BuildSandboxCommand([SandboxProbeProgram.ModeArgument, profile.Name, .. context.ToArguments()]);
@@ -170,6 +173,8 @@ internal sealed class SandboxVerifier(
     {
         if (!profile.Required.Contains(SandboxControlNames.Cgroup))
             return [];
+        if (HasContainerLimits && profile.AcceptsContainerLimits && process.InitPid is { } pid)
+            return [new SandboxProbeResult(SandboxProbeCatalog.CgroupProbeName, SandboxControlNames.Cgroup, ContainerLimits.Verify(pid))];
         var failure = !ActiveControls.HasCgroups || process.InitPid is null
             ? "the process is not in a control group"
             : process.VerifyCgroupLimits(profile.Limits);
