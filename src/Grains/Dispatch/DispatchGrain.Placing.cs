@@ -181,11 +181,10 @@ internal sealed partial class DispatchGrain
         }
 
         metrics?.SetSnapshot(_key, QueueSnapshot.Capture(_queue, _roster, now));
-        if (_queue.Count == 0) return;
 
-        // The queue exists only in memory, so an idle activation must stay alive while sessions are waiting.
-        DelayDeactivation(DeactivationDelay);
-        await ProcessQueueAsync();
+        // The queue and the routes exist only in memory, so an idle activation must stay alive for them.
+        if (_queue.Count > 0 || !_roster.Routes.IsEmpty) DelayDeactivation(DeactivationDelay);
+        if (_queue.Count > 0) await ProcessQueueAsync();
     }
 
     /// <summary>

@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Dispatch;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Grains.Workers;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
@@ -138,9 +139,11 @@ internal sealed partial class DispatchGrain(
 
     private DispatchReply CreateQueuedReply(SessionId session) => new(null, default, _queue.GetPosition(session) ?? _queue.Count + 1);
 
-    private static DispatchReply HandOutOffer(WorkerOffer offer)
+    private DispatchReply HandOutOffer(WorkerOffer offer)
     {
         offer.IsFetched = true;
-        return new(offer.Worker, offer.Transport, 0, Refusal: null, offer.StopsBetweenHosts, offer.Release, offer.CanEstimate);
+        var choice = _roster.RecordChoice(offer.Pending.Request, offer.Worker, time.GetUtcNow());
+        var limits = _roster.FindWorker(offer.Worker)?.View.Labels.GetValueOrDefault(WorkerSandboxRules.ContainerLimitsLabel);
+        return new(offer.Worker, offer.Transport, 0, Refusal: null, offer.StopsBetweenHosts, offer.Release, offer.CanEstimate, choice, limits);
     }
 }

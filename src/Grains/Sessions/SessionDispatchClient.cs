@@ -34,7 +34,7 @@ internal sealed class SessionDispatchClient(SessionContext context, StoredSessio
         await context.TryApplyEffectAsync(async () => reply = await GetDispatcher(SessionFrameFactory.GetDispatcherKey(session))
             .RequestWorkerAsync(SessionFrameFactory.CreateDispatchRequest(session)));
         if (reply is { Worker: { } worker })
-            return new(worker, reply.Transport, reply.StopsBetweenHosts, reply.Release, reply.CanEstimate);
+            return new(worker, reply.Transport, reply.StopsBetweenHosts, reply.Release, reply.CanEstimate, reply.Choice, reply.ContainerLimits);
         context.NextRequestAt = context.UtcNow + context.Options.DispatchRefreshInterval;
         return null;
     }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Domain.Sessions.Events;
@@ -46,6 +47,8 @@ internal sealed class SessionScenario
     public bool StopsBetweenHosts { get; init; }
 
     public bool CanEstimate { get; set; }
+
+    public WorkerChoice? Choice { get; set; }
 
     public string? WorkerRelease { get; set; }
     public bool HasNinthFormat { get; set; } = true;
@@ -98,8 +101,9 @@ internal sealed class SessionScenario
 
     public SessionScenario OfferWorker(WorkerId? worker = null)
     {
-        ApplyInput(new SessionInput.WorkerOffered(worker ?? WorkerA, TransportChannel.Websocket, StopsBetweenHosts, WorkerRelease, CanEstimate))
-            .ShouldBeOfType<SessionDecision.Accepted>();
+        var offer = new SessionInput.WorkerOffered(
+            worker ?? WorkerA, TransportChannel.Websocket, StopsBetweenHosts, WorkerRelease, CanEstimate, Choice);
+        ApplyInput(offer).ShouldBeOfType<SessionDecision.Accepted>();
         return this;
     }
 

@@ -86,7 +86,8 @@ public sealed class TargetKindTests
     private static void AssertFieldsMatchJson<T>(TargetKind<T> kind)
         where T : class, IInventoryTarget, IRegistryItem<T>
     {
-        var plain = kind.CreateDefault("one");
+        // The JSON leaves out an unset segment.
+        var plain = kind.WritableFields.Single(field => field.Name == "network_segment").WithValue(kind.CreateDefault("one"), "dc1");
         kind.Fields.Select(f => f.Name).Concat(["name", "version", "updated_at", "updated_by"])
             .ShouldBe(JsonSerializer.SerializeToElement(plain, WireJson.Options).EnumerateObject().Select(p => p.Name), ignoreOrder: true);
         foreach (var field in kind.WritableFields.Where(f => !f.IsDerived))

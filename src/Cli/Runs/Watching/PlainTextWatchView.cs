@@ -126,6 +126,7 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
             "execution.step.failed" when WasStoppedOnRequest(payload) =>
                 $"{name}: {(payload.Detail is { Length: > 0 } stopDetail ? stopDetail : "stopped")}",
             "execution.step.failed" => $"{name}: failed{reason}{FormatFailureDetail(payload)}",
+            "execution.step.retrying" when payload.ChangesWorker => $"{name}: continuing on another worker",
             // The run was paused mid-step, so this is not a retry. The rest of the step runs when the run is resumed.
             "execution.step.retrying" when payload.Reason == "cancelled" && _lastDirective != "retry" => null,
             "execution.step.retrying" =>

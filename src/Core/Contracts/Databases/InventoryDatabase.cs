@@ -50,6 +50,10 @@ public sealed record InventoryDatabase : IInventoryTarget, IRegistryItem<Invento
     /// <summary>The groups, roles and service accounts that can send their own SQL and see results.</summary>
     public ImmutableArray<string> Groups { get; init; } = ["admin", "operator"];
 
+    /// <summary>The network segment of the workers that can reach the database, or null if Cavra finds one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NetworkSegment { get; init; }
+
     /// <summary>The labels that policy requirements can read.</summary>
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 

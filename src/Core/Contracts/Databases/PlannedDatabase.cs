@@ -82,6 +82,10 @@ public sealed record PlannedDatabase
     [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsUndoOptional { get; init; }
 
+    /// <summary>The network segment that the inventory names for the database, or null.</summary>
+    [Id(790), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NetworkSegment { get; init; }
+
     [JsonIgnore]
     public bool IsPostgres => Url.StartsWith("postgres", StringComparison.Ordinal);
 

@@ -42,6 +42,15 @@ public sealed record DispatchRequest
 
     /// <summary>Runs with the same key prefer the same worker, which may still have their SSH logins open. Null for no preference.</summary>
     [Id(20)] public string? AffinityKey { get; init; }
+
+    /// <summary>The network segment that the run's targets need, in addition to <see cref="Requirements"/>.</summary>
+    [Id(790)] public string? Segment { get; init; }
+
+    /// <summary>Targets of the run. The dispatcher prefers the worker that it last found for them.</summary>
+    [Id(791)] public ImmutableArray<string> Targets { get; init; }
+
+    /// <summary>The workers to choose from, if any of them is eligible, because another one could not reach <see cref="Targets"/>.</summary>
+    [Id(792)] public ImmutableArray<WorkerId> Candidates { get; init; }
 }
 
 /// <summary>
@@ -51,4 +60,16 @@ public sealed record DispatchRequest
 [GenerateSerializer, Alias("cavra.dispatch-reply"), Immutable]
 public sealed record DispatchReply(
     WorkerId? Worker, TransportChannel Transport, int QueuePosition, Refusal? Refusal = null, bool StopsBetweenHosts = false,
-    string? Release = null, bool CanEstimate = false);
+    string? Release = null, bool CanEstimate = false, WorkerChoice? Choice = null, string? ContainerLimits = null);
+
+/// <summary>Where an assigned worker is, and which other workers could take its run.</summary>
+/// <param name="Segment">The assigned worker's network segment.</param>
+/// <param name="Others">Up to eight other eligible workers, from as many segments as possible.</param>
+[GenerateSerializer, Alias("cavra.worker-choice"), Immutable]
+public sealed record WorkerChoice(string Segment, ImmutableArray<OtherWorker> Others);
+
+/// <summary>A worker that could take a run.</summary>
+/// <param name="WorkerId">The worker's name.</param>
+/// <param name="Segment">Its network segment.</param>
+[GenerateSerializer, Alias("cavra.other-worker"), Immutable]
+public sealed record OtherWorker(WorkerId WorkerId, string Segment);

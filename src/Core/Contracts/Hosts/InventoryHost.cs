@@ -56,6 +56,10 @@ public sealed record InventoryHost : IInventoryTarget, IRegistryItem<InventoryHo
     /// <summary>SHA-256 fingerprints of <see cref="HostKeys"/>, in the same order and in the form that OpenSSH shows.</summary>
     public ImmutableArray<string> HostKeyFingerprints => [.. HostKeys.Select(ComputeKeyFingerprint)];
 
+    /// <summary>The network segment of the workers that can reach the host, or null if Cavra finds one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NetworkSegment { get; init; }
+
     /// <summary>The labels that host selectors match against.</summary>
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 

@@ -44,6 +44,10 @@ public sealed record KubernetesCluster : IInventoryTarget, IRegistryItem<Kuberne
     /// <summary>The only namespaces that steps can access. Empty means all namespaces.</summary>
     public ImmutableArray<string> Namespaces { get; init; } = [];
 
+    /// <summary>The network segment of the workers that can reach the cluster, or null if Cavra finds one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NetworkSegment { get; init; }
+
     /// <summary>The labels that policy requirements can read.</summary>
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 

@@ -65,6 +65,10 @@ public sealed record PlannedKubeCluster
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Impersonate { get; init; }
 
+    /// <summary>The network segment that the inventory names for the cluster, or null.</summary>
+    [Id(790), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NetworkSegment { get; init; }
+
     /// <summary>Whether a person typed the command, so that its dry run also says what an undo or a controller would do.</summary>
     [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTyped { get; init; }

@@ -60,7 +60,10 @@ public interface IClusterFormat
 /// <param name="Format">The highest format level that all members support.</param>
 /// <param name="Newest">The newest format level that the responding server supports.</param>
 /// <param name="Members">The servers and workers.</param>
-public sealed record ClusterStatus(int Format, int Newest, ImmutableArray<FormatMember> Members);
+/// <param name="MissingServers">The servers of the cluster that have not reported for a minute. Omitted if there are none.</param>
+public sealed record ClusterStatus(
+    int Format, int Newest, ImmutableArray<FormatMember> Members,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImmutableArray<string>? MissingServers = null);
 
 /// <summary>A server or worker in the cluster.</summary>
 /// <param name="Kind"><c>host</c> for a server, or <c>worker</c>.</param>

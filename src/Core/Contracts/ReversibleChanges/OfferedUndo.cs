@@ -11,7 +11,7 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.offered-undo"), Immutable]
 public sealed record OfferedUndo(Reversal Reversal, int LifetimeSeconds);
 
-/// <summary>What a worker has learned about a typed change, from the change itself or from its dry run.</summary>
+/// <summary>The results of checking a typed change, or its dry run.</summary>
 [GenerateSerializer, Alias("cavra.change-findings"), Immutable]
 public sealed record ChangeFindings
 {
@@ -24,7 +24,7 @@ public sealed record ChangeFindings
     /// <summary>The created objects that can hold data, which an undo deletes only if its requester selects them.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Kept { get; init; }
 
-    /// <summary>Why the command is certain to fail, so that nobody is asked to approve it.</summary>
+    /// <summary>Why the command is certain to fail, so that no approval is requested.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Refusal { get; init; }
 
     /// <summary>Whether the pod that the command deletes belongs to a Deployment with another ready replica.</summary>

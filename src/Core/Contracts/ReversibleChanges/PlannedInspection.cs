@@ -60,11 +60,17 @@ public sealed record PlannedInspection
     /// <summary>The calls of rsync whose deletions a dry run lists. Absent if there are none.</summary>
     [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<MirrorCall> Mirrors { get; init; }
 
+    /// <summary>The namespace whose pods the command enters. The permission for that is checked before any approval request.</summary>
+    [Id(784), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? EnteredNamespace { get; init; }
+
     /// <summary>Whether the command starts only if its scripts are the inspected ones.</summary>
     [JsonIgnore] public bool BindsScripts => !Scripts.IsDefault && Scripts.Any(script => script.Doubt is null);
 
     /// <summary>Whether policy allows a diff. Otherwise, the items only tell a Compose preview about queued edits.</summary>
     [JsonIgnore] public bool ShowsDiff => Command.Argv is ["cat", ..];
+
+    /// <summary>Whether the inspection concerns only a grant, and so does not precede a person's approval.</summary>
+    [JsonIgnore] public bool IsOnlyForGrant => !Searches.IsDefault && EnteredNamespace is null;
 
     public static bool IsAttempt(long attempt) => attempt >= FirstAttempt;
 }

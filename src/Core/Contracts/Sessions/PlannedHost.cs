@@ -61,6 +61,10 @@ public sealed record PlannedHost
     [Id(13), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool LoginProfile { get; init; }
 
+    /// <summary>The network segment that the inventory names for the host, or null.</summary>
+    [Id(790), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NetworkSegment { get; init; }
+
     /// <summary>The SSH login for display, such as <c>deploy@10.0.0.7</c>. Includes the port if it is not 22.</summary>
     [JsonIgnore]
     public string Login => Port == 22 ? $"{User}@{Address}"

@@ -123,11 +123,14 @@ public sealed record HostRound(string Group, int First, int Last, ImmutableArray
 [GenerateSerializer, Alias("cavra.worker-requirements"), Immutable]
 public sealed record WorkerRequirements
 {
+    /// <summary>The name that matches every network segment.</summary>
+    public const string AnySegment = "any";
+
     /// <summary>The worker must have all of these capabilities.</summary>
     [Id(0)] public ImmutableArray<string> Capabilities { get; init; } = [];
 
     /// <summary>The required network segment. <c>any</c> matches every segment.</summary>
-    [Id(1)] public string NetworkSegment { get; init; } = "any";
+    [Id(1)] public string NetworkSegment { get; init; } = AnySegment;
 
     /// <summary>The maximum round-trip time of the channel, in milliseconds.</summary>
     [Id(2)] public int? MaxLatencyMs { get; init; }

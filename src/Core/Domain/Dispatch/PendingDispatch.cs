@@ -35,6 +35,8 @@ internal sealed class PendingDispatch(DispatchRequest request)
             .Append(request.SandboxProfile)
             .Append('|')
             .Append(request.Requirements.NetworkSegment)
+            .Append('|')
+            .Append(request.Segment)
             .Append('|');
         if (request.Requirements.MaxLatencyMs is { } latency)
             key.Append(CultureInfo.InvariantCulture, $"{latency}");
@@ -42,6 +44,7 @@ internal sealed class PendingDispatch(DispatchRequest request)
             key.Append('|').Append(capability);
         key.Append('#');
         foreach (var avoided in request.Avoid) key.Append('|').Append(avoided.Value);
+        foreach (var candidate in request.Candidates.IsDefault ? [] : request.Candidates) key.Append('>').Append(candidate.Value);
         if (request.ApprovedFor is { } approved) key.Append('@').Append(approved.Value);
         return key.ToString();
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
@@ -61,14 +62,20 @@ internal static class WorkerMatcher
                 return new("capabilities", capability is WorkerPresetRules.Capability ? WorkerPresetRules.Problem : $"lacks the capability {capability}");
         }
 
-        if (requirements.NetworkSegment != "any" && worker.NetworkSegment != "any" && requirements.NetworkSegment != worker.NetworkSegment)
-            return new("network_segment", $"is in network segment {worker.NetworkSegment}, but the run requires {requirements.NetworkSegment}");
+        if ((CheckSegment(worker, requirements.NetworkSegment) ?? CheckSegment(worker, request.Segment)) is { } elsewhere)
+            return elsewhere;
         if (!worker.Environments.Contains(request.Environment))
             return new("environment", $"does not serve {request.Environment.ToWireName()}");
 
         // Credential scope needs no rule here: the plan compiler encodes it in the environment and capabilities.
         return WorkerSandboxRules.FindProfileProblem(worker, request.SandboxProfile) is { } problem ? new(SandboxProfileRule, problem) : null;
     }
+
+    private static UnmetRule? CheckSegment(WorkerView worker, string? required) =>
+        required is null or WorkerRequirements.AnySegment || worker.NetworkSegment == WorkerRequirements.AnySegment
+        || worker.NetworkSegment == required
+            ? null
+            : new("network_segment", $"is in network segment {worker.NetworkSegment}, but the run requires {required}");
 
     private static UnmetRule? CheckHealth(WorkerView worker, DateTimeOffset now)
     {

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers;
@@ -14,9 +15,13 @@ internal sealed class WorkerRoster
     /// <summary>The match cache is cleared when it reaches this size.</summary>
     private const int MaxCachedMatches = 1_000;
 
+    private const int MaxOtherWorkers = 8;
+
     private readonly Dictionary<WorkerId, TrackedWorker> _workers = [];
     private readonly Dictionary<string, CachedWorkerMatches> _matchCache = new(StringComparer.Ordinal);
     private long _selectionCount;
+
+    public TargetRouteCache Routes { get; } = new();
 
     public TrackedWorker? FindWorker(WorkerId worker) => _workers.GetValueOrDefault(worker);
 
@@ -85,11 +90,31 @@ internal sealed class WorkerRoster
     public TrackedWorker? PeekWorker(PendingDispatch pending, DateTimeOffset now)
     {
         var matches = GetMatchingWorkers(pending, now);
+        var request = pending.Request;
+        if (!request.Candidates.IsDefault && Array.FindAll(matches.Preferred, w => request.Candidates.Contains(w.Id)) is [_, ..] candidates)
+            return FindLeastLoaded(candidates);
 
         // Fall back to a worker that has already failed this session, because the others may stay full for a long time.
-        return FindByAffinity(matches.Preferred, pending.Request.AffinityKey)
+        return FindByRoute(matches.Preferred, request.Targets) ?? FindByAffinity(matches.Preferred, request.AffinityKey)
             ?? FindLeastLoaded(matches.Preferred) ?? FindLeastLoaded(matches.Avoided);
     }
+
+    /// <summary>Remembers where a moving run went. Returns the workers to which the run could move next, or null if it has no targets.</summary>
+    public WorkerChoice? RecordChoice(DispatchRequest request, WorkerId chosen, DateTimeOffset now)
+    {
+        if (request.Targets.IsDefaultOrEmpty || FindWorker(chosen) is not { View.NetworkSegment: var segment })
+            return null;
+        if (!request.Candidates.IsDefault && request.Candidates.Contains(chosen))
+            Routes.Remember(request.Targets, chosen);
+        var anywhere = new PendingDispatch(request with { Segment = null, Candidates = default, Avoid = [], ApprovedFor = null });
+        var others = GetMatchingWorkers(anywhere, now).Preferred.Where(worker => worker.Id != chosen)
+            .Select(worker => new OtherWorker(worker.Id, worker.View.NetworkSegment))
+            .OrderBy(worker => worker.WorkerId.Value, StringComparer.Ordinal).ToList();
+        return new(segment, [.. others.DistinctBy(worker => worker.Segment).Union(others).Take(MaxOtherWorkers)]);
+    }
+
+    private TrackedWorker? FindByRoute(TrackedWorker[] workers, ImmutableArray<string> targets) => Routes.ListWorkers(targets)
+        .Select(FindWorker).FirstOrDefault(worker => worker is { IsRefusing: false, HasCapacity: true } && workers.Contains(worker));
 
     // Rendezvous hashing needs no state, so the choice survives a restart of the dispatcher and rarely changes when other workers join.
     private static TrackedWorker? FindByAffinity(TrackedWorker[] workers, string? key) => key is null ? null : workers

@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -123,6 +124,8 @@ public sealed class PlanCompiler
         Refusal?[] unresolved = [.. binder.Context.ListRefusals(), .. binder.ConditionProblems, _request.Requirements?.Refusal];
         _problems.AddRange(unresolved.OfType<Refusal>());
         _problems.AddRange(PlanValidator.ValidateSteps(_request, _steps.FindAll(s => s.Planned.Omitted is null), binder.ValueProblems, _profile));
+        if (SegmentRules.Validate(_steps.ConvertAll(s => s.Planned), _request.Runbook.WorkerRequirements) is { } unreachable)
+            _problems.Add(unreachable);
         if (decider.HasTooManyQuorums)
             _problems.Add(Refusal.Create(ApiError.QuorumUnsatisfiable,
                 "A step's approval requirements are too complex to combine into one approval rule. "

@@ -45,11 +45,12 @@ internal sealed record PodRead(string Namespace, string Target, ImmutableArray<F
 
     private string ObjectName => Target.Contains('/', StringComparison.Ordinal) ? Target : "pod/" + Target;
 
-    /// <summary>Returns the read of the pod's volumes, which precedes a grant's approval.</summary>
-    public PlannedInspection? ToInspection() => Searches.IsEmpty ? null : new()
+    /// <summary>Returns the check of the permission and the pod's volumes, which precedes the approval.</summary>
+    public PlannedInspection ToInspection() => new()
     {
         Command = new() { Argv = ["kubectl", "get", ObjectName, "-n", Namespace, "-o", "json"] },
         Searches = Searches,
+        EnteredNamespace = Namespace,
     };
 
     private static bool IsPlainExec(KubeCall call) =>

@@ -115,13 +115,17 @@ public static class GrantBinding
     }
 
     /// <summary>A grant is for the command, whether or not its sudo gets a password. Release 1.0.0 gave it none.</summary>
-    internal static string ComputeDigest(PlannedHost host) => ComputeDigest<PlannedHost>(host with { SudoCredential = null });
+    internal static string ComputeDigest(PlannedHost host) => ComputeDigest<PlannedHost>(RemoveSegments(host) with { SudoCredential = null });
 
     internal static string ComputeDigest<T>(T target)
     {
         using var digest = new DigestWriter("cavra.grant-target.v1");
         return digest.WriteString(JsonSerializer.Serialize(target, WireJson.Options)).ComputeDigest();
     }
+
+    /// <summary>The host keys identify a host from any network.</summary>
+    private static PlannedHost RemoveSegments(PlannedHost host) =>
+        host with { NetworkSegment = null, Jump = host.Jump is { } jump ? RemoveSegments(jump) : null };
 
     /// <summary>Release 1.0.0 did not guard the login's home, so such a step had no means to become root.</summary>
     private static SessionPlan RemoveHomeGuards(SessionPlan plan) => plan with

@@ -84,6 +84,7 @@ public static class DatabaseFieldDefinitions
                 IsAudited = true,
                 Option = new("--group", "Group, role or account:NAME that can send its own SQL and see results (repeatable; default: admin, operator)", "NAME"),
             },
+            CreateSegment("database", (d, v) => d with { NetworkSegment = v }),
             CreateLabels(
                 "Database labels that you can refer to in policy requirements",
                 "Database label, such as tier=payments, that you can refer to in policy requirements (repeatable)",

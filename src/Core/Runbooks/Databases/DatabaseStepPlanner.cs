@@ -117,6 +117,7 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
             Writer = database.WriteCredential is { } id ? new(database.WriteUser, id) : null,
             Groups = database.Groups,
             Labels = database.Labels,
+            NetworkSegment = database.NetworkSegment,
             AutoApproveReads = database.AutoApproveReads,
             AllowPreviews = database.AllowPreviews,
             MaxResultRows = database.MaxResultRows,

@@ -1,5 +1,6 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
@@ -12,7 +13,18 @@ internal sealed class DatabaseTarget(PlannedStep step, PlannedDatabase database)
 
     public override ImmutableArray<PlannedHost> SshDestinations => [database.ToHost()];
 
+    public override IEnumerable<Destination> Destinations =>
+        [new($"database {database.Name}", Destination.FindSegment(database.Jump) ?? database.NetworkSegment, IsIdentified)];
+
     internal override IEnumerable<string> Logins => [SqlExplainScript.SelectLogin(step.Command, database).User];
+
+    /// <summary>A CA alone can also have signed the certificate of another site's server, so the name must be verified too.</summary>
+    private bool IsIdentified => database.Jump is not null || SqlUrlOptions.Parse(database.Url, database.IsPostgres, out _)?.Tls switch
+    {
+        TlsMode.VerifyFull => true,
+        TlsMode.VerifyCa => false,
+        _ => database.CertificateAuthority is not null,
+    };
 
     private string Subject => $"the database {database.Name}";
 

@@ -157,6 +157,7 @@ public static class HostFieldDefinitions
             },
             HostKeys,
             CreateDerived("host_key_fingerprints", h => h.HostKeyFingerprints),
+            CreateSegment("host", (h, v) => h with { NetworkSegment = v }),
             CreateLabels(
                 "Labels that host selectors can match", "Label for selecting the host in runbooks and commands, such as role=web (repeatable)",
                 TargetLabels.MaxListLength, TargetLabels.ValidateLabel, (h, v) => h with { Labels = v }),

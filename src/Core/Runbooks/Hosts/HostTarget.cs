@@ -15,6 +15,9 @@ internal sealed class HostTarget(PlannedStep step) : StepTarget
 
     public override ImmutableArray<PlannedHost> SshDestinations => step.Hosts;
 
+    public override IEnumerable<Destination> Destinations =>
+        step.Hosts.Select(host => new Destination(host.Name, Destination.FindSegment(host), IsIdentified: true) { HasOwnResult = true });
+
     internal override IEnumerable<string> Logins => step.Hosts.Select(host => host.User);
 
     internal override IEnumerable<string> LockNames => step.Hosts.Select(host => TargetLockNames.ForHost(host.Name));

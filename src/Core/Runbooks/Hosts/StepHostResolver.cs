@@ -152,6 +152,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
             LoginFrom = host.LoginFrom,
             HostKeys = host.HostKeys,
             Jump = jump,
+            NetworkSegment = host.NetworkSegment,
         };
         return HostFieldDefinitions.SshOptions.Aggregate(planned, (pinned, option) => option.Pin(pinned, host));
     }

@@ -10,6 +10,8 @@ internal sealed class ClusterTarget(PlannedStep step, PlannedKubeCluster cluster
 {
     private const string RuleId = TargetChange.RulePrefix + "cluster-changed";
 
+    public override IEnumerable<Destination> Destinations => [new($"cluster {cluster.Name}", cluster.NetworkSegment, IsIdentified: true)];
+
     internal override IEnumerable<string> LockNames => step.EnforceReadOnly ? [] : TargetLockNames.ForCluster(cluster);
 
     private string Subject => $"the Kubernetes cluster {cluster.Name}";

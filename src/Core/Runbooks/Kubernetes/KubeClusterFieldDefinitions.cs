@@ -100,6 +100,7 @@ public static class KubeClusterFieldDefinitions
             WorkerAccount,
             Namespaces,
             DefaultNamespace,
+            CreateSegment("cluster", (c, v) => c with { NetworkSegment = v }),
             CreateLabels(
                 "Cluster labels that you can refer to in policy requirements",
                 "Cluster label, such as tier=payments, that you can refer to in policy requirements (repeatable)",

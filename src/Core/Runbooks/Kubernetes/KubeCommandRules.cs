@@ -52,7 +52,7 @@ public static class KubeCommandRules
         {
             _ when call.IsHelm => null,
             ["edit", ..] or ["apply", "edit-last-applied", ..] when !text.Contains("EDITOR=", StringComparison.Ordinal) =>
-                "In `cavra do` or `cavra shell`, give `kubectl edit` a line of its own to use your editor. Otherwise, use `kubectl patch`.",
+                "In `cavra do` or `cavra shell`, run `kubectl edit` by itself to use your editor. Otherwise, use `kubectl patch`.",
             ["exec", _] when opensShell && !hasInput => "Name the command: kubectl exec POD -- COMMAND",
             ["run" or "debug", ..] when opensShell && readsKeys => "Name the command after `--`.",
             ["attach", ..] when readsKeys => "Use: kubectl logs -f POD",
@@ -67,7 +67,7 @@ public static class KubeCommandRules
         var mayWork = call.Has("--kubeconfig") || text.Contains("KUBECONFIG", StringComparison.Ordinal)
             || text.Contains("||", StringComparison.Ordinal);
         return call is { IsHelm: false, Texts: ["config", "set-context" or "use-context", ..] } && !mayWork
-            ? "A context does not outlast its command. Add --namespace NAME, or give this a line of its own in `cavra shell CLUSTER`."
+            ? "A context does not outlast its command. Add --namespace NAME, or run this by itself in `cavra shell CLUSTER`."
             : null;
     }
 }

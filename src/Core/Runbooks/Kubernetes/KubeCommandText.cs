@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -18,6 +19,20 @@ public static class KubeCommandText
         var words = call.Texts is ["delete", var both] ? ["delete", .. both.Split('/')] : call.Texts;
         var isName = words[^1].Length > 0 && words[^1].All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.');
         return isName && words is ["delete", "po" or "pod" or "pods", var name] ? (name, call.Namespace) : null;
+    }
+
+    /// <summary>Returns the namespace of the pod that the step's first call enters, or null if that call may do something else.</summary>
+    internal static string? FindExecNamespace(PlannedStep step, PlannedKubeCluster cluster)
+    {
+        var text = Format(step.Command);
+        if (!cluster.IsTyped || KubeCall.FindAll(new(text)) is not [{ IsHelm: false } call, ..])
+            return null;
+
+        // The line can have its own answer to a refusal.
+        if (text.AsSpan(call.Call.Words[^1].End).Contains("||", StringComparison.Ordinal))
+            return null;
+        var isKnown = call.Verb == "exec" && call.Options.TrueForAll(option => option.Last.IsLiteral) && call.Operands.Count == 2;
+        return isKnown ? call.Namespace ?? cluster.DefaultNamespace : null;
     }
 
     /// <summary>Returns the title of a patch that an editor wrote, whose diff is easier to read than its JSON. Otherwise, returns null.</summary>

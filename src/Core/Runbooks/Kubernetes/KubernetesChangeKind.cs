@@ -113,6 +113,9 @@ internal sealed class KubernetesChangeKind : ChangeKind
 
     public override PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope)
     {
+        if (KubeCommandText.FindExecNamespace(step, step.Cluster!) is { } entered)
+            return PlanAccessCheck(step, entered, scope);
+
         // A dry run gets neither the step's other credentials nor the variables of earlier steps.
         var needsMoreThanCluster = step.HasOutsideState || step.Credentials.Any(credential => credential.Id != step.Cluster!.Credential);
         var command = KubeCommandText.RemoveWaits(step.Command);
@@ -191,6 +194,20 @@ internal sealed class KubernetesChangeKind : ChangeKind
         var cluster = step.Cluster! with { IsTyped = true, ReadsPod = readsPod, DeletesReplica = deletesReplica };
         return step with { Cluster = cluster, IsProvenReadOnly = readsPod };
     }
+
+    /// <summary>Entering a pod has no dry run, but the cluster can say whether it is allowed.</summary>
+    private static PlannedStep? PlanAccessCheck(PlannedStep step, string entered, InspectionScope scope)
+    {
+        StepCommand command = new() { Argv = ["kubectl", "auth", "can-i", "create", "pods", "--subresource=exec", "--namespace", entered] };
+
+        // An earlier step may grant the permission.
+        if (scope.EarlierChanges.Any(CanChangePermissions) || !scope.CanRead(command))
+            return null;
+        return step with { Inspection = new() { Command = command, Searches = [], EnteredNamespace = entered } };
+    }
+
+    private static bool CanChangePermissions(PlannedStep step) => ListCalls(step)?.TrueForAll(call => call.AppearsReadOnly
+        || call is { Program: "kubectl" or "oc", Subcommand.Verb.Text: "exec" or "scale" or "rollout" or "cordon" or "uncordon" or "drain" }) != true;
 
     /// <summary>Other programs may only prepare the input of a change.</summary>
     private static bool CanDryRun(List<AnalyzedCommand> calls) =>

@@ -53,6 +53,7 @@ internal sealed class StepClusterResolver(IReadOnlyDictionary<string, Kubernetes
             Namespaces = cluster.Namespaces,
             WriteNamespaces = stepNamespace is null ? [] : [stepNamespace],
             Labels = cluster.Labels,
+            NetworkSegment = cluster.NetworkSegment,
             AllowHelmSecrets = cluster.AllowHelmSecrets,
             Impersonate = cluster.Impersonate,
             Files = step.TypedOptions?.Files,

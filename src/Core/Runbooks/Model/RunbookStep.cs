@@ -117,7 +117,7 @@ public sealed record RunbookStep
     /// <summary>The file that an ad hoc step transfers. Authors cannot set it.</summary>
     internal FileCopy? Copy { get; init; }
 
-    /// <summary>What a typed command for a cluster has besides the fields of a runbook.</summary>
+    /// <summary>The options of a typed cluster command that runbooks cannot set.</summary>
     internal Kubernetes.TypedKubeOptions? TypedOptions { get; init; }
 
     /// <summary>The changes of a finished run that the step reverses. Authors cannot set it.</summary>

@@ -71,8 +71,8 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     internal static ImmutableArray<string> DescribePreview(PlannedStep step, Func<StepCommand, string> format) => step switch
     {
         // These texts are part of the step's digest.
-        { IsDryRun: true, HostChange.Probe.IsPrivileged: true } => ["this step only lists what the command matches, with the command's privileges"],
-        { IsDryRun: true, HostChange.Probe: not null } => ["this step only lists what the command matches"],
+        { IsDryRun: true, HostChange.Probe: { } probe } =>
+            [$"this step only lists what the command matches{(probe.IsPrivileged ? ", with the command's privileges" : "")}"],
         { HostChange.Probe: not null } => ["auto (list of matches)"],
         { IsDryRun: true } => [ChangeKindRegistry.GetForStep(step).PreviewStepDescription],
         { Preview.IsAuto: true } => [ChangeKindRegistry.GetForStep(step).PreviewDescription],

@@ -19,6 +19,9 @@ public abstract class StepTarget
     /// <summary>The hosts that the step's SSH connections lead to.</summary>
     public virtual ImmutableArray<PlannedHost> SshDestinations => [];
 
+    /// <summary>What the step's worker must reach.</summary>
+    public virtual IEnumerable<Destination> Destinations => [];
+
     /// <summary>The users that the step logs in as.</summary>
     internal virtual IEnumerable<string> Logins => [];
 

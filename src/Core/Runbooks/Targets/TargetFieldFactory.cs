@@ -1,4 +1,5 @@
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
@@ -56,6 +57,21 @@ internal static class TargetFieldFactory<T>
             IsInSummary = true,
             Recheck = new RecheckRule<T>.Availability(DescribeMove),
             Option = new("--environment", optionDescription) { Alias = "-e" },
+        };
+
+    /// <summary>Creates the <c>network_segment</c> field, which every kind has.</summary>
+    public static TargetField<T> CreateSegment(string noun, Func<T, string, T> set) =>
+        CreateName("network_segment", $"The network segment of the workers that can reach the {noun}", 128, t => t.NetworkSegment, set) with
+        {
+            MinFormatLevel = FormatLevel.Eleventh,
+            IsAudited = true,
+            ChangeOrder = 3,
+            Validate = target => [target.NetworkSegment == WorkerRequirements.AnySegment ? "must name a segment, or be left out" : null],
+            Recheck = new RecheckRule<T>.Exempt("A run keeps the segment that it was planned for."),
+            Option = new("--segment", $"Network segment of the workers that can reach the {noun} (default: try the workers)", "NAME")
+            {
+                IsListedLast = true,
+            },
         };
 
     /// <summary>Creates the <c>labels</c> field, which every kind has.</summary>

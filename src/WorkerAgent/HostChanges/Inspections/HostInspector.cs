@@ -45,6 +45,8 @@ internal sealed class HostInspector(
             var (obstacle, isOffered) = _step.IsPreview ? default : await JudgeAsync(report, diff);
             var result = await ShowEffectAsync(report, diff, obstacle, cancellationToken);
             result = result with { UndoObstacle = obstacle, IsUndoRefused = obstacle is not null || isOffered, IsUndoOffered = isOffered };
+            if (!_step.IsPreview && result.Reason is null && report.Result.Reason is StepReason.Unreachable or StepReason.HostKeyChanged)
+                result = result with { Reason = report.Result.Reason };
             result = result with { HasOnlyPublicFiles = diff is { IsPrivate: false, Preview.HasOnlyPublicFiles: true } };
             if (!_step.IsPreview && !_change.Inspection.Scripts.IsDefault && await ShowScriptsAsync(cancellationToken))
                 result = result with { HasPrivateDiff = true };

@@ -131,7 +131,7 @@ public sealed record StepResultFrame : SessionFrame
     [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnsavedChange? Unsaved { get; init; }
 
-    /// <summary>What the worker has learned about a typed change.</summary>
+    /// <summary>The results of checking a typed change.</summary>
     [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ChangeFindings? Findings { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -28,9 +29,28 @@ internal sealed record SessionAssigned : ReasonedEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CanEstimate { get; init; }
 
+    /// <summary>The worker's network segment and the other eligible workers, if the run may have to move to reach its targets.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public WorkerChoice? Choice { get; init; }
+
+    /// <summary>The limits of the worker's container, if they apply instead of a control group for each step.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ContainerLimits { get; init; }
+
     /// <summary>The worker's version, if the run has previews.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? WorkerRelease { get; init; }
+}
+
+/// <summary>A run's move from one worker to another that may reach its targets.</summary>
+/// <param name="From">The worker that the run leaves.</param>
+/// <param name="Unreached">The targets that this worker could not connect to.</param>
+/// <param name="Candidates">The workers to try next. Empty if any worker of the segment will do.</param>
+/// <param name="Segment">The network segment that the next worker must be in, or null.</param>
+internal sealed record WorkerMove(WorkerId From, ImmutableArray<string> Unreached, ImmutableArray<WorkerId> Candidates, string? Segment)
+{
+    /// <summary>For a run with changes, the targets that this worker did connect to.</summary>
+    public ImmutableArray<string> Reached { get; init; } = [];
 }
 
 /// <summary>The reason that an assignment failed.</summary>

@@ -63,9 +63,13 @@ internal sealed record InspectionEnded : SessionEvent
     /// <summary>Whether the report shows every effect of the command.</summary>
     public bool IsComplete { get; init; }
 
-    /// <summary>What the worker has learned about a typed change.</summary>
+    /// <summary>The results of checking a typed change.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ChangeFindings? Findings { get; init; }
+
+    /// <summary>Whether the worker could not connect to a target.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnreachable { get; init; }
 
     /// <summary>Why the inspection failed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

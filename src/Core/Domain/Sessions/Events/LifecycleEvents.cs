@@ -75,6 +75,10 @@ internal sealed record SessionQueued : ReasonedEvent
     /// <summary>When the run will time out if it is still waiting for a worker.</summary>
     public required DateTimeOffset GiveUpAt { get; init; }
 
+    /// <summary>Set if the run leaves a worker that cannot reach its targets.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public WorkerMove? Move { get; init; }
+
     /// <summary>When the run's start window opens. Until then, the run holds no worker or lock.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? NextTryAt { get; init; }

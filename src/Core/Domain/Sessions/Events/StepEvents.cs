@@ -186,7 +186,7 @@ internal abstract record RunEnded : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnsavedChange? Unsaved { get; init; }
 
-    /// <summary>What the worker has learned about a typed change.</summary>
+    /// <summary>The results of checking a typed change.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ChangeFindings? Findings { get; init; }
 }
@@ -245,6 +245,10 @@ internal sealed record StepRetrying : SessionEvent
     /// <summary>Whether the step also runs again where it had succeeded, because a cleanup has reversed it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RepeatsHosts { get; init; }
+
+    /// <summary>Whether the step continues on another worker, because the last one could not reach all of its targets.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ChangesWorker { get; init; }
 }
 
 /// <summary>Base type of credential lease events. They contain only IDs and times; events from earlier versions contain only the IDs.</summary>

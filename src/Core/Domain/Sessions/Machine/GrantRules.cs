@@ -32,7 +32,7 @@ internal static class GrantRules
 
     /// <summary>Returns whether the hosts have found no credentials among the files of a read.</summary>
     public static bool HasPassedSearches(Session session, int step) =>
-        session.Plan.Steps[step - 1].Inspection is not { Searches.IsDefault: false }
+        session.Plan.Steps[step - 1].Inspection is not { Searches.IsDefaultOrEmpty: false }
         || session.Steps[step - 1].Inspection is { State: StepState.Succeeded };
 
     /// <summary>Lists the hosts that were unreachable during the check. They must not print unchecked files if they come back.</summary>

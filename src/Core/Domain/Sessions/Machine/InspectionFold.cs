@@ -101,6 +101,7 @@ internal static class InspectionFold
         if (RecheckRules.FindRunning(step) is not { } recheck)
         {
             var inspection = step.Inspection! with { State = state, IsPreviewComplete = e.IsComplete, Detail = e.Detail, Findings = e.Findings };
+            inspection = inspection with { Reason = e.IsUnreachable ? StepReason.Unreachable : null };
             return step with { InspectedAttempt = isInterrupted ? 0 : step.Attempt, Inspection = inspection };
         }
 

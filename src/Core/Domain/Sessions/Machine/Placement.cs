@@ -1,3 +1,4 @@
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -52,6 +53,12 @@ internal sealed record Placement
 
     /// <summary>Whether the worker can perform the run's estimates.</summary>
     public bool CanEstimate { get; init; }
+
+    /// <inheritdoc cref="SessionAssigned.Choice"/>
+    public WorkerChoice? Choice { get; init; }
+
+    /// <summary>The move that started the search for this worker.</summary>
+    public WorkerMove? Move { get; init; }
 
     /// <summary>The worker's version, if it was recorded.</summary>
     public string? Release { get; init; }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -84,6 +85,9 @@ internal sealed record Session
 
     /// <summary>The workers whose assignment failed during the current search.</summary>
     public ImmutableArray<WorkerId> Avoid { get; init; } = [];
+
+    /// <summary>The moves between workers since the last retry for another reason, oldest first.</summary>
+    public ImmutableArray<WorkerMove> Moves { get; init; } = [];
 
     /// <summary>The number of the running or next step, or the last step number plus one when all steps are done.</summary>
     public int Cursor { get; init; } = 1;

@@ -12,6 +12,14 @@ internal static partial class SessionFold
         Avoid = [],
     };
 
+    /// <summary>The next worker inspects the targets again.</summary>
+    private static Session ApplyMove(Session session, SessionQueued e, WorkerMove move)
+    {
+        var inspected = session.Steps.Where(step => step is { IsAhead: true, InspectedAttempt: > 0 }).Select(step => step.Number).ToArray();
+        var queued = ApplyQueued(session, e).WithSteps(inspected, step => step with { InspectedAttempt = 0 });
+        return queued with { Placement = queued.Placement with { Move = move }, Moves = queued.Moves.Add(move) };
+    }
+
     /// <summary>Gives up the worker and all locks, which only previews have used so far. The wait is not part of the run's duration.</summary>
     private static Session ApplyQueuedForWindow(Session session, SessionQueued e)
     {
@@ -40,12 +48,15 @@ internal static partial class SessionFold
             Deadline = e.AckBy,
             StopsBetweenHosts = e.StopsBetweenHosts,
             CanEstimate = e.CanEstimate,
+            Choice = e.Choice,
+            Move = session.Placement.Move,
             Release = e.WorkerRelease,
         },
     };
 
     private static Session ApplyAssignmentFailed(Session session, SessionAssignmentFailed e)
     {
+        var move = session.Placement.Move;
         var next = EndPlacement(session, e.Reason switch
         {
             AssignmentFailure.NoAck => "no_ack",
@@ -59,7 +70,7 @@ internal static partial class SessionFold
             Avoid = session.Avoid.Contains(e.WorkerId) ? session.Avoid : session.Avoid.Add(e.WorkerId),
             Placement = e.NextTryAt is null
                 ? Placement.None
-                : new() { Kind = PlacementKind.Seeking, Since = e.OccurredAt, NextTryAt = e.NextTryAt, Deadline = e.GiveUpAt },
+                : new() { Kind = PlacementKind.Seeking, Since = e.OccurredAt, NextTryAt = e.NextTryAt, Deadline = e.GiveUpAt, Move = move },
         };
     }
 

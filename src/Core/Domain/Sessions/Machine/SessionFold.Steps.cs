@@ -163,12 +163,20 @@ internal static partial class SessionFold
                     RollbackConflictId = null,
                     Unsettled = null,
                     KeptFiles = FetchedFileFold.KeepForRetry(session.Plan.Steps[s.Number - 1], s),
-                    Hosts = e.RepeatsHosts ? StepHostFold.EmptyProgress : StepHostFold.ResetHostsForRetry(session.Plan.Steps[s.Number - 1], s),
+                    Hosts = ResetHosts(session, s, e),
                 }
             ) with
         {
             Cursor = e.Step!.Value,
+            Moves = e.ChangesWorker ? session.Moves : [],
         };
+
+    private static ImmutableSortedDictionary<string, HostProgress> ResetHosts(Session session, StepProgress step, StepRetrying e) => e switch
+    {
+        { RepeatsHosts: true } => StepHostFold.EmptyProgress,
+        { ChangesWorker: true } => step.Hosts,
+        _ => StepHostFold.ResetHostsForRetry(session.Plan.Steps[step.Number - 1], step),
+    };
 
     private static Session ApplyRollbackStarted(Session session, RollbackStarted e) => session with
     {

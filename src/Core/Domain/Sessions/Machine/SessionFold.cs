@@ -63,6 +63,7 @@ internal static partial class SessionFold
     private static Session ApplyEventData(Session session, SessionEvent sessionEvent) => sessionEvent switch
     {
         SessionQueued { NextTryAt: not null } e => ApplyQueuedForWindow(session, e),
+        SessionQueued { Move: { } move } e => ApplyMove(MarkPlacementHeld(session, e.OccurredAt), e, move),
         SessionQueued e => ApplyQueued(session, e),
         SessionAssigned e => ApplyAssigned(session, e),
         SessionAssignmentFailed e => ApplyAssignmentFailed(session, e),
@@ -94,7 +95,7 @@ internal static partial class SessionFold
         StepRowsChanged e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
         StepKubernetesRequest e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
         StepCompleted e => ApplyStepCompleted(session, e),
-        StepFailed e => ApplyStepEnded(e.Reason == StepReason.ValueMissing
+        StepFailed e => ApplyStepEnded(e.Reason is StepReason.ValueMissing or StepReason.Unreachable
             ? MarkPlacementHeld(session, e.OccurredAt)
             : session, e, StepState.Failed, e.Reason),
         StepRetrying e => ApplyStepRetrying(session, e),

@@ -2,6 +2,7 @@ using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
@@ -139,7 +140,10 @@ internal static class SessionFrameFactory
         InProcess = !session.UseWorkers,
         Avoid = session.Avoid,
         QueuedAt = session.Placement.Since,
-        ApprovedFor = ApprovalGateEvaluator.GetApprovedWorker(session) ?? FindWorkerWithFiles(session),
+        ApprovedFor = session.Placement.Move is null ? ApprovalGateEvaluator.GetApprovedWorker(session) ?? FindWorkerWithFiles(session) : null,
+        Segment = SegmentRules.FindRequiredSegment(session.Plan.Steps) ?? session.Placement.Move?.Segment,
+        Targets = WorkerMoveRules.ListTargets(session),
+        Candidates = session.Placement.Move is { Candidates.IsEmpty: false } move ? move.Candidates : default,
         AffinityKey = session.ParentId is { } parent && session.Plan.Steps.Any(step => !step.Hosts.IsDefaultOrEmpty)
             ? $"{parent}/{session.RequestedBy}"
             : null,

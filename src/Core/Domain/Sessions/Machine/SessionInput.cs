@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
@@ -24,8 +25,8 @@ internal abstract record SessionInput
 
     /// <summary>The dispatcher offered a worker for the session.</summary>
     public sealed record WorkerOffered(
-        WorkerId Worker, TransportChannel Transport, bool StopsBetweenHosts = false, string? Release = null, bool CanEstimate = false)
-        : SessionInput;
+        WorkerId Worker, TransportChannel Transport, bool StopsBetweenHosts = false, string? Release = null, bool CanEstimate = false,
+        WorkerChoice? Choice = null, string? ContainerLimits = null) : SessionInput;
 
     /// <summary>The current state of an approval.</summary>
     public sealed record ApprovalUpdated(Approval Snapshot) : SessionInput;

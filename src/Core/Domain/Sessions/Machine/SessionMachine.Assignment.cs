@@ -31,6 +31,8 @@ internal static partial class SessionMachine
             AckBy = turn.Now + turn.Options.AckTimeout,
             StopsBetweenHosts = offer.StopsBetweenHosts,
             CanEstimate = offer.CanEstimate && session.Steps.Any(step => step.Estimate is not null),
+            Choice = turn.DecisionContext.HasEleventhFormat && WorkerMoveRules.CanMatter(session, offer.Choice) ? offer.Choice : null,
+            ContainerLimits = turn.DecisionContext.HasEleventhFormat ? offer.ContainerLimits : null,
             WorkerRelease = HasPreviews(session) ? offer.Release : null,
         });
         return turn.ToAcceptedDecision();

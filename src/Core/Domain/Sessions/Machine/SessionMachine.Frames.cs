@@ -119,7 +119,7 @@ internal static partial class SessionMachine
     private static void EmitHostProgress(SessionTurn turn, RunKey key, long streamSeq, ImmutableArray<HostProgress> hosts)
     {
         var reported = StepHostFold.FilterUnchangedReports(hosts, turn.DecisionContext).Select(StepHostFold.NormalizeReportedProgress);
-        hosts = [.. reported.Select(host => AcceptEndOfFollow(turn.Session, host))];
+        hosts = [.. reported.Select(host => WorkerMoveRules.NameWorkers(turn.Session, AcceptEndOfFollow(turn.Session, host)))];
         turn.EmitEvent(new StepHosts { Step = key.Step, StreamSeq = streamSeq, Attempt = key.Attempt, IsRollback = key.IsRollback, Hosts = hosts });
     }
 
@@ -177,7 +177,7 @@ internal static partial class SessionMachine
     private static void HandleStepResult(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict, StopRequest? stop)
     {
         var number = frame.StepNumber;
-        EmitStepEnded(turn, frame, verdict);
+        if (EndStepOrMove(turn, frame, ref verdict, stop)) return;
         // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
         // says where it may still be running.
         if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))

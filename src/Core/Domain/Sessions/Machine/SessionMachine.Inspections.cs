@@ -5,18 +5,18 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Inspects changes before a person is asked about them (ADR 47).</summary>
+/// <summary>Inspects changes before their approval is requested (ADR 47).</summary>
 internal static partial class SessionMachine
 {
     /// <summary>Returns true if the gate must wait for the inspection of one of its steps.</summary>
-    /// <param name="grantedStep">The read that a grant would approve. No other read is inspected.</param>
+    /// <param name="grantedStep">The read that a grant would approve. No other read is searched for credentials on a host.</param>
     private static bool TryStartInspection(SessionTurn turn, PlannedGate gate, int? grantedStep)
     {
         if (gate.Automatic)
             return false;
         var session = turn.Session;
         var progress = gate.StepNumbers.Where(number => session.Plan.Steps[number - 1].InspectsItself)
-            .Where(number => number == grantedStep || session.Plan.Steps[number - 1].Inspection!.Searches.IsDefault)
+            .Where(number => number == grantedStep || !session.Plan.Steps[number - 1].Inspection!.IsOnlyForGrant)
             .Select(number => session.Steps[number - 1])
             .FirstOrDefault(step => step.IsAhead && step.InspectedAttempt != step.Attempt);
         progress ??= EstimateRules.FindDue(session, gate, turn.DecisionContext);
@@ -87,6 +87,7 @@ internal static partial class SessionMachine
             Outcome = wasStopped ? StepOutcome.Unknown : outcome,
             IsComplete = frame.IsPreviewComplete == true,
             Findings = frame.Findings,
+            IsUnreachable = frame.Reason == StepReason.Unreachable && turn.Session.Placement.Choice is not null,
             Detail = isEstimate && frame.Reason == StepReason.Cancelled ? "its target did not answer in time" : frame.Detail,
         });
         var isRefusal = !isEstimate && frame.Reason is StepReason.BecomeRefused or StepReason.ExpectationFailed or StepReason.PolicyDenied;

@@ -33,6 +33,7 @@ internal static partial class SessionMachine
             }
 
             if (next <= session.Steps.Length && session.Steps[next - 1].AwaitsOpinion) return;
+            if (TryMoveToSegment(turn, next)) return;
             var pendingGate = ApprovalGateEvaluator.FindPendingGate(session, next);
             // An automatic gate opens at once, and the check runs in the next round.
             var check = pendingGate is { Gate.Automatic: true } && session.Placement.Ready ? null : CheckStep(session, next, turn.DecisionContext);
@@ -74,6 +75,7 @@ internal static partial class SessionMachine
         var onCallGate = canBeGranted ? OnCallReadRules.FindGate(turn.Session, next, turn.DecisionContext) : null;
         var isGranted = grant is not null || onCallGate is not null;
         if (TryStartInspection(turn, gate.Gate, isGranted ? next : null)) return false;
+        if (!gate.Gate.Automatic && TryMoveAfterInspections(turn, gate.Gate, next)) return false;
         if (FillKnownValues(turn, gate.Gate.StepNumbers, next)) return true;
         gate.Gate = ApprovalGateEvaluator.RemoveIncompleteSteps(turn.Session, gate.Gate, next);
         if (grant is not null && GrantRules.HasPassedSearches(turn.Session, next))

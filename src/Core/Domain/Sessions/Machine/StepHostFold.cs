@@ -110,7 +110,8 @@ internal static class StepHostFold
 
         var hosts = session.Steps[step.Number - 1].Hosts;
         var failedHosts = WaveRules.GetFailedHosts(session, step);
-        return [.. step.HostNames.Where(name => !IsDone(hosts.GetValueOrDefault(name)) && !failedHosts.Contains(name))];
+        var names = WorkerMoveRules.SelectHosts(session, step) ?? step.HostNames.Where(name => !IsDone(hosts.GetValueOrDefault(name)));
+        return [.. names.Where(name => !failedHosts.Contains(name))];
     }
 
     /// <summary>Lists the hosts that any attempt may have changed and that were not rolled back.</summary>
