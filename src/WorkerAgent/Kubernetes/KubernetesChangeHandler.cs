@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
@@ -33,8 +34,8 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         var step = invocation.Step;
         var inspection = step.Planned!.Inspection!;
         using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
-        if (!inspection.Searches.IsDefault)
-            return await MountedSecretChecker.CheckAsync(invocation, session, Programs, cancellationToken);
+        if (inspection.EnteredNamespace is { } entered)
+            return await CheckPodAccessAsync(invocation, session, entered, cancellationToken);
         if (!inspection.IsBinding)
             await invocation.WriteOutputAsync("Warning: the result is not known yet, because an earlier step may change the same objects.\n");
         var result = await Programs.DryRunAsync(invocation, session, [], "", cancellationToken);
@@ -85,6 +86,20 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
         var result = await AutomaticRollbackRunner.RunAsync(invocation, new ObjectRestorer(session.Client, time), time, cancellationToken);
         return session.AddToResult(result, invocation.Step.Redactor);
+    }
+
+    private async Task<StepExecutionResult> CheckPodAccessAsync(
+        CommandInvocation invocation, KubernetesSession session, string entered, CancellationToken cancellationToken)
+    {
+        if (await new PermissionChecker(session.Client).IsExecForbiddenAsync(entered, cancellationToken))
+        {
+            var refusal = PermissionChecker.FormatRefusal($"create pods/exec in namespace {entered}", session.Cluster.Name);
+            return new() { Outcome = StepOutcome.NotRun, Reason = StepReason.CredentialError, Findings = new() { Refusal = refusal } };
+        }
+
+        return invocation.Step.Planned!.Inspection!.Searches.IsEmpty
+            ? new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 }
+            : await MountedSecretChecker.CheckAsync(invocation, session, Programs, cancellationToken);
     }
 
     private async Task<StepExecutionResult> UndoAsync(CommandInvocation invocation, CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -34,7 +35,10 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
         };
         var result = await RunAsync(dryRun, session, proxy, cancellationToken);
         var report = proxy.Preview!.Report;
-        return result with { Preview = report, HasPreviewGap = report.HasGap, Findings = GetFindings(result, step, proxy) };
+        var findings = result.Outcome == StepOutcome.Succeeded
+            ? proxy.Preview.Notes?.Findings.ToFindings(step.Redactor.MaskText)
+            : await FindRefusalAsync(step, session, proxy, cancellationToken);
+        return result with { Preview = report, HasPreviewGap = report.HasGap, Findings = findings };
     }
 
     internal async Task<StepExecutionResult> RunAsync(
@@ -57,17 +61,25 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
         return session.AddToResult(CheckResult(result, step, proxy, session), step.Redactor);
     }
 
-    private static ChangeFindings? GetFindings(StepExecutionResult result, StepExecution step, KubernetesProxy proxy)
+    private static async Task<ChangeFindings?> FindRefusalAsync(
+        StepExecution step, KubernetesSession session, KubernetesProxy proxy, CancellationToken cancellationToken)
     {
-        if (proxy.Preview!.Notes is not { } notes)
+        if (proxy is not { Preview.Notes: not null, ForbiddenRequest: { } request } || cancellationToken.IsCancellationRequested)
             return null;
-        if (result.Outcome == StepOutcome.Succeeded)
-            return notes.Findings.ToFindings(step.Redactor.MaskText);
-        return proxy.ForbiddenRequest is not { } request ? null : new()
-        {
-            Refusal = step.Redactor.MaskText($"the cluster's RBAC rules do not let Cavra {request}, so nobody was asked. ")
-                + $"An admin can bind a role that allows it. To see the permissions: cavra kube check {step.Kube!.Cluster.Name}",
-        };
+        if (await new PermissionChecker(session.Client).IsAllowedAsync(request, cancellationToken) != false)
+            return null;
+        return new() { Refusal = step.Redactor.MaskText(PermissionChecker.FormatRefusal($"{request}", session.Cluster.Name)) };
+    }
+
+    private static string? FindProblem(StepExecutionResult result, StepExecution step, KubernetesProxy proxy)
+    {
+        if (proxy.RefusedChange is not null)
+            return proxy.Preview is null ? "the step did not match its preview" : "the preview is incomplete";
+        if (result.Outputs.IsDefault || !step.Redactor.HasMaskedObservedValue)
+            return null;
+        return result.Outputs.FirstOrDefault(output => output.Value.Contains("***", StringComparison.Ordinal)) is { Name: { } name }
+            ? $"the output {name} contains the value of a Kubernetes Secret. Read the Secret in the step that needs it"
+            : null;
     }
 
     private static string FormatPreview(StepExecution step, KubernetesProxy proxy, int? exitCode, string errorTail)
@@ -87,12 +99,7 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
     /// <summary>Fails a command that went on after Cavra refused a change, or whose outputs would silently be masks.</summary>
     private static StepExecutionResult CheckResult(StepExecutionResult result, StepExecution step, KubernetesProxy proxy, KubernetesSession session)
     {
-        var problem = proxy.RefusedChange is not null ? proxy.Preview is null ? "the step did not match its preview" : "the preview is incomplete"
-            : !result.Outputs.IsDefault && step.Redactor.HasMaskedObservedValue
-                && result.Outputs.FirstOrDefault(output => output.Value.Contains("***", StringComparison.Ordinal)) is { Name: { } name }
-                ? $"the output {name} contains the value of a Kubernetes Secret. Read the Secret in the step that needs it"
-            : null;
-        if (problem is null)
+        if (FindProblem(result, step, proxy) is not { } problem)
             return result;
         session.LastProblem = proxy.RefusedChange;
         return result.Outcome != StepOutcome.Succeeded ? result

@@ -60,9 +60,15 @@ public sealed class TeamClusterFixture : IAsyncLifetime
 
     /// <summary>Pipes the lines into a cluster's prompt, and approves each request.</summary>
     /// <param name="whileWaiting">Runs before each approval.</param>
-    internal async Task<Job> RunShellAsync(string folder, string lines, string cluster = "prod-eu", Func<Task>? whileWaiting = null)
+    internal Task<Job> RunShellAsync(string folder, string lines, string cluster = "prod-eu", Func<Task>? whileWaiting = null)
     {
         var ticket = $"JOB-{Guid.NewGuid():N}";
+        return RunJobAsync(ticket, ["shell", cluster, "--ticket", ticket], folder, lines, whileWaiting);
+    }
+
+    /// <summary>Runs the CLI, and approves each request of the ticket.</summary>
+    internal async Task<Job> RunJobAsync(string ticket, string[] arguments, string folder, string lines = "", Func<Task>? whileWaiting = null)
+    {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         var shared = TextWriter.Synchronized(output);
         var variables = new Dictionary<string, string>
@@ -72,7 +78,7 @@ public sealed class TeamClusterFixture : IAsyncLifetime
             ["HOME"] = folder,
             ["VISUAL"] = "sed -i s/slow/fast/",
         };
-        var shell = CliApplication.RunAsync(["shell", cluster, "--ticket", ticket], new CliContext
+        var shell = CliApplication.RunAsync(arguments, new CliContext
         {
             Out = shared,
             Error = shared,
@@ -95,7 +101,17 @@ public sealed class TeamClusterFixture : IAsyncLifetime
             TestContext.Current.TestOutputHelper!.WriteLine($"{output}\n{string.Concat(reviews.Values)}");
         }
 
-        return new(await shell, output.ToString(), [.. reviews.Values]);
+        return new(await shell, output.ToString(), [.. reviews.Values], ticket);
+    }
+
+    internal async Task<JsonNode> PostAsync(string path, object body)
+    {
+        using var client = Installation.CreateClient("operator");
+        client.DefaultRequestHeaders.Add("Idempotency-Key", $"{Guid.NewGuid():N}");
+        using var response = await client.PostAsJsonAsync(path, body);
+        var text = await response.Content.ReadAsStringAsync();
+        response.IsSuccessStatusCode.ShouldBeTrue(text);
+        return JsonNode.Parse(text)!;
     }
 
     private async Task<JsonNode?> FindRequestAsync(string ticket)
@@ -118,5 +134,5 @@ public sealed class TeamClusterFixture : IAsyncLifetime
     }
 
     /// <param name="Reviews">What the CLI showed the approver for each request.</param>
-    internal sealed record Job(int ExitCode, string Output, string[] Reviews);
+    internal sealed record Job(int ExitCode, string Output, string[] Reviews, string Ticket);
 }

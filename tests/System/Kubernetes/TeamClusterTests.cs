@@ -100,7 +100,7 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
     }
 
     [RealKubernetesFact]
-    public async Task Undo_CreatedVolumeClaim_IsKept()
+    public async Task Undo_CreatedVolumeClaim_IsKeptUntilSelected()
     {
         var name = await PrepareAsync();
         await File.AppendAllTextAsync(Path.Combine(_folder, "new.yaml"), """
@@ -114,7 +114,19 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
 
         job.Reviews[0].ShouldContain("an undo keeps it");
         (await ReadStateAsync(name)).ShouldBe(before);
-        (await fixture.Cluster.GetAsync($"/api/v1/namespaces/{name}/persistentvolumeclaims/data"))["metadata"]!["deletionTimestamp"].ShouldBeNull();
+        (await HasClaimAsync()).ShouldBeTrue();
+
+        var offer = await fixture.PostAsync("/api/v1/executions/undo/preview", new { ticket_id = job.Ticket });
+        var kept = offer["not_undone"]!.AsArray().ShouldHaveSingleItem()!["selection_id"]!.ToString();
+        var undo = await fixture.PostAsync("/api/v1/executions/undo", new { ticket_id = job.Ticket, also_undo = new[] { kept } });
+        var deletion = await fixture.RunJobAsync(job.Ticket, ["run", "watch", $"{undo["session_id"]}"], _folder);
+
+        deletion.Reviews.ShouldHaveSingleItem().ShouldContain("delete persistentvolumeclaims/data");
+        (await HasClaimAsync()).ShouldBeFalse();
+        (await ReadStateAsync(name)).ShouldBe(before);
+
+        async Task<bool> HasClaimAsync() => (await fixture.Cluster.GetAsync($"/api/v1/namespaces/{name}/persistentvolumeclaims"))["items"]!
+            .AsArray().Any(claim => claim!["metadata"]!["deletionTimestamp"] is null);
     }
 
     [RealKubernetesFact]
@@ -138,13 +150,15 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
     {
         var name = await PrepareAsync();
         var token = await fixture.Cluster.CreateServiceAccountTokenAsync(
-            name, "viewer", """[{"apiGroups":["*"],"resources":["*"],"verbs":["get"]}]""");
+            name, "viewer", """[{"apiGroups":["*"],"resources":["pods","deployments","deployments/scale"],"verbs":["get"]}]""");
         var kubeconfig = Path.Combine(_folder, "viewer.conf");
         await File.WriteAllTextAsync(kubeconfig, fixture.Cluster.CreateKubeconfig(token));
         await fixture.RunCliAsync("kube", "add", "viewed", "--kubeconfig", kubeconfig, "--environment", "prod");
         var refusals = new Dictionary<string, string>
         {
             ["scale deployment web --replicas=3"] = "RBAC rules do not let Cavra",
+            ["exec deploy/web -- touch /tmp/reload"] = "do not let Cavra create pods/exec",
+            ["exec deploy/web -- df -h"] = "do not let Cavra create pods/exec",
             ["apply -f missing.yaml"] = "missing.yaml does not exist",
             ["delete cm settings >deleted.txt 2>errors.txt"] = "the file would stay on the worker",
             ["exec -it deploy/web -- sh"] = "kubectl exec POD -- COMMAND",
@@ -158,6 +172,21 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
             job.Output.ShouldContain(expected);
             job.Reviews.ShouldBeEmpty();
         }
+    }
+
+    [RealKubernetesFact]
+    public async Task Exec_RoleNamesOnePod_IsSentForApproval()
+    {
+        var name = await PrepareAsync();
+        var token = await fixture.Cluster.CreateServiceAccountTokenAsync(
+            name, "single", """[{"apiGroups":[""],"resources":["pods","pods/exec"],"resourceNames":["db-0"],"verbs":["get","create"]}]""");
+        var kubeconfig = Path.Combine(_folder, "single.conf");
+        await File.WriteAllTextAsync(kubeconfig, fixture.Cluster.CreateKubeconfig(token));
+        await fixture.RunCliAsync("kube", "add", "single", "--kubeconfig", kubeconfig, "--environment", "prod");
+
+        var job = await fixture.RunShellAsync(_folder, $"kubectl -n {name} exec db-0 -- touch /tmp/reload\n:submit", "single");
+
+        job.Reviews.ShouldHaveSingleItem().ShouldNotContain("Estimate");
     }
 
     [RealKubernetesFact]

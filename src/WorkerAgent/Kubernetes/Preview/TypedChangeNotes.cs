@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
@@ -7,6 +8,9 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 /// <summary>Adds to the preview of a typed command what an undo cannot bring back, and which controller may revert a change.</summary>
 internal sealed class TypedChangeNotes(KubernetesApiClient client)
 {
+    private const string OwnEviction = "Warning: this pod runs the command, so the drain would wait for itself. "
+        + "Add --pod-selector 'app.kubernetes.io/name!=cavra-worker'.\n";
+
     private readonly Dictionary<string, List<JsonObject>> _autoscalersByNamespace = new(StringComparer.Ordinal);
 
     internal FindingsCollector Findings { get; } = new();
@@ -41,7 +45,7 @@ internal sealed class TypedChangeNotes(KubernetesApiClient client)
         {
             // A drain lists many pods, and its approval already gives this reason once.
             DescribeLoss(request, change);
-            return "";
+            return name == Environment.MachineName && ServiceCommands.DetectPlatform() == ServiceCommands.Kubernetes ? OwnEviction : "";
         }
 
         var before = await ReadAsync(change.Path, cancellationToken);

@@ -45,7 +45,7 @@ internal sealed class KubernetesProxy(
     /// <summary>The paths of objects that must not be deleted. The client is told that they are gone.</summary>
     internal ImmutableArray<string> KeptPaths { get; init; } = [];
 
-    /// <summary>The last request that the cluster's RBAC rules have refused.</summary>
+    /// <summary>The last request that the cluster has answered with 403, for its RBAC rules or an admission policy.</summary>
     internal KubernetesRequestInfo? ForbiddenRequest { get; private set; }
 
     /// <summary>
@@ -163,7 +163,7 @@ internal sealed class KubernetesProxy(
         {
             var response = await SendBufferedAsync(context, info, cancellationToken);
             HasFailedRequest |= IsFailure(response.StatusCode);
-            if (response.StatusCode == StatusCodes.Status403Forbidden && response.GetErrorMessage().Contains("\" cannot ", StringComparison.Ordinal))
+            if (response.StatusCode == StatusCodes.Status403Forbidden)
                 ForbiddenRequest = info;
             // A missing object is often expected, for example by `kubectl apply`.
             if (response.StatusCode >= 400 && (info.IsMutating || response.StatusCode != StatusCodes.Status404NotFound))

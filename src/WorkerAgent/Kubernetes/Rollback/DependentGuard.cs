@@ -78,19 +78,8 @@ internal sealed class DependentGuard(KubernetesApiClient client, TimeProvider ti
     {
         if (_canCreate.TryGetValue(address.CollectionPath, out var isAllowed))
             return isAllowed;
-        var attributes = new JsonObject
-        {
-            ["verb"] = "create",
-            ["group"] = address.Group,
-            ["resource"] = address.Resource,
-            ["namespace"] = address.Namespace,
-        };
-        var review = new JsonObject { ["spec"] = new JsonObject { ["resourceAttributes"] = attributes } };
-        var response = await client.SendAsync(
-            KubernetesRequest.Create(HttpMethod.Post, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", review), cancellationToken);
-        return response.IsSuccess
-            ? _canCreate[address.CollectionPath] = response.ParseObject()?["status"]?["allowed"]?.GetValueKind() == JsonValueKind.True
-            : throw new KubernetesRefusalException(
-                $"'rollback: auto' cannot check whether it may recreate {address.QualifiedResource}: {response.GetErrorMessage()}");
+        var creation = address with { Verb = "create", Name = "", Subresource = "" };
+        return _canCreate[address.CollectionPath] = await new PermissionChecker(client).IsAllowedAsync(creation, cancellationToken)
+            ?? throw new KubernetesRefusalException($"'rollback: auto' cannot check whether it may recreate {address.QualifiedResource}");
     }
 }

@@ -84,7 +84,13 @@ internal sealed class KubernetesUndoRunner(CommandInvocation invocation, Kuberne
         if (hasConflict && _step.Planned!.Undo!.EarlierUndo is { } earlier)
             return $"{changes[0]} has changed since. Restoring it could bring back what run {earlier} has undone";
         var isUnchanged = ObjectComparer.AreIdentical(current, original);
-        var action = isUnchanged ? "unchanged" : current is null ? "create" : original is null ? "delete" : "update";
+        var action = (isUnchanged, current, original) switch
+        {
+            (true, _, _) => "unchanged",
+            (_, null, _) => "create",
+            (_, _, null) => "delete",
+            _ => "update",
+        };
         var details = (hasConflict ? "Warning: another user or process changed it after the step. Approving restores it anyway.\n" : "")
             + (isUnchanged ? "" : KubernetesObjectDiff.Format(current, original));
         if (!report.TryAdd(new(changes[0].Path, 0, action, $"{action} {changes[0]}", details), isAnotherObject: false))

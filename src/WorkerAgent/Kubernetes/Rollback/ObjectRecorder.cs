@@ -52,6 +52,9 @@ internal sealed class ObjectRecorder(SavedObjectClient saved, FindingsCollector?
     private string? KeepRevisionOfRelease(string path) =>
         _helmRevision?.StartsWith(path.TrimEnd([.. "0123456789"]), StringComparison.Ordinal) == true ? _helmRevision : null;
 
-    private ObjectChange Mark(ObjectChange change) =>
-        findings is null ? change : change with { IsOffered = true, HelmRevision = IsFromHelm ? _helmRevision : null };
+    private ObjectChange Mark(ObjectChange change)
+    {
+        var revision = IsFromHelm ? _helmRevision : null;
+        return findings is null ? change : change with { IsOffered = true, HelmRevision = revision };
+    }
 }
