@@ -13,12 +13,14 @@ namespace Cavra.Actors.Cli.Investigations;
 internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession run, SessionView session) : SessionWatchView
 {
     private readonly HashSet<long> _diffSteps = [.. session.Steps.Where(step => IsDiff(session, step)).Select(step => step.StepNumber)];
+    private readonly HashSet<long> _undoSteps = [.. session.Steps.Where(step => IsUndo(session, step)).Select(step => step.StepNumber)];
     private readonly OutputLineAssembler _output = new();
     private readonly HashSet<(int Step, string Reason)> _hostFailures = [];
     private readonly int _queueHostWidth = MeasureQueueHosts(session);
 
     private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
     private readonly StopHint _stopHint = new(call, session);
+    private readonly UndoConfirmations _confirmations = new();
     private (int Step, string Text)? _heading;
     private bool _hasBinaryOutput;
     private bool _isTruncated;
@@ -30,6 +32,12 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
     /// <summary>The step whose next attempt runs only its health check, and is therefore not announced.</summary>
     internal long? RecheckedStep { get; init; }
+
+    /// <summary>Whether a person is reading at a prompt, who has just typed the commands and seen their diff.</summary>
+    internal bool IsAtPrompt { get; init; }
+
+    /// <summary>Whether a command's own output has been shown.</summary>
+    internal bool HasOutput { get; private set; }
 
     internal bool IsTruncated => _isTruncated;
 
@@ -45,8 +53,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         _isTruncated |= !isDiff && payload.Truncated;
         _isMasked |= !isDiff && payload.Redactions.Count > 0;
         _stopHint.Observe(envelope);
-        if (envelope.Event is "execution.step.output" or "execution.step.failed" || payload.Hosts.Any(host => host.State == "failed"))
-            PrintHeading(step);
+        PrepareOutput(envelope, step);
         switch (envelope.Event)
         {
             case "execution.step.output":
@@ -66,17 +73,16 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
             case "execution.step.started" when !isDiff && !IsOnlyCommand && session.RunbookId == AdHocCommand.RunbookId:
                 AnnounceStep(step);
                 break;
+            case "session.queued" when payload.Move.Candidates.Count > 0:
+                _hostFailures.Clear();
+                PrintStatus(payload.Detail);
+                break;
             case "policy.decided":
                 foreach (var rule in payload.Rules.Where(r => r.Id == "target.locked"))
                     PrintStatus($"waiting: {rule.Reason}. For details: {CliExecutable.Name} run why {run.Id}");
                 break;
             case "execution.step.hosts":
-                foreach (var failed in payload.Hosts.Where(h => h.State == "failed" && h.Reason != "exit_code"))
-                {
-                    PrintStatus($"{failed.Host}: {FormatFailure(failed.Reason, failed.Detail)}");
-                    _hostFailures.Add((step, failed.Reason));
-                }
-
+                PrintHostFailures(envelope, step);
                 break;
             case "execution.step.failed" when payload.ExitCode is null || payload.Outcome == "unknown":
                 // With one host, the step's failure repeats that of the host.
@@ -89,10 +95,21 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         }
     }
 
+    private void PrintHostFailures(SessionEvent envelope, int step)
+    {
+        foreach (var failed in envelope.Payload.Hosts.Where(h => h.State == "failed" && h.Reason != "exit_code"))
+        {
+            PrintStatus($"{failed.Host}: {FormatFailure(failed.Reason, failed.Detail)}");
+            _hostFailures.Add((step, failed.Reason));
+        }
+    }
+
     internal override Task CloseAsync()
     {
         _stopHint.Dispose();
         FlushPartialLines();
+        if (run.State != "completed")
+            _confirmations.Release();
         return Task.CompletedTask;
     }
 
@@ -131,6 +148,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     private static bool IsDiff(SessionView session, StepView step) =>
         session.RunbookId == AdHocCommand.RunbookId && step.IsGenerated() && step.Connector != "database";
 
+    private static bool IsUndo(SessionView session, StepView step) => session.RunbookId == Sessions.PlannedUndo.RunbookId && !step.IsGenerated();
+
     private static string FormatFailure(string reason, string detail) => (reason, detail) switch
     {
         (_, "") => reason,
@@ -145,6 +164,23 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         _heading = (step, $"+ {run.GetOrAddStep(step).Name}");
         if (!call.IsInteractive)
             PrintHeading(step);
+    }
+
+    private void PrepareOutput(SessionEvent envelope, int step)
+    {
+        var hasFailed = envelope.Event == "execution.step.failed" || envelope.Payload.Hosts.Any(host => host.State == "failed");
+        var isOutput = envelope.Event == "execution.step.output";
+
+        // After a conflict, the user needs to know where the other version is kept.
+        if (hasFailed || envelope.Payload.Data.Contains("Warning: ", StringComparison.Ordinal))
+            _confirmations.Release();
+
+        // At a prompt, a heading only separates one command's output from another's.
+        if (isOutput && IsAtPrompt && !HasOutput && _queueHostWidth == 0)
+            _heading = null;
+        if (isOutput || hasFailed)
+            PrintHeading(step);
+        HasOutput |= isOutput && !_diffSteps.Contains(step);
     }
 
     private void PrintHeading(int step)
@@ -195,6 +231,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         var text = width > 0 ? $"{host.PadRight(width)}  {line}" : line;
         var writer = stream == "stdout" ? call.Context.Out : call.Context.Error;
         // Write the text unchanged to a file or pipe, but escape control characters for a terminal.
-        writer.WriteLine(call.Context.IsTerminal ? TerminalTextEscaper.EscapeMultiline(text) : text);
+        text = call.Context.IsTerminal ? TerminalTextEscaper.EscapeMultiline(text) : text;
+        if (!IsAtPrompt || !_undoSteps.Contains(step) || !_confirmations.TryHold(line, () => writer.WriteLine(text)))
+            writer.WriteLine(text);
     }
 }

@@ -23,6 +23,9 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
     /// <summary>Whether a grant has approved one of this shell's reads, so the next ones probably need no approval.</summary>
     internal bool HasGrant { get; private set; }
 
+    /// <summary>Whether the commands of the last watched run have printed something.</summary>
+    internal bool HasShownOutput { get; private set; }
+
     internal async Task<LineResult> ReadAsync(ApiCommandContext call, QueuedChange line)
     {
         var request = QueuedChange.Combine([line]);
@@ -75,9 +78,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
             call, patient => JobUndoStarter.SendAsync(patient, request, RunStartCommand.CreateIdempotencyKey()));
         JobUndoStarter.PrintRemaining(call, run.NotUndone);
         var exitCode = await WatchAsync(call, run);
-
-        // At a terminal, the undo's own output says what it has restored.
-        if ((await SettleAsync(call, run.SessionId)).State == "completed" && !call.IsInteractive)
+        if ((await SettleAsync(call, run.SessionId)).State == "completed")
             call.Printer.PrintStatus($"run {run.SessionId} completed the undo");
         return exitCode;
     }
@@ -145,14 +146,16 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
 
     private async Task<int> WatchUntilStoppedAsync(ApiCommandContext call, SessionView session, SessionView? seen)
     {
+        HasShownOutput = false;
         if (IsSql(session))
             return await SqlRunWatcher.WatchAsync(call, session, IsExpanded, seen);
         var run = new WatchedSession(session, seen?.LastEventSeq ?? 0);
         try
         {
             var rechecked = seen?.Directives.FirstOrDefault(directive => directive.IsHealthCheck)?.Steps[0];
-            await using var view = new RemoteCommandView(call, run, session) { RecheckedStep = rechecked };
+            await using var view = new RemoteCommandView(call, run, session) { RecheckedStep = rechecked, IsAtPrompt = call.IsInteractive };
             await new SessionEventWatcher(call, run, view, stopWhenPaused: true) { ShouldReloadCompletedRun = false }.WatchAsync();
+            HasShownOutput = view.HasOutput;
             if (view.IsTruncated)
                 call.Printer.PrintStatus("the output was too large, and is incomplete. For a whole file, use :get");
         }

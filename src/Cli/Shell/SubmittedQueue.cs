@@ -184,6 +184,10 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
             return;
         foreach (var (entry, _) in _entries.Zip(steps).Where(pair => pair.Second.Outcome == "succeeded"))
             await queue.DiscardAsync(call, entry);
+
+        // As with ssh, a command's output and the next prompt show that it has run.
+        if (call.IsInteractive && runner.HasShownOutput)
+            return;
         var offersUndo = run.UndoableUntil is not null;
         call.Printer.PrintStatus($"run {run.SessionId} completed" + (offersUndo ? "; to reverse this shell's changes: :undo" : ""));
     }
