@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.SampleData;
 using Cavra.Actors.Application.Sessions;
@@ -88,7 +89,8 @@ public static class CavraSiloExtensions
         services.AddSingleton<ShellStateProtector>();
         services.AddSingleton<ServerListeningSignal>().AddSingleton<PlannerNotifier>();
         services.AddHostedSingleton<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicyDirectory>();
-        services.AddHostedSingleton<IClusterFormat, ClusterFormatMonitor>();
+        services.AddHostedSingleton<IClusterFormat, ClusterFormatMonitor>().AddHostedSingleton<IServerRoster, ServerRoster>();
+        if (settings.IsTrial) services.AddSingleton<TrialMode>();
         // A server with the worker role only calls grains. It needs no directories and no evidence signing key.
         if (settings.Cluster.Role == ClusterRole.Worker) return services.AddGrains(settings);
         services.AddBuiltInUsers().AddOnCall(settings);

@@ -55,6 +55,23 @@ public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
     [ProgramsFact("debootstrap", "python3", "npm")]
     public Task SecondServer_WithRedisMembership_JoinsAndSurvivesKills() => AssertClusterAsync("redis");
 
+    [ProgramsFact("debootstrap", "python3", "npm")]
+    public async Task OutageGuide_OnTwoServersInTwoNetworks_WorksAsWritten()
+    {
+        var output = await RunAsync("outages", $"""
+            cp '{DeployFiles.RepositoryRoot}'/docs/guides/cluster.md '{DeployFiles.RepositoryRoot}'/docs/guides/outages.md .
+            MACHINE_SECONDS=1200 MACHINE_PACKAGES=nginx,libnginx-mod-stream '{Scripts}/lifecycle/two-machines' . outage-first outage-second
+            """);
+
+        output.AsSpan().Count("sites: site-a A site-b B\n").ShouldBe(3, output);
+        output.ShouldContain("No single worker can reach");
+        output.ShouldContain("by hand: good");
+        output.ShouldContain("192.0.2.3 instead of 192.0.2.1");
+        output.ShouldContain("servers after the restore: 2\n");
+        output.ShouldContain("after the move: A\n");
+        output.ShouldContain("trial: active, workers: 0\n");
+    }
+
     [ProgramsFact("debootstrap", "python3", "npm", "git")]
     public async Task LatestRelease_UpgradedUnattendedThenRestored_RunsWaitingStepOnce()
     {

@@ -25,6 +25,8 @@ internal static class BackupCommand
         if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(parsed => RunWithFileErrorsAsync(async () =>
         {
+            if (parsed.GetValue(file) == "-")
+                throw CliFailureException.WithCode("backup_path_invalid", "a backup cannot go to standard output. Name a file.");
             var path = Path.GetFullPath(parsed.GetValue(file)!, context.CurrentDirectory);
             if (Path.Exists(path))
                 throw CliFailureException.WithCode("backup_path_invalid", $"{path} already exists. Choose another name.");
@@ -113,6 +115,9 @@ internal static class BackupCommand
             BackupReader.OpenVerified(partial).Dispose();
             File.Move(partial, path);
             WarnAboutExternalFiles(context, locations, warn);
+            if (locations.Database is { } database
+                && !await BackupLog.TryRecordAsync(DatabaseClient.FromConnectionString(runner, database), context.Time.GetUtcNow()))
+                warn("the database did not record the backup, so `cavra doctor` will not know of it.");
         }
         finally
         {
@@ -122,7 +127,13 @@ internal static class BackupCommand
 
     private static async Task<string[]> DumpAsync(ProgramRunner runner, BackupLocations locations, string dump)
     {
-        if (locations.Database is { } database) return await DatabaseClient.FromConnectionString(runner, database).DumpAsync(dump);
+        if (locations.Database is { } database)
+        {
+            var client = DatabaseClient.FromConnectionString(runner, database);
+            await client.EnsureReachableAsync();
+            return await client.DumpAsync(dump);
+        }
+
         await using var embedded = await EmbeddedDatabase.OpenAsync(runner, locations.FindEmbeddedHome()!);
         return await embedded.Client.DumpAsync(dump);
     }

@@ -72,6 +72,20 @@ internal sealed record DatabaseClient(ProgramRunner Runner, ImmutableDictionary<
         return result.IsSuccess ? null : result.Error.Split('\n')[0];
     }
 
+    /// <summary>Fails with a code and advice if the login does not work.</summary>
+    internal async Task EnsureReachableAsync()
+    {
+        if (await FindConnectionProblemAsync() is { } problem && problem.StartsWith("psql: error: ", StringComparison.Ordinal))
+            throw CliFailureException.WithCode("database_unreachable",
+                $"{problem["psql: error: ".Length..].TrimEnd('.')}. Start PostgreSQL, or correct Database in the server's settings.json.");
+    }
+
+    internal async Task EnsureUnusedAsync()
+    {
+        if (await QueryAsync("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE 'cavra/%'") != "0")
+            throw CliFailureException.WithCode("instance_running", $"a server is using the database {Name}. Stop all servers first.");
+    }
+
     /// <summary>Dumps one snapshot of the database, and returns the roles that its row security policies refer to.</summary>
     internal async Task<string[]> DumpAsync(string file)
     {

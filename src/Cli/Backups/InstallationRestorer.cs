@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Processes;
+using Cavra.Actors.Cli.Setup;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Processes;
@@ -19,6 +20,12 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
 
     // The directory of a new embedded database, if PostgreSQL's user cannot reach the data directory.
     private string? _externalHome;
+
+    // The connection string that the restored server gets, or null for an embedded database.
+    private string? _connectionString;
+
+    /// <summary>Whether the result is a copy, which must use nothing of the original and do nothing by itself.</summary>
+    internal bool IsTrial { get; init; }
 
     /// <summary>After the restore, the lines that tell the operator what to review.</summary>
     internal List<string> Review { get; private set; } = [];
@@ -77,7 +84,12 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
         if (locations.IsPackaged && !Directory.Exists(BackupLocations.PackageSettings))
             throw CliFailureException.WithCode("package_required",
                 "this is a backup of a server. Install the Cavra package first, or pass --settings DIR.");
-        var connectionString = locations.Database ?? _saved.Database;
+        if (IsTrial && Directory.Exists(locations.Data.KeysDirectory)
+            && ServerSettingsFiles.FromDirectory(locations.SettingsDirectory).GetValue("TRIAL") is null)
+            throw CliFailureException.WithCode("instance_running",
+                $"this machine has a server's data in {locations.Data.Root}, which a trial must not replace. Use a spare machine.", ExitCodes.Usage);
+        var connectionString = await new RestoreTargetSelector(_runner, _printer, locations).SelectAsync(_saved.Database, IsTrial);
+        _connectionString = connectionString;
         if (connectionString is null && !backup.Manifest.IsEmbedded)
             throw CliFailureException.WithCode("settings_invalid",
                 "the backup does not name its database. Set CAVRA_DATABASE to the connection string.");
@@ -100,17 +112,18 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
     private async Task<StagedDirectory?> StageSettingsAsync()
     {
         if (locations.SettingsDirectory is not { } directory) return null;
-        var staged = new StagedDirectory(directory, BackupLocations.FormatStamp(_facts.At));
+        var staged = new StagedDirectory(directory, BackupLocations.FormatStamp(_facts.At), "setup.state");
         try
         {
             backup.Extract(BackupManifest.SettingsPrefix, staged.Root);
             // The database may have moved, or its password may have changed, since the backup.
-            if (locations.Database is { } current && current != _saved.Database)
+            if (_connectionString is { } current && current != _saved.Database)
             {
                 if (_saved.Json is null) await BackupWriter.CreatePrivateFile(Path.Combine(staged.Root, ServerSettingsFiles.JsonName)).DisposeAsync();
                 _saved.WriteWithDatabase(staged.Root, current);
             }
 
+            if (IsTrial) await MarkAsTrialAsync(Path.Combine(staged.Root, ServerSettingsFiles.VariablesName));
             foreach (var entry in backup.Manifest.Entries.Where(e => e.Path.StartsWith(BackupManifest.SettingsPrefix, StringComparison.Ordinal)))
             {
                 var path = Path.Combine(staged.Root, entry.Path[BackupManifest.SettingsPrefix.Length..]);
@@ -125,6 +138,16 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
             staged.Dispose();
             throw;
         }
+    }
+
+    /// <summary>A copy must not join the original's cluster, whose membership can be in Redis.</summary>
+    private static async Task MarkAsTrialAsync(string path)
+    {
+        var host = new EnvironmentFile(await File.ReadAllTextAsync(path)) { ["CAVRA_TRIAL"] = "true" };
+        foreach (var name in host.Names.Where(name => name.StartsWith("CAVRA_CLUSTER__", StringComparison.Ordinal)).ToList()) host[name] = null;
+        host["CAVRA_CLUSTER__MEMBERSHIP"] = "none";
+        host["CAVRA_CLUSTER__ROLE"] = "both";
+        await File.WriteAllTextAsync(path, host.ToString());
     }
 
     /// <summary>Stops the services, and replaces the database and the files. After a failure, the previous installation runs again.</summary>

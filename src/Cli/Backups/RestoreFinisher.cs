@@ -38,6 +38,8 @@ internal static class RestoreFinisher
         if (database.Has("grants.restored_at")) statements.Add("UPDATE grants SET restored_at = now() WHERE restored_at IS NULL");
         if (database.Has("user_accounts.is_invitation_due")) statements.Add("UPDATE user_accounts SET is_invitation_due = false");
         if (database.Has("commit_witnesses")) statements.Add("DELETE FROM commit_witnesses");
+        if (database.Has("known_servers")) statements.Add("DELETE FROM known_servers");
+        if (database.Has(BackupLog.Column) && facts.BackupAt is { } savedAt) statements.Add(BackupLog.BuildSql(savedAt));
         if (database.Has("schedules")) statements.Add("UPDATE schedules SET decided_at = greatest(decided_at, now()), starting_for = NULL");
         if (database.Has("hook_waiting")) statements.Add("DELETE FROM hook_waiting");
         if (database.Has("run_comments")) statements.Add(BuildCommentSql(id, summary));

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.WebSockets;
+using Cavra.Actors.Cli.Doctor;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Installation.Keys;
@@ -46,7 +47,7 @@ internal sealed class ApiClient(
 
     protected override TimeProvider Time => time ?? TimeProvider.System;
 
-    private string UnreachableHint => Target.BaseUrl.IsLoopback ? $"\n  Is `{CliExecutable.Name} up` running?" : "";
+    private string UnreachableHint => Target.BaseUrl.IsLoopback ? $"\n  Is `{CliExecutable.Name} up` running?" : OutageGuide.Hint;
 
     /// <summary>
     /// Streams a response of any length to the destination. Throws if the connection breaks, so a download is never silently truncated.

@@ -1,4 +1,5 @@
 using System.Net;
+using Cavra.Actors.Cli.Doctor;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
@@ -43,6 +44,7 @@ internal static class ApiErrorTranslator
         AppendFieldErrors(text, problem);
         if (problem.Code == ApiError.AlreadyDecided)
             text.Append("\n  Decided by ").Append(problem.DecidedBy).Append(" at ").Append(problem.DecidedAt.ToLocalTimeText()).Append('.');
+        if (problem.Code.Length == 0 && (int)error.Status is >= 502 and <= 504) text.Append(OutageGuide.Hint);
         // A trace ID helps only to find a server-side failure in the logs.
         if ((int)error.Status >= 500 && problem.TraceId.Length > 0) text.Append("\n  trace ").Append(problem.TraceId);
         return error.IsOutcomeUnknown

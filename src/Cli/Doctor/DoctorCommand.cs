@@ -16,11 +16,19 @@ internal static class DoctorCommand
             "doctor",
             "Check this machine and the installation for problems\nEach problem comes with a command that fixes it. Exits with 1 if a check "
                 + "fails. Use -o wide to list every check.");
+        var guide = new Option<bool>(OutageGuide.OptionName) { Description = "Print what to do while Cavra is down. It needs no server" };
+        command.Add(guide);
         var output = new OutputOptions();
         output.AddToCommand(command);
         ConnectionOptions.AddToCommand(command, context);
         command.SetAction(async (parsed, cancellationToken) =>
         {
+            if (parsed.GetValue(guide))
+            {
+                await OutageGuide.PrintAsync(context.Out);
+                return ExitCodes.Ok;
+            }
+
             var printer = output.CreatePrinter(context, parsed);
             var (target, notConnected) = FindServer(context, ConnectionOptions.Read(parsed));
             var isClient = notConnected?.Status != DiagnosticStatus.Skipped && target?.IsDevelopment != true;

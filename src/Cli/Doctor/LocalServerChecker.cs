@@ -102,7 +102,7 @@ internal sealed class LocalServerChecker(ServerSettingsFiles settings, Cancellat
         {
             return await database.FindMissingDumpVersionAsync() is { } version
                 ? new(name, DiagnosticStatus.Warning, $"`cavra backup` needs pg_dump {version} or later", $"sudo apt install postgresql-client-{version}")
-                : DiagnosticCheck.ForSuccess(name, "pg_dump can read this version of PostgreSQL");
+                : await BackupLog.CheckAgeAsync(database);
         }
         catch (CliFailureException error)
         {

@@ -46,6 +46,8 @@ internal sealed class ServerConfigurationFiles
     /// <summary>Whether someone configured this server without setup.</summary>
     internal bool IsManual { get; }
 
+    internal bool IsClustered => Host["CAVRA_CLUSTER__MEMBERSHIP"] is not (null or "none");
+
     internal bool HasProvider => (Host["CAVRA_ISSUER"] ?? Host["CAVRA_JWKS"]) is not null;
 
     internal bool HasBuiltInAccounts => bool.TryParse(Host["CAVRA_BUILT_IN_ACCOUNTS"], out var isEnabled) && isEnabled;

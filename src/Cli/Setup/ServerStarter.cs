@@ -44,16 +44,31 @@ internal sealed class ServerStarter(CliContext context, ServerConfigurationFiles
         }
     }
 
+    /// <summary>Replaces the addresses that the settings have from another machine.</summary>
+    internal async Task AdoptAddressAsync()
+    {
+        if (MachineAddress.Adopt(files.Host) is not [_, ..] replaced) return;
+        await files.SaveHostAsync();
+        foreach (var (old, own) in replaced)
+            context.Report($"This machine has the address {own} instead of {old}. Change your proxy, DNS name and the workers that name the old one.");
+    }
+
+    /// <summary>The end of every setup, join and restore.</summary>
     internal async Task StartAsync()
     {
+        await AdoptAddressAsync();
+        var database = new InstallationDatabase(context, files);
+        await database.CheckCurrentAsync();
+
         // A restart disconnects users, so do it only for settings that the running server has not read.
         var digest = files.ComputeDigest();
         context.Report("Starting the server");
         await Runner.RunOrFailAsync(["systemctl", "enable", ServerUnit]);
+        await Runner.RunAsync(["systemctl", "reset-failed", ServerUnit]);
         await Runner.RunOrFailAsync(["systemctl", files.State["STARTED_WITH"] == digest ? "start" : "restart", ServerUnit]);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
         var (started, restarts) = (context.Time.GetTimestamp(), await CountRestartsAsync());
-        while (!await IsReadyAsync(http))
+        while (files.HttpPort != 0 && !await IsReadyAsync(http))
         {
             if (context.Time.GetElapsedTime(started) > StartTimeout || await CountRestartsAsync() > restarts + 1)
             {
@@ -66,6 +81,7 @@ internal sealed class ServerStarter(CliContext context, ServerConfigurationFiles
         }
 
         files.State["STARTED_WITH"] = digest;
+        await database.RememberAsync();
         await files.SaveStateAsync();
     }
 

@@ -22,6 +22,8 @@ internal static class SetupCommand
             var given = options.All.Where(option => result.GetResult(option) is { Implicit: false }).ToList();
             if (given.Contains(options.AddServer) && given.Except([options.AddServer, options.RedisFile]).Any())
                 result.AddError("--add-server can be combined only with --redis-file.");
+            else if (given.Contains(options.RemoveServer) && given.Count > 1)
+                result.AddError("--remove-server cannot be combined with other options.");
             else if (given.Contains(options.Join) && given.Except([options.Join, options.NoLocalWorker]).Any())
                 result.AddError("--join takes its settings from the first server, and can be combined only with --no-local-worker.");
             else if (given.Contains(options.RedisFile) && !given.Contains(options.AddServer))
@@ -32,6 +34,9 @@ internal static class SetupCommand
         return command;
     }
 
+    internal static ServerConfigurationFiles OpenFiles(CliContext context) =>
+        new(SettingsFolder, path => context.CreateRunner().RunOrFailAsync(["chgrp", "cavra", path]));
+
     private static async Task<int> ExecuteAsync(CliContext context, SetupOptions options, ParseResult parsed)
     {
         if (!OperatingSystem.IsLinux() || !Directory.Exists(SettingsFolder) || !Directory.Exists("/run/systemd/system"))
@@ -40,7 +45,8 @@ internal static class SetupCommand
         if (!Environment.IsPrivilegedProcess)
             throw CliFailureException.WithCode("root_required", "setup requires root. Run `sudo cavra setup`.", ExitCodes.Usage);
         await using var exclusive = AcquireLock();
-        var files = new ServerConfigurationFiles(SettingsFolder, path => context.CreateRunner().RunOrFailAsync(["chgrp", "cavra", path]));
+        var files = OpenFiles(context);
+        if (parsed.GetValue(options.RemoveServer) is { } removed) return await new ServerRemover(context, files).RemoveAsync(removed);
         if (parsed.GetValue(options.Join)) return await new ClusterJoiner(context, files).JoinAsync(!parsed.GetValue(options.NoLocalWorker));
         if (parsed.GetValue(options.AddServer) is { } address)
         {

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Doctor;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Installation.Processes;
@@ -17,10 +18,14 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
 
     internal async Task<int> InstallAsync(bool canInstallPostgres, bool shouldLogIn)
     {
+        await _server.AdoptAddressAsync();
         await _server.CheckPortsAreFreeAsync(answers.Url.Port);
         var database = new SetupDatabase(context, files);
         await database.CheckAsync(answers.Database, canInstallPostgres);
 
+        var installation = new InstallationDatabase(context, files);
+        if (answers.Database is { } target && await installation.NeedsMoveAsync(target)) await installation.MoveAsync(target);
+        var earlierSettings = files.State["STARTED_WITH"];
         var previousPreset = files.Host["CAVRA_INITIAL_PRESET"];
         await files.BeginAsync(answers);
         await database.SaveAsync(answers.Database);
@@ -28,6 +33,8 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         await _server.StartAsync();
         if (answers.HasLocalWorker) await _workers.AddLocalWorkerAsync();
         PrintSummary();
+        if (files.IsClustered && earlierSettings != files.State["STARTED_WITH"])
+            context.Report("warning: this changed only this server. Repeat the command on the cluster's other servers.");
         if (previousPreset is not null && previousPreset != answers.Preset)
             context.Report($"warning: the active policy and existing workers keep their preset. To propose the change, run: cavra policy preset {answers.Preset}");
 
@@ -58,6 +65,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
     {
         context.Report("");
         context.Report($"Cavra is running at {answers.Address}");
+        context.Report($"To prepare for a day when it is not, read: {OutageGuide.Command}");
         if (answers.PublicUrl is not null) context.Report($"Your proxy must forward that address to HTTPS port {answers.Url.Port} of this machine.");
         if (answers.PublicUrl is null && ServerCertificateBundle.IsGenerated(answers.CertificatePem))
         {

@@ -63,6 +63,8 @@ internal sealed class SetupOptions
 
     internal Option<string?> AddServer { get; } = Define("--add-server", "ADDRESS", "Print a token with which that machine joins this server in a cluster");
 
+    internal Option<string?> RemoveServer { get; } = Define("--remove-server", "ADDRESS", "Remove a stopped or lost server from the cluster");
+
     internal Option<string?> RedisFile { get; } = Define("--redis-file", "FILE", "With --add-server, connection string of Redis for membership (default: PostgreSQL)");
 
     internal Option<bool> Join { get; } = new("--join") { Description = "Join a cluster with a token from --add-server, pasted or on standard input" };
@@ -74,7 +76,7 @@ internal sealed class SetupOptions
         HostName, Port, PublicUrl, Certificate, Key, GenerateCertificate, .. ForProvider,
         Admins, SinglePerson, TeamOfTwo,
         Tenant, Preset, DatabaseFile, InstallPostgres, Environments, NoLocalWorker, RemoteWorker, NoLogin, Force,
-        AddServer, RedisFile, Join,
+        AddServer, RemoveServer, RedisFile, Join,
     ];
 
     private static Option<string?> Define(string name, string helpName, string description) =>

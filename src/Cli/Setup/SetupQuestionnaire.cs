@@ -161,7 +161,7 @@ internal sealed class SetupQuestionnaire(CliContext context, SetupOptions option
         if (database is not null) database = PostgresUrlConverter.ToConnectionString(database);
         return database is not null && files.Database is { } current && current != database && files.State["DATABASE"] != SetupDatabase.Creating
             && !parsed.GetValue(options.Force)
-            ? throw RequireForce("the server already has another connection string. To replace it, add --force.")
+            ? throw RequireForce("the server already has another database. To switch, add --force. If the new one is empty, setup then stops the server and moves the data.")
             : database;
     }
 }

@@ -85,8 +85,8 @@ internal static class PlanComparer
             if (step.RollbackDecision is { Verdict: Verdict.Deny } rollback)
                 return new("newly_denied", $"{FormatStep(step)} has a rollback that is denied. {rollback.Reason}");
             var before = old.ApprovalPolicy is "none" or "automatic" ? NoApproval : old.ApprovalPolicy;
-            // An emergency change has no approvals to compare.
-            if (run.BreakGlass.Length == 0 && IsStricter(before, plan, step))
+            // An emergency change has no approvals to compare. An approval lists an allowed read only for information.
+            if (run.BreakGlass.Length == 0 && step.Decision.Verdict != Verdict.Allow && IsStricter(before, plan, step))
                 return new("approval_changed", $"{FormatStep(step)} needs {GetApproval(plan, step)} instead of {before}. {GetReason(step)}");
         }
 

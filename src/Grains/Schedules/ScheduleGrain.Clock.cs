@@ -36,7 +36,7 @@ internal sealed partial class ScheduleGrain
     /// <summary>Processes the scheduled times that have passed, and starts the run that is due.</summary>
     private async Task ProcessDueTimesAsync()
     {
-        if (!await CompletePendingStartAsync() || !await PauseIfUnableToRunAsync()) return;
+        if (trial is not null || !await CompletePendingStartAsync() || !await PauseIfUnableToRunAsync()) return;
         var stored = _stored!;
         if (stored.Schedule.Paused is null && ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule) is { } times)
         {

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Schedules;
@@ -27,7 +28,8 @@ internal sealed partial class ScheduleGrain(
     IScheduleOwnerValidator owners,
     IClusterFormat format,
     IGrantStore grants,
-    ScheduleMetrics? metrics = null)
+    ScheduleMetrics? metrics = null,
+    TrialMode? trial = null)
     : Grain, ISchedule, IRemindable
 {
     private const string Route = "schedule";

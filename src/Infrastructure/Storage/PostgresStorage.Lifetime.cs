@@ -77,7 +77,9 @@ public sealed partial class PostgresStorage
         ILoggerFactory loggerFactory, CancellationToken cancellationToken)
     {
         var logger = loggerFactory.CreateLogger("Cavra.Actors.Storage.Schema");
-        var layout = await SchemaMigrator.ApplyMigrationsAsync(ownerConnectionString, SchemaMigrator.EmbeddedMigrations, logger, cancellationToken);
+        var usedDirectory = options.KeepsInstallation && Directory.Exists(options.WitnessDirectory) ? options.WitnessDirectory : null;
+        var layout = await SchemaMigrator.ApplyMigrationsAsync(
+            ownerConnectionString, SchemaMigrator.EmbeddedMigrations, logger, cancellationToken, usedDirectory);
         var failover = options.ClusterId is null ? null : await StartFailoverGuardAsync(new(ownerConnectionString, layout, options, logger));
         var splitter = await PackedEventRowSplitter.StartAsync(ownerConnectionString, layout, logger, time, cancellationToken);
         return new(new StorageConnections(getConnectionString, options, layout, failover), replay, time, loggerFactory)

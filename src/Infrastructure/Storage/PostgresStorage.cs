@@ -219,6 +219,8 @@ public sealed partial class PostgresStorage : IAsyncDisposable
     /// <summary>Tracks the format level that each server and worker supports.</summary>
     public FormatLevelStore FormatLevels { get; }
 
+    public KnownServerStore Servers => new(Database);
+
     public IWorkerKeyStore WorkerKeys => new WorkerKeyStore(Database);
 
     public ConsoleKeyStore ConsoleKeys { get; }

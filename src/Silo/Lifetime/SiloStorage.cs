@@ -27,6 +27,8 @@ public sealed class SiloStorage(SiloSettings settings, SiloIdentity identity, Ti
     private InstallationSecrets? _secrets;
     private Task? _openTask;
 
+    internal string ServerName => identity.ServerName;
+
     /// <summary>The open database. Blocks while the database is still opening.</summary>
     /// <exception cref="InvalidOperationException">The server has not started.</exception>
     public PostgresStorage Storage =>
@@ -110,6 +112,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloIdentity identity, Ti
             DecryptHistory = history => new ShellStateProtector(Secrets.Values).DecryptHistoryAsync(history),
             Meter = meter,
             WitnessDirectory = settings.Cluster.IsClient ? null : Path.Combine(identity.DataDirectory, "commits"),
+            KeepsInstallation = settings is { Database: not null, Notifications.PublicUrl.Scheme: "https" },
             MaskSecrets = Redaction is { } rules ? text => MaskSecrets(text, rules) : null,
             ArtifactLifetime = settings.ArtifactLifetime,
             SavedCopyLifetime = settings.Sessions.SavedCopyLifetime,

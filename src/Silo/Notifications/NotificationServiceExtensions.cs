@@ -9,6 +9,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Silo.Demo;
+using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Registries;
 using Cavra.Actors.Silo.Slack;
 using Cavra.Actors.Subjects;
@@ -43,7 +44,7 @@ internal static class NotificationServiceExtensions
         .AddSingleton<PrivateEditReader>()
         .AddSingleton<PrivateEditRedactor>()
         .AddSlackApps()
-        .AddHostedService(s => new NotificationSender(
+        .AddOutboundService(s => new NotificationSender(
             settings,
             s.GetRequiredService<INotificationStore>,
             s.GetRequiredService<NotificationChannelDirectory>(),

@@ -1,5 +1,6 @@
 using Cavra.Actors.Retention;
 using Cavra.Actors.Silo.Hosting;
+using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -12,7 +13,7 @@ public static class RetentionServiceExtensions
     public static IServiceCollection AddRetentionSweeper(this IServiceCollection services) => services
         .AddSingleton<SessionArchiver>()
         .AddSingleton<RetentionSweeper>()
-        .AddHostedService(s => s.GetRequiredService<RetentionSweeper>());
+        .AddOutboundService(s => s.GetRequiredService<RetentionSweeper>());
 
     /// <summary>Adds the retention rules and the configured evidence archive.</summary>
     internal static IServiceCollection AddRetention(this IServiceCollection services, SiloSettings settings)

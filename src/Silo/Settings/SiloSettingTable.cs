@@ -72,6 +72,8 @@ public static class SiloSettingTable
     public static readonly Setting OpaToken = new("OPA:TOKEN", "", "text", "Bearer token for OPA.");
     public static readonly Setting<bool> GrainTraces = Setting.DefineBoolean(
         "TRACES:GRAIN_CALLS", "Adds a trace span for each internal call between Orleans grains (actors).");
+    public static readonly Setting<bool> Trial = Setting.DefineBoolean(
+        "TRIAL", "Turns off schedules, notifications and retention, for a trial of a restored backup (docs/guides/outages.md).");
     public static readonly Setting PublicUrl = new("PUBLIC_URL", "", "an http or https URL",
         "Public URL of Cavra, used in links. Default: the API's own URL.");
     public static readonly Setting AllowedPrivateTargets = new("CONNECTORS:ALLOW_PRIVATE", "", "a comma-separated list of host:port entries",

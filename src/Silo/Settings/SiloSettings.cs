@@ -63,6 +63,12 @@ public sealed record SiloSettings
     /// <summary>Whether traces include a span for each call between grains.</summary>
     public bool TracesGrainCalls { get; init; }
 
+    /// <summary>Whether the server is a copy of another installation, and so must do nothing by itself.</summary>
+    public bool IsTrial { get; init; }
+
+    /// <inheritdoc cref="SharedSettings"/>
+    public ImmutableSortedDictionary<string, string> SharedDigests { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+
     public ClusterSettings Cluster { get; init; } = new();
 
     /// <summary>The active subjects from the <c>Directory:Subjects</c> configuration section.</summary>
@@ -98,6 +104,8 @@ public sealed record SiloSettings
             ArtifactLifetime = SiloSettingTable.ArtifactLifetime.GetText(configuration) is null
                 ? null
                 : SiloSettingTable.ArtifactLifetime.GetValue(configuration),
+            IsTrial = SiloSettingTable.Trial.GetValue(configuration),
+            SharedDigests = SharedSettings.ComputeDigests(configuration),
             TracesGrainCalls = SiloSettingTable.GrainTraces.GetValue(configuration),
             Cluster = ClusterSettings.FromConfiguration(configuration),
             Subjects = ReadSubjects(configuration, isActive: true),

@@ -2,6 +2,7 @@ using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Notifications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -24,6 +25,6 @@ internal static class SlackServiceExtensions
             .AddSingleton<SlackVoter>()
             .AddSingleton<SlackEnvelopeHandler>()
             .AddSingleton<ISlackAppRunner, SlackAppRunner>()
-            .AddHostedService<SlackKeepAliveService>();
+            .AddOutboundService(s => ActivatorUtilities.CreateInstance<SlackKeepAliveService>(s));
     }
 }

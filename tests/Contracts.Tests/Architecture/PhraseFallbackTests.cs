@@ -11,7 +11,7 @@ public sealed class PhraseFallbackTests
     [
         "TransientErrorDetector", "UsageErrorFormatter", "YamlErrorFormatter", "JsonTreeReader", "PlaybookFailureAnalyzer", "VaultHttpHandler",
         "GitClone", "SandboxFixCatalog", "KubernetesPreviewRecorder.Creation", "StartupErrorFormatter",
-        "SudoDenialDetector", "HostNeedsTracker", "InspectionVerdict",
+        "SudoDenialDetector", "HostNeedsTracker", "InspectionVerdict", "DatabaseClient",
     ];
 
     [Theory]

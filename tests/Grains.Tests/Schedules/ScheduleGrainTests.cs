@@ -32,6 +32,20 @@ public class ScheduleGrainTests
         (await host.ListAuditEntriesAsync()).ShouldContain("schedule:nightly schedule.start ok");
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task Schedule_IsDue_StartsNoRunOnATrialCopy(bool isTrial, int runs)
+    {
+        await using var host = await ScheduleTestHost.StartAsync(isTrial);
+        await host.SaveHourlyScheduleAsync();
+
+        host.Time.Advance(TimeSpan.FromHours(1));
+        await host.GetScheduleGrain().CheckDueAsync();
+
+        (await host.ListSessionsAsync()).Length.ShouldBe(runs);
+    }
+
     [Fact]
     public async Task F01_Schedule_CrashAtAnyPointOfStart_StartsExactlyOneSession()
     {

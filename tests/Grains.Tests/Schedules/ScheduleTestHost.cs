@@ -38,7 +38,10 @@ internal sealed class ScheduleTestHost : DatabaseSiloFixture
 
     public FakeScheduleOwnerValidator Owners { get; } = new();
 
-    public static Task<ScheduleTestHost> StartAsync() => CreateAndStartAsync(storage => new ScheduleTestHost(storage));
+    private bool IsTrial { get; init; }
+
+    public static Task<ScheduleTestHost> StartAsync(bool isTrial = false) =>
+        CreateAndStartAsync(storage => new ScheduleTestHost(storage) { IsTrial = isTrial });
 
     public ISchedule GetScheduleGrain(string name = "nightly") => Grains.GetGrain<ISchedule>(ScheduleGrainKey.Create(Demo, name));
 
@@ -104,6 +107,7 @@ internal sealed class ScheduleTestHost : DatabaseSiloFixture
         services.AddSingleton(Options).AddSingleton(new WorkerTimingOptions()).AddSingleton(new FeatureFlagDefaults()).AddSingleton(Plans);
         services.AddTransient<SessionStarter>().AddSingleton<ServiceAccountAuthorizer>().AddSingleton<IAccountDirectory, ThrowingAccountDirectory>();
         services.AddSingleton<IAccountStore>(Stores.Accounts);
+        if (IsTrial) services.AddSingleton<TrialMode>();
     }
 
     protected override void AddGrains(VirtualSiloOptions options) => options

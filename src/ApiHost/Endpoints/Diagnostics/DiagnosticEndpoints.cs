@@ -56,7 +56,7 @@ internal sealed class DiagnosticEndpoints(
         if (await grains.GetGrain<IFeatureFlags>("all").IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, actor.Tenant))
             checks.AddRange(WorkerDiagnostics.RunChecks(workers, scope.GetReadableEnvironments(actor), policy.GetForTenant(actor.Tenant)));
         else if (actor.HasRole(Roles.Admin) && BackoutFallbackChecker.FindProblem(all, actor.Tenant) is { } problem)
-            checks.Add(new("workers", DiagnosticStatus.Failed, problem, "sudo journalctl -u cavra-host --grep worker  # on the server"));
+            checks.Add(new("workers", DiagnosticStatus.Failed, problem, ServiceCommands.ForThisServer().SearchLog("worker") + "  # on the server"));
         else
             checks.Add(new("workers", DiagnosticStatus.Skipped, "runs use the server's built-in worker"));
         if (actor.HasRole(Roles.Admin)) checks.Add(await _approvers.RunCheckAsync(actor.Tenant));
@@ -70,7 +70,7 @@ internal sealed class DiagnosticEndpoints(
 
     private async Task<IEnumerable<DiagnosticCheck>> CheckSlackAsync(TenantId tenant)
     {
-        if (format.Level < FormatLevel.Eleventh)
+        if (format.Level < FormatLevel.Eleventh || services.GetService<TrialMode>() is not null)
             return [];
         try
         {

@@ -46,16 +46,16 @@ internal static class WorkerDiagnostics
     {
         var id = worker.WorkerId.Value;
         DiagnosticCheck Warn(string detail, string fix) => new("worker", DiagnosticStatus.Warning, detail, fix) { Subject = id };
-        string SetPolicy(string value) =>
-            $"echo CAVRA_WORKER__POLICY={value} | sudo tee -a /etc/cavra/workers/{id}/worker.env && sudo systemctl restart cavra-worker@{id}";
+        var service = new ServiceCommands(worker.Labels.GetValueOrDefault(WorkerSandboxRules.PlatformLabel), $"cavra-worker@{id}", id);
+        string SetPolicy(string value) => service.Set($"CAVRA_WORKER__POLICY={value}", $"/etc/cavra/workers/{id}/worker.env");
         if (worker.State == WorkerState.Draining)
             return Warn($"is draining: {worker.Reason}", $"cavra worker undrain {id} --reason \"Back in service\"");
         if (!WorkerAcceptancePredictor.IsAvailable(worker))
-            return Warn($"is {worker.State.ToWireName()}: {worker.Reason ?? "no heartbeat"}", "sudo cavra doctor  # on its machine");
+            return Warn($"is {worker.State.ToWireName()}: {worker.Reason ?? "no heartbeat"}", service.Diagnose);
         if (WorkerPresetRules.FindProblem(worker, policy) is not null)
             return Warn("does not accept the team preset, so it takes no staging or prod runs", SetPolicy("team"));
         if (WorkerSandboxRules.DescribeCauses(worker) is { } problem)
-            return Warn(problem, "sudo cavra doctor  # on its machine");
+            return Warn(problem, service.Diagnose);
         return WorkerAcceptancePredictor.EnforcesPolicy(worker, policy)
             ? null
             : Warn("is not known to enforce the active policy, so it may refuse steps that the policy allows", SetPolicy("accepted"));

@@ -8,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 /// <summary>
 /// Handles <c>GET /api/v1/cluster</c>, which lists the release of each server and worker and the format level that all of them support.
 /// </summary>
-internal sealed class ClusterEndpoints(IClusterFormat format)
+internal sealed class ClusterEndpoints(IClusterFormat format, IServerRoster roster)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes
@@ -25,9 +25,15 @@ internal sealed class ClusterEndpoints(IClusterFormat format)
         if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
         var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
         var members = await format.GetMembersAsync(context.RequestAborted);
+        var servers = await roster.ListAsync(context.RequestAborted);
+        var missing = servers.Where(server => server.IsMissing).Select(server => server.Name).ToImmutableArray();
+
+        // The connections of a lost machine stay open for a long time.
+        members = members.RemoveAll(member => member.Kind == "host" && missing.Contains(member.Name));
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new ClusterStatus(
             format.Level,
             FormatLevel.Newest,
-            [.. members.Select(m => m.Tenants.IsEmpty || m.Tenants.Contains(tenant) ? m : m with { Name = "(another tenant)" })]));
+            [.. members.Select(m => m.Tenants.IsEmpty || m.Tenants.Contains(tenant) ? m : m with { Name = "(another tenant)" })],
+            missing.IsEmpty ? null : missing));
     }
 }

@@ -1,19 +1,25 @@
 using System.Diagnostics.Metrics;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Silo.Hosting.Health;
 using Cavra.Actors.Silo.Lifetime;
+using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting.Health;
 
 /// <summary>Checks this server's database, identity provider, certificates and evidence checkpoints.</summary>
 internal sealed class ServerDiagnostics(
-    IInstallationCountReader database, JwksKeyCache keys, Meter meter, ApiSettings settings, SiloStorage storage, MembershipChecker membership)
+    IInstallationCountReader database, JwksKeyCache keys, Meter meter, ApiSettings settings, SiloStorage storage, MembershipChecker membership,
+    IServerRoster roster, SiloSettings silo)
 {
     private const string ExpiryGauge = "certificate_expires_in_seconds";
     private const string LifetimeGauge = "certificate_lifetime_seconds";
     private const string CheckpointGauge = "evidence_checkpoint_postponed_seconds";
+    private const string SettingsFile = "/etc/cavra/host.env";
+
+    private readonly ServiceCommands _service = ServiceCommands.ForThisServer();
 
     /// <param name="hiddenWorkers">The workers whose certificates the caller may not see.</param>
     public async Task<List<DiagnosticCheck>> RunChecksAsync(HashSet<string> hiddenWorkers, CancellationToken cancellationToken)
@@ -31,15 +37,16 @@ internal sealed class ServerDiagnostics(
                 : await keys.CheckProviderAsync(cancellationToken),
         ];
         if (membership.IsClustered) checks.Add(await CheckMembershipAsync());
+        checks.AddRange(await CheckInstallationAsync(cancellationToken));
         if (settings is { Jwks: not null, AreUnlistedClientsAiAgents: false })
             checks.Add(new("ai_agents", DiagnosticStatus.Warning, "any OAuth client that is not a listed agent counts as a person, and can approve",
-                "sudoedit /etc/cavra/host.env  # if people use only the console and the CLI, add CAVRA_AGENTS__UNLISTED_CLIENTS=true and restart"));
+                _service.Set("CAVRA_AGENTS__UNLISTED_CLIENTS=true", SettingsFile) + "  # if people use only the console and the CLI"));
         var gauges = ReadGauges();
         foreach (var ((_, subject), remaining) in gauges.Where(g => g.Key.Name == ExpiryGauge && !hiddenWorkers.Contains(g.Key.Subject)))
         {
             var lifetime = TimeSpan.FromSeconds(gauges.GetValueOrDefault((LifetimeGauge, subject)));
             checks.Add(DiagnosticCheck.ForCertificate(subject, TimeSpan.FromSeconds(remaining), lifetime, subject is "agent_port" or "cluster"
-                ? "sudo systemctl restart cavra-host  # after replacing the certificate, if it is your own"
+                ? _service.Restart + "  # after replacing the certificate, if it is your own"
                 : $"sudo journalctl -u cavra-worker@{subject} --grep certificate  # on the worker: shows why it was not renewed"));
         }
 
@@ -48,7 +55,20 @@ internal sealed class ServerDiagnostics(
                 ? DiagnosticCheck.ForSuccess("checkpoints", "none is postponed on this server")
                 : new("checkpoints", DiagnosticStatus.Failed,
                     FormattableString.Invariant($"postponed for {age:0} seconds, because Vault does not sign them or their file cannot be written"),
-                    "sudo journalctl -u cavra-host --grep checkpoint  # shows the cause; they catch up once it is fixed"));
+                    _service.SearchLog("checkpoint") + "  # shows the cause; they catch up once it is fixed"));
+        return checks;
+    }
+
+    private async Task<List<DiagnosticCheck>> CheckInstallationAsync(CancellationToken cancellationToken)
+    {
+        var checks = ClusterDiagnostics.RunChecks(await roster.ListAsync(cancellationToken)).ToList();
+        if (await storage.Storage.Servers.IsTimelineHiddenAsync(cancellationToken))
+            checks.Add(new("database_failover", DiagnosticStatus.Warning,
+                "the database restricts its WAL functions, so after a failover, a server can resume runs before another has found lost commits",
+                "psql -c 'GRANT EXECUTE ON FUNCTION pg_current_wal_lsn, pg_walfile_name TO PUBLIC'  # if it allows that; or use a synchronous standby"));
+        if (silo.IsTrial)
+            checks.Add(new("trial", DiagnosticStatus.Warning, "schedules, notifications and retention are off",
+                _service.Set("CAVRA_TRIAL=false", SettingsFile) + "  # only if this copy replaces the original"));
         return checks;
     }
 
@@ -82,6 +102,6 @@ internal sealed class ServerDiagnostics(
         };
         return problem is null
             ? DiagnosticCheck.ForSuccess(name, "the membership store and all active silos respond")
-            : new(name, DiagnosticStatus.Failed, problem, "sudo cavra doctor  # on each server");
+            : new(name, DiagnosticStatus.Failed, problem, (_service.Platform is null ? "sudo cavra doctor" : _service.SearchLog("silo")) + "  # on each server");
     }
 }

@@ -72,6 +72,7 @@ internal static class ClusterCommand
             var outdatedMembers = cluster.Members.Where(m => m.Format < latestFormat).ToList();
             call.Printer.PrintFields(
                 ("data format", $"version {cluster.Format} (latest supported: {latestFormat})"),
+                ("missing", string.Join(", ", cluster.MissingServers)),
                 ("needs upgrade", string.Join(", ", outdatedMembers.Select(m => $"{Kind(m)} {m.Name} ({FormatRelease(m)})"))));
             call.Printer.PrintTable(
                 cluster.Members,

@@ -9,11 +9,14 @@ namespace Cavra.Actors.Cli.Setup.Joining;
 /// <summary>Implements <c>cavra setup --join</c>. If the server does not start, the files are put back, and the token stays valid.</summary>
 internal sealed class ClusterJoiner(CliContext context, ServerConfigurationFiles files)
 {
+    /// <summary>Whether this machine is a server of a cluster already, whose first server may have been restored elsewhere.</summary>
+    private readonly bool _isRejoining = files is { IsClustered: true, IsManual: false, IsNew: false };
+
     private CancellationToken CancellationToken => context.CancellationToken;
 
     internal async Task<int> JoinAsync(bool wantsWorker)
     {
-        if (!files.IsNew || files.Database is not null)
+        if (!_isRejoining && (!files.IsNew || files.Database is not null))
             throw CliFailureException.WithCode(
                 "instance_running", "this machine is already a server. To finish an interrupted join, run `sudo cavra setup`.", ExitCodes.Usage);
         var token = ServerJoinToken.Parse(await WorkerJoinCommand.ReadTokenAsync(context, file: null, CancellationToken));
@@ -22,10 +25,21 @@ internal sealed class ClusterJoiner(CliContext context, ServerConfigurationFiles
         var bundle = JoinBundle.Decrypt(encrypted, token.Key);
         JoinChecks.CheckVersion(bundle.Version);
         var planned = files.Reopen(bundle.Files);
-        await CheckMachineAsync(token, bundle, planned);
+        CheckKey(bundle, planned);
+        var runner = (context with { CancellationToken = CancellationToken.None }).CreateRunner();
+        try
+        {
+            if (_isRejoining) await runner.RunOrFailAsync(["systemctl", "stop", ServerStarter.ServerUnit]);
+            await CheckMachineAsync(token, bundle, planned);
+            Personalize(planned, token.Address, bundle.MachineName, wantsWorker);
+            await InstallAsync(bundle, planned);
+        }
+        catch when (_isRejoining)
+        {
+            await runner.RunAsync(["systemctl", "enable", "--now", ServerStarter.ServerUnit]);
+            throw;
+        }
 
-        Personalize(planned, token.Address, bundle.MachineName, wantsWorker);
-        await InstallAsync(bundle, planned);
         await token.PostAsync(ServerJoinProtocol.CompletePath, CancellationToken);
         if (planned.State["LOCAL_WORKER"] != "no") await new SetupWorkers(context, planned).AddLocalWorkerAsync();
         context.Report("");
@@ -34,26 +48,27 @@ internal sealed class ClusterJoiner(CliContext context, ServerConfigurationFiles
         return ExitCodes.Ok;
     }
 
-    private static void Personalize(ServerConfigurationFiles planned, IPAddress address, string firstMachine, bool wantsWorker)
+    private void Personalize(ServerConfigurationFiles planned, IPAddress address, string firstMachine, bool wantsWorker)
     {
         var host = planned.Host;
         var suffix = address.ToString().Replace('.', '-').Replace(':', '-');
-        foreach (var name in host.Names.Where(name => name.EndsWith("_ADDRESS", StringComparison.Ordinal)).ToList())
-            if (IPAddress.TryParse(host[name], out var first) && !IPAddress.IsLoopback(first) && host[name] is not ("0.0.0.0" or "::"))
-                host[name] = address.ToString();
-        host["CAVRA_AGENT_TLS__NAMES"] += $",{address}";
+        MachineAddress.Adopt(host, address);
         // Cloned machines often share a name.
         host["CAVRA_HOST"] = firstMachine == Environment.MachineName ? "server-" + suffix : null;
-        planned.State["WORKER_NAME"] = "local-" + suffix;
+        planned.State["WORKER_NAME"] = _isRejoining ? new SetupWorkers(context, files).LocalName : "local-" + suffix;
         planned.State["STARTED_WITH"] = null;
         if (!wantsWorker) planned.State["LOCAL_WORKER"] = "no";
     }
 
-    private async Task CheckMachineAsync(ServerJoinToken token, JoinBundle bundle, ServerConfigurationFiles planned)
+    private void CheckKey(JoinBundle bundle, ServerConfigurationFiles planned)
     {
         if (files.Read(bundle.KeyPath) is { } key && key != planned.Read(bundle.KeyPath))
             throw CliFailureException.WithCode(
                 "replace_required", $"{bundle.KeyPath} belongs to another installation. Move its data directory away first.", ExitCodes.Usage);
+    }
+
+    private async Task CheckMachineAsync(ServerJoinToken token, JoinBundle bundle, ServerConfigurationFiles planned)
+    {
         var ports = planned.ClusterPorts;
         foreach (var port in (int[])[planned.HttpsPort, planned.HttpPort, planned.WorkerPort, .. ports])
             ServerStarter.CheckPortIsFree(IPAddress.Any, port, "change that port on the first server");

@@ -15,7 +15,7 @@ internal sealed class JoinPreparer(CliContext context, ServerConfigurationFiles 
     private const string AuthorityFile = "cluster/ca.crt";
     private const string AuthorityKeyFile = "cluster/ca.key";
 
-    private bool IsClustered => files.Host["CAVRA_CLUSTER__MEMBERSHIP"] is not (null or "none");
+    private bool IsClustered => files.IsClustered;
 
     internal async Task<int> PrepareAsync(string name, string? redis)
     {
@@ -23,6 +23,7 @@ internal sealed class JoinPreparer(CliContext context, ServerConfigurationFiles 
             throw CliFailureException.WithCode("installation_not_found", "this machine is not set up yet. Run `sudo cavra setup` first.", ExitCodes.Usage);
         if (IsClustered && redis is not null && redis != files.Redis)
             throw CreateAnswerError("the cluster already has a membership store. Omit --redis-file.");
+        await new ServerStarter(context, files).AdoptAddressAsync();
         var (own, peer) = await FindAddressesAsync(name);
         await JoinChecks.CheckRedisAsync(redis, context.CancellationToken);
         foreach (var port in IsClustered ? [] : files.ClusterPorts)
@@ -54,10 +55,7 @@ internal sealed class JoinPreparer(CliContext context, ServerConfigurationFiles 
         try
         {
             var peer = (await Dns.GetHostAddressesAsync(name, context.CancellationToken)).OrderBy(address => address.AddressFamily).First();
-            // Connecting a UDP socket sends nothing, but makes the kernel choose the source address.
-            using var socket = new Socket(peer.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            await socket.ConnectAsync(peer, files.ClusterPorts[0], context.CancellationToken);
-            var own = ((IPEndPoint)socket.LocalEndPoint!).Address;
+            var own = MachineAddress.FindSource(peer) ?? throw new SocketException((int)SocketError.NetworkUnreachable);
             if (IPAddress.IsLoopback(own) || own.Equals(peer)) throw CreateAnswerError($"'{name}' is this machine. Pass the new server's address.");
             if (!IsClustered) return (own, peer);
             return IPAddress.TryParse(files.Host["CAVRA_CLUSTER__ADDRESS"], out var configured) && !IPAddress.IsLoopback(configured)

@@ -10,9 +10,28 @@ namespace Cavra.Actors.Cli.Setup.Joining;
 /// <summary>Lets one other server reach the PostgreSQL on this machine, with TLS and only as Cavra's user.</summary>
 internal sealed class LocalDatabaseSharer(CliContext context, DatabaseClient database)
 {
+    private const string RuleComment = "# Added by `cavra setup --add-server`.";
+
     private ProgramRunner Runner => context.CreateRunner();
 
     private string[] Psql => [.. SetupDatabase.LocalPsql, "-p", database.Variables["PGPORT"]];
+
+    /// <summary>Returns whether <see cref="ShareAsync"/> has made the connection string.</summary>
+    internal static bool IsShared(string connectionString) =>
+        new DbConnectionStringBuilder { ConnectionString = connectionString } is { Count: 7 } parts
+        && parts.ContainsKey("Channel Binding") && parts.TryGetValue("Host", out var host) && IPAddress.TryParse($"{host}", out _);
+
+    /// <summary>Returns false if the other server had no access.</summary>
+    internal async Task<bool> TryRevokeAsync(IPAddress peer)
+    {
+        var rules = await QueryAsync("SHOW hba_file");
+        var text = await File.ReadAllTextAsync(rules, context.CancellationToken);
+        var edited = text.Replace($"\n{RuleComment}\n{FormatRule(peer)}\n", "", StringComparison.Ordinal);
+        if (edited == text) return false;
+        await File.WriteAllTextAsync(rules, edited, CancellationToken.None);
+        await QueryAsync("SELECT pg_reload_conf()");
+        return true;
+    }
 
     internal async Task CheckAsync()
     {
@@ -29,10 +48,9 @@ internal sealed class LocalDatabaseSharer(CliContext context, DatabaseClient dat
     {
         context.Report($"Letting {peer} connect to PostgreSQL");
         var rules = await QueryAsync("SHOW hba_file");
-        var login = $"{DatabaseClient.QuoteName(database.Name)} {DatabaseClient.QuoteName(database.User)}";
-        var rule = $"hostssl {login} {new IPNetwork(peer, peer.GetAddressBytes().Length * 8)} scram-sha-256";
+        var rule = FormatRule(peer);
         if (!(await File.ReadAllLinesAsync(rules, context.CancellationToken)).Contains(rule, StringComparer.Ordinal))
-            await File.AppendAllTextAsync(rules, $"\n# Added by `cavra setup --add-server`.\n{rule}\n", context.CancellationToken);
+            await File.AppendAllTextAsync(rules, $"\n{RuleComment}\n{rule}\n", context.CancellationToken);
         await QueryAsync("SELECT pg_reload_conf()");
 
         var port = database.Variables["PGPORT"];
@@ -50,6 +68,9 @@ internal sealed class LocalDatabaseSharer(CliContext context, DatabaseClient dat
             ["Channel Binding"] = "Require",
         }.ConnectionString;
     }
+
+    private string FormatRule(IPAddress peer) => $"hostssl {DatabaseClient.QuoteName(database.Name)} {DatabaseClient.QuoteName(database.User)} "
+        + $"{new IPNetwork(peer, peer.GetAddressBytes().Length * 8)} scram-sha-256";
 
     private async Task ListenAsync(IPAddress own)
     {

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Schema;
 
-/// <summary>Detects a database that mixes two points in time, as a restore over existing tables leaves it.</summary>
+/// <summary>Detects a database that has lost its data, or that mixes two points in time after a restore over existing tables.</summary>
 internal static class DatabaseConsistencyChecker
 {
     // Before this migration, a run's position could be stored outside its row.
@@ -27,6 +27,16 @@ internal static class DatabaseConsistencyChecker
             """, connection);
         if (await command.ExecuteScalarAsync(cancellationToken) is long run)
             throw CreateError(string.Create(CultureInfo.InvariantCulture, $"the events of run {run} are newer than its state"));
+    }
+
+    internal static async Task EnsureNotEmptyAsync(NpgsqlConnection connection, string usedDirectory, CancellationToken cancellationToken)
+    {
+        await using var command = new NpgsqlCommand("SELECT to_regclass('execution_sessions') IS NULL", connection);
+        if (await command.ExecuteScalarAsync(cancellationToken) is true)
+            throw new StorageStartException(
+                "database_mismatch",
+                $"The database {DatabaseLocationFormatter.FormatLocation(connection)} is empty, but this server has used another. Correct "
+                    + $"CAVRA_DATABASE, or run `cavra restore FILE --replace`. To start a new installation, delete {usedDirectory}.");
     }
 
     internal static bool IsDuplicateObject(PostgresException error) => error.SqlState is PostgresErrorCodes.DuplicateTable

@@ -32,8 +32,10 @@ public static class SchemaMigrator
         => ApplyMigrationsAsync(ownerConnectionString, EmbeddedMigrations, logger, cancellationToken);
 
     /// <summary>Applies the given migrations, and returns the schema and roles that the database uses.</summary>
+    /// <param name="usedDirectory">If set, this directory shows that the server has had a database, so an empty one is refused.</param>
     internal static async Task<DatabaseLayout> ApplyMigrationsAsync(
-        string ownerConnectionString, IReadOnlyList<Migration> migrations, ILogger logger, CancellationToken cancellationToken)
+        string ownerConnectionString, IReadOnlyList<Migration> migrations, ILogger logger, CancellationToken cancellationToken,
+        string? usedDirectory = null)
     {
         await using var connection = await DatabaseStartupChecker.OpenUnpooledAsync(ownerConnectionString, cancellationToken);
         var location = DatabaseLocationFormatter.FormatLocation(connection);
@@ -42,6 +44,7 @@ public static class SchemaMigrator
             DatabaseStartupChecker.EnsureSupportedVersion(connection.PostgreSqlVersion);
             await AcquireMigrationLockAsync(connection, cancellationToken);
             var schema = await DatabaseSchemaResolver.ResolveAndUseSchemaAsync(connection, migrations, cancellationToken);
+            if (usedDirectory is not null) await DatabaseConsistencyChecker.EnsureNotEmptyAsync(connection, usedDirectory, cancellationToken);
             var layout = await DatabaseRoleProvisioner.EnsureRolesAsync(connection, schema, cancellationToken);
             await DatabaseSchemaResolver.GrantSchemaUsageAsync(connection, layout, cancellationToken);
             await ExecuteSqlAsync(connection, """
