@@ -1,5 +1,5 @@
 # A cluster on one machine (docs/guides/install.md). In this folder, run: compose/prepare && docker compose up --build
-# Ports are published only on loopback. For the development issuer's tokens: docker compose exec api-1 cat /var/lib/cavra/dev-api.json
+# Ports are published only on loopback. For the development issuer's tokens: docker compose exec api-1 cat /var/lib/cavra/dev.json
 name: cavra
 
 x-common: &common

@@ -84,7 +84,7 @@ jobs:
       - name: Build and test the packages
         run: |
           sudo apt-get update
-          sudo apt-get install -y --no-install-recommends debootstrap debian-archive-keyring buildah busybox-static containernetworking-plugins
+          sudo apt-get install -y --no-install-recommends debootstrap debian-archive-keyring buildah containernetworking-plugins
           sudo chown -R root: .
           sudo env "PATH=$PATH:/usr/libexec/docker/cli-plugins" ./cavra test Packages
       - name: Check for skipped tests

@@ -10,7 +10,7 @@ public sealed class ContainerWorkerTests(BuiltPackagesFixture packages)
     private static readonly string Scripts = Path.Combine(DeployFiles.RepositoryRoot, "tests/Packages");
     private static readonly string[] KernelSettings = ["vm/overcommit_memory", "kernel/panic", "kernel/panic_on_oops", "net/ipv4/ip_forward"];
 
-    [ProgramsFact("buildah", "debootstrap", "busybox", "ip", "sshd", "dockerd", "docker-compose")]
+    [ProgramsFact("buildah", "debootstrap", "ip", "sshd", "dockerd", "docker-compose")]
     public async Task Compose_OnDockerEngine_ChangesAndUndoesInProd()
     {
         var output = await RunJobAsync("compose");
@@ -18,7 +18,7 @@ public sealed class ContainerWorkerTests(BuiltPackagesFixture packages)
         output.ShouldContain("the worker's keys: /var/lib/cavra/workers/local-1/worker.key\n");
     }
 
-    [ProgramsFact("buildah", "debootstrap", "busybox", "ip", "sshd", "containerd", "runc")]
+    [ProgramsFact("buildah", "debootstrap", "ip", "sshd", "containerd", "runc")]
     public async Task KubernetesPod_OnRealNode_ChangesAndUndoesInProd()
     {
         var version = await new IsolatedShell(packages.Folder).RunCommandAsync("containerd --version");

@@ -23,6 +23,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     private readonly UndoConfirmations _confirmations = new();
     private (int Step, string Text)? _heading;
     private bool _hasBinaryOutput;
+    private string? _stepFailure;
     private bool _isTruncated;
     private bool _isMasked;
     private bool _hasMaskInStdout;
@@ -52,6 +53,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         var isDiff = _diffSteps.Contains(step);
         _isTruncated |= !isDiff && payload.Truncated;
         _isMasked |= !isDiff && payload.Redactions.Count > 0;
+        PrintStepFailure(isReplaced: payload.ChangesWorker);
         _stopHint.Observe(envelope);
         PrepareOutput(envelope, step);
         switch (envelope.Event)
@@ -73,7 +75,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
             case "execution.step.started" when !isDiff && !IsOnlyCommand && session.RunbookId == AdHocCommand.RunbookId:
                 AnnounceStep(step);
                 break;
-            case "session.queued" when payload.Move.Candidates.Count > 0:
+            case "session.queued" when payload.Move is { Candidates.Count: > 0, Expected.Count: 0 }:
                 _hostFailures.Clear();
                 PrintStatus(payload.Detail);
                 break;
@@ -87,12 +89,20 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
             case "execution.step.failed" when payload.ExitCode is null || payload.Outcome == "unknown":
                 // With one host, the step's failure repeats that of the host.
                 if (run.GetOrAddStep(step).HostStates.Count > 1 || !_hostFailures.Remove((step, payload.Reason)))
-                    PrintStatus(FormatFailure(payload.Reason, payload.Detail));
+                    _stepFailure = FormatFailure(payload.Reason, payload.Detail);
+                if (payload.Reason is not ("unreachable" or "host_key_changed")) PrintStepFailure(isReplaced: false);
                 break;
             case "execution.step.failed" when payload.IsUnchanged && payload.Outcome == "failed" && payload.Reason != "guard_reverted":
                 PrintStatus("the command changed nothing, so it needs no rollback");
                 break;
         }
+    }
+
+    /// <summary>A step's failure waits for the next event, which can say that another worker continues it.</summary>
+    private void PrintStepFailure(bool isReplaced)
+    {
+        if (_stepFailure is not null && !isReplaced) PrintStatus(_stepFailure);
+        _stepFailure = null;
     }
 
     private void PrintHostFailures(SessionEvent envelope, int step)
@@ -106,6 +116,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
 
     internal override Task CloseAsync()
     {
+        PrintStepFailure(isReplaced: false);
         _stopHint.Dispose();
         FlushPartialLines();
         if (run.State != "completed")

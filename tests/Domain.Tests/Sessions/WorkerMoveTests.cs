@@ -39,6 +39,19 @@ public sealed class WorkerMoveTests
     }
 
     [Fact]
+    public void Read_OfSeveralNetworksAgain_TriesNoHostFromTheWrongOne()
+    {
+        AddWorkers("a", "b");
+        Play(OnHosts(isRead: true, "a1", "b1"));
+        Play(OnHosts(isRead: true, "a1", "b1"));
+        _calls.Clear();
+
+        Play(OnHosts(isRead: true, "a1", "b1")).State.ShouldBe(SessionState.Completed);
+
+        _calls.ShouldBe(["a:a1", "b:b1"], ignoreOrder: true);
+    }
+
+    [Fact]
     public void Read_OfNamedSegments_NeverGoesToAnotherSegmentsWorker()
     {
         AddWorkers("a", "b", "c");

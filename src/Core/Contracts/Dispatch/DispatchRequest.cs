@@ -49,7 +49,7 @@ public sealed record DispatchRequest
     /// <summary>Targets of the run. The dispatcher prefers the worker that it last found for them.</summary>
     [Id(791)] public ImmutableArray<string> Targets { get; init; }
 
-    /// <summary>The workers to choose from, if any of them is eligible, because another one could not reach <see cref="Targets"/>.</summary>
+    /// <summary>The workers to choose from, if any of them is eligible. The dispatcher remembers its choice for <see cref="Targets"/>.</summary>
     [Id(792)] public ImmutableArray<WorkerId> Candidates { get; init; }
 }
 
@@ -71,5 +71,6 @@ public sealed record WorkerChoice(string Segment, ImmutableArray<OtherWorker> Ot
 /// <summary>A worker that could take a run.</summary>
 /// <param name="WorkerId">The worker's name.</param>
 /// <param name="Segment">Its network segment.</param>
+/// <param name="Targets">The run's targets that have last needed this worker.</param>
 [GenerateSerializer, Alias("cavra.other-worker"), Immutable]
-public sealed record OtherWorker(WorkerId WorkerId, string Segment);
+public sealed record OtherWorker(WorkerId WorkerId, string Segment, ImmutableArray<string> Targets);

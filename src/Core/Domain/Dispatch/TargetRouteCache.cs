@@ -17,6 +17,9 @@ internal sealed class TargetRouteCache
         foreach (var target in targets) _workers[target] = worker;
     }
 
+    public ImmutableArray<string> SelectTargets(ImmutableArray<string> targets, WorkerId worker) =>
+        IsEmpty ? [] : targets.RemoveAll(target => !_workers.TryGetValue(target, out var known) || known != worker);
+
     /// <summary>Lists the workers that are known for the targets, starting with the one that has the most.</summary>
     public IEnumerable<WorkerId> ListWorkers(ImmutableArray<string> targets) => targets.IsDefault || IsEmpty ? [] : targets
         .Where(_workers.ContainsKey).CountBy(target => _workers[target]).OrderByDescending(entry => entry.Value).Select(entry => entry.Key);

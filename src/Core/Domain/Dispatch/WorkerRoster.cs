@@ -108,8 +108,8 @@ internal sealed class WorkerRoster
             Routes.Remember(request.Targets, chosen);
         var anywhere = new PendingDispatch(request with { Segment = null, Candidates = default, Avoid = [], ApprovedFor = null });
         var others = GetMatchingWorkers(anywhere, now).Preferred.Where(worker => worker.Id != chosen)
-            .Select(worker => new OtherWorker(worker.Id, worker.View.NetworkSegment))
-            .OrderBy(worker => worker.WorkerId.Value, StringComparer.Ordinal).ToList();
+            .Select(worker => new OtherWorker(worker.Id, worker.View.NetworkSegment, Routes.SelectTargets(request.Targets, worker.Id)))
+            .OrderBy(worker => worker.Targets.IsEmpty).ThenBy(worker => worker.WorkerId.Value, StringComparer.Ordinal).ToList();
         return new(segment, [.. others.DistinctBy(worker => worker.Segment).Union(others).Take(MaxOtherWorkers)]);
     }
 

@@ -51,6 +51,9 @@ internal sealed record WorkerMove(WorkerId From, ImmutableArray<string> Unreache
 {
     /// <summary>For a run with changes, the targets that this worker did connect to.</summary>
     public ImmutableArray<string> Reached { get; init; } = [];
+
+    /// <summary>The hosts that this worker has left out, because the next one is known to reach them.</summary>
+    public ImmutableArray<string> Expected { get; init; } = [];
 }
 
 /// <summary>The reason that an assignment failed.</summary>

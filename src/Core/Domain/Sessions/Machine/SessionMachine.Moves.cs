@@ -57,7 +57,14 @@ internal static partial class SessionMachine
 
         if (verdict.Reason == StepReason.Unreachable && session.Steps[step.Number - 1].Hosts.IsEmpty)
             frame = frame with { Detail = WorkerMoveRules.NameWorkers(session, frame.Detail) };
-        EmitStepEnded(turn, refusal is null ? frame : frame with { Detail = refusal }, verdict);
+        if (refusal is not null)
+        {
+            // A preview succeeds even if it has reached only some of its hosts.
+            frame = frame with { Status = StepOutcome.NotRun, Reason = StepReason.Unreachable, ExitCode = null, Detail = refusal };
+            verdict = new(StepOutcome.NotRun, StepReason.Unreachable);
+        }
+
+        EmitStepEnded(turn, frame, verdict);
         if (move is null)
             return false;
         RepeatOnNextWorker(turn, step.Number);
@@ -95,8 +102,11 @@ internal static partial class SessionMachine
         To = SessionState.Queued,
         GiveUpAt = turn.Now + turn.Options.QueueTimeout,
         Move = move,
-        Detail = move.Candidates.IsEmpty
-            ? $"continuing on a worker in network segment {move.Segment}"
-            : $"worker {move.From} cannot reach {PauseMessages.FormatNameList([.. move.Unreached])}; trying another worker",
+        Detail = move switch
+        {
+            { Candidates: [] } => $"continuing on a worker in network segment {move.Segment}",
+            { Expected: [_, ..], Candidates: [var known] } => $"continuing on worker {known}",
+            _ => $"worker {move.From} cannot reach {PauseMessages.FormatNameList([.. move.Unreached])}; trying another worker",
+        },
     });
 }

@@ -24,9 +24,11 @@ internal static class WorkerMoveRules
         choice is not null && (!choice.Others.IsEmpty || Destination.List(session.Plan.Steps).Any(target => target.Segment is not null));
 
     /// <summary>Returns the targets by which the dispatcher remembers and finds a worker.</summary>
-    public static ImmutableArray<string> ListTargets(Session session) => session.Placement.Move is { Unreached.IsEmpty: false } move
-        ? move.Unreached
-        : [.. Destination.List(session.Plan.Steps).Take(MaxSampledTargets).Select(target => target.Name)];
+    public static ImmutableArray<string> ListTargets(Session session) => session.Placement.Move switch
+    {
+        { Candidates.IsEmpty: false } move => move.Expected.IsEmpty ? move.Unreached : move.Expected,
+        _ => [.. Destination.List(session.Plan.Steps).Take(MaxSampledTargets).Select(target => target.Name)],
+    };
 
     /// <summary>Returns the hosts of a read that are left for the assigned worker, or null if the step needs no selection.</summary>
     public static IEnumerable<string>? SelectHosts(Session session, PlannedStep step)
@@ -35,7 +37,8 @@ internal static class WorkerMoveRules
             return null;
         var served = ListRemaining(session, step).FindAll(target => target.IsServedBy(choice.Segment));
         var untried = served.FindAll(target => IsUnstarted(session, step, target) || !HasFailed(session, worker, target.Name));
-        return (untried.Count > 0 ? untried : served).Select(target => target.Name);
+        var likely = untried.FindAll(target => FindKnownWorker(session, step, target) is null);
+        return (Array.Find([likely, untried], targets => targets.Count > 0) ?? served).Select(target => target.Name);
     }
 
     public static WorkerMove? FindMoveBeforeStep(Session session, PlannedStep step)
@@ -70,7 +73,7 @@ internal static class WorkerMoveRules
             return default;
         var progress = session.Steps[step.Number - 1];
         var unreached = ListUnreached(step, progress, verdict.Outcome == StepOutcome.NotRun ? verdict.Reason : null);
-        var isApproved = session.Approvals.Any(approval => approval is { State: ApprovalState.Approved, Request.Automatic: false });
+        var isApproved = IsApproved(session);
         if (SegmentRules.NeedsOneWorker(session.Plan.Steps))
         {
             var isHarmless = step.IsChange ? verdict.Outcome == StepOutcome.NotRun && !progress.ActedBefore : unreached.Count > 0;
@@ -83,6 +86,10 @@ internal static class WorkerMoveRules
         var elsewhere = ListRemaining(session, step).FindAll(target => !target.IsServedBy(choice.Segment) && IsUnstarted(session, step, target));
         if (elsewhere.Exists(target => target.HasOwnResult))
             return (MoveToSegment(session, elsewhere, [.. unreached.Select(target => target.Name)]), null);
+        var known = ListRemaining(session, step).GroupBy(target => FindKnownWorker(session, step, target), target => target.Name)
+            .FirstOrDefault(group => group.Key is not null);
+        if (known?.Key is { } next)
+            return (new(session.Placement.Worker!.Value, [.. unreached.Select(target => target.Name)], [next], null) { Expected = [.. known] }, null);
         return (CanLeave(session) ? MoveToUntriedWorker(session, unreached, ListOthers(choice, isApproved)) : null, null);
     }
 
@@ -127,6 +134,18 @@ internal static class WorkerMoveRules
         return session.Moves.FirstOrDefault(move => !alive.Overlaps(move.Unreached)) is { } best
             ? (current with { Candidates = [best.From], Segment = FindFixedSegment(session) }, null)
             : (null, DescribeSplit(targets, session.Moves.Add(current)));
+    }
+
+    private static bool IsApproved(Session session) =>
+        session.Approvals.Any(approval => approval is { State: ApprovalState.Approved, Request.Automatic: false });
+
+    /// <summary>Returns the other worker that a read's host has needed before, so that this one need not wait for a timeout.</summary>
+    private static WorkerId? FindKnownWorker(Session session, PlannedStep step, Destination target)
+    {
+        var known = session.Placement.Choice!.Others.FirstOrDefault(other => other.Targets.Contains(target.Name) && target.IsServedBy(other.Segment));
+        var canMove = known is not null && target.HasOwnResult && IsUnstarted(session, step, target) && session.Moves.Length < MaxMoves
+            && !IsApproved(session) && CanLeave(session) && FindFixedSegment(session) is null;
+        return canMove ? known!.WorkerId : null;
     }
 
     /// <summary>A move needs a new approval. Within one segment, a dead target is the likelier cause.</summary>
