@@ -14,6 +14,7 @@ public sealed class WorkerMoveTests
 {
     private readonly WorkerRoster _roster = new();
     private readonly List<string> _calls = [];
+    private StepReason? _refusal;
 
     [Fact]
     public void Read_OfHostsInSeveralNetworks_RunsOnceOnEachHost()
@@ -71,6 +72,17 @@ public sealed class WorkerMoveTests
 
         (run.State, run.Current.Steps[0].ExitCode).ShouldBe((SessionState.Failed, 1));
         _calls.ShouldBe(["a:a-fails", "b:b1"]);
+    }
+
+    [Fact]
+    public void Read_OfNamedSegments_ThatWorkersRefuse_EndsAtTheFirst()
+    {
+        AddWorkers("a", "b");
+        _refusal = StepReason.CredentialError;
+
+        var run = Play(WithSegments(OnHosts(isRead: true, "a1", "b1")));
+
+        (run.State, run.Current.Moves.Length).ShouldBe((SessionState.Failed, 0));
     }
 
     [Fact]
@@ -139,6 +151,18 @@ public sealed class WorkerMoveTests
     }
 
     [Fact]
+    public void Change_WhosePreviewStepSucceedsInEachNetwork_IsRefusedBeforeApproval()
+    {
+        AddWorkers("a", "b");
+        var change = OnHosts(isRead: false, "a1", "b1");
+
+        var run = Play(Plan(change with { IsDryRun = true }, change with { Number = 2 }).WithGatesAt(2), []);
+
+        run.Events.OfType<ApprovalRequested>().ShouldBeEmpty();
+        run.Current.Steps[0].Detail.ShouldNotBeNull().ShouldEndWith("--hosts a1 (worker a); --hosts b1 (worker b).");
+    }
+
+    [Fact]
     public void Change_WithADeadHost_ReturnsToTheWorkerThatReachesTheOthers()
     {
         AddWorkers("a", "b");
@@ -181,6 +205,7 @@ public sealed class WorkerMoveTests
         var read = WithSegments(OnHosts(isRead: true, "a1", "b1"));
 
         SegmentRules.Validate([read], new()).ShouldBeNull();
+        SegmentRules.Validate([read with { Command = new() { Argv = ["tail", "-f", "log"] } }], new())!.Detail.ShouldContain("followed log");
         SegmentRules.Validate([read], new() { NetworkSegment = "a" })!.Detail.ShouldStartWith("b1 is in the network segment b");
         SegmentRules.Validate([read with { IsProvenReadOnly = false }], new())!.Detail.ShouldEndWith("--hosts a1 (segment a); --hosts b1 (segment b).");
     }
@@ -205,8 +230,12 @@ public sealed class WorkerMoveTests
     {
         var plan = Plan(step) with { Requirements = new() { NetworkSegment = requiredSegment } };
         plan = step.IsProvenReadOnly && !needsApproval ? plan : plan.WithGatesAt(1);
+        return Play(plan, isEstimated ? [new() { StepNumber = 1, Inspection = new() { Command = step.Command } }] : []);
+    }
+
+    private SessionScenario Play(SessionPlan plan, ImmutableArray<StepEstimate> estimates)
+    {
         var run = new SessionScenario(plan, create: false) { CanEstimate = true, HasEleventhFormat = true };
-        ImmutableArray<StepEstimate> estimates = isEstimated ? [new() { StepNumber = 1, Inspection = new() { Command = step.Command } }] : [];
         run.ExecuteCommand(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = plan, Estimates = estimates });
         for (var turn = 0; turn < 50 && !run.Current.Ended; turn++)
         {
@@ -229,11 +258,19 @@ public sealed class WorkerMoveTests
     private void Execute(SessionScenario run)
     {
         var command = SessionFrameFactory.CreateCommandFrame(run.Current, run.Current.Run!);
+        if (_refusal is not null)
+        {
+            run.ReportFrame(run.CreateResult(StepOutcome.NotRun, null, _refusal));
+            return;
+        }
+
         var network = run.Worker.Value[0];
         var names = command.Hosts.IsDefault ? [run.Current.Plan.Steps[0].Database!.Name] : command.Hosts;
         if (!run.Current.Run!.IsInspection) _calls.AddRange(names.Select(name => $"{network}:{name}"));
         var results = ImmutableArray.CreateRange(names, name => name switch
         {
+            _ when name[0] != network && run.Current.Plan.Steps[command.StepNumber - 1].IsDryRun =>
+                new HostProgress { Host = name, State = StepState.Succeeded, Outcome = StepOutcome.Succeeded, Reason = StepReason.Unreachable },
             _ when name[0] != network =>
                 new HostProgress { Host = name, State = StepState.Failed, Outcome = StepOutcome.NotRun, Reason = StepReason.Unreachable, Detail = "down" },
             "a-fails" => new() { Host = name, State = StepState.Failed, Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1 },

@@ -99,8 +99,10 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
         data[field]!.ToString().ShouldBe("theirs");
     }
 
-    [RealKubernetesFact]
-    public async Task Undo_CreatedVolumeClaim_IsKeptUntilSelected()
+    [RealKubernetesTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Undo_CreatedVolumeClaim_IsKeptUnlessSelected(bool isSelected)
     {
         var name = await PrepareAsync();
         await File.AppendAllTextAsync(Path.Combine(_folder, "new.yaml"), """
@@ -110,19 +112,17 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
             """);
         var before = await ReadStateAsync(name);
 
-        var job = await fixture.RunShellAsync(_folder, $"kubectl -n {name} apply -f new.yaml\n:submit\n:undo");
-
-        job.Reviews[0].ShouldContain("an undo keeps it");
-        (await ReadStateAsync(name)).ShouldBe(before);
-        (await HasClaimAsync()).ShouldBeTrue();
-
+        var job = await fixture.RunShellAsync(_folder, $"kubectl -n {name} apply -f new.yaml\n:submit");
         var offer = await fixture.PostAsync("/api/v1/executions/undo/preview", new { ticket_id = job.Ticket });
         var kept = offer["not_undone"]!.AsArray().ShouldHaveSingleItem()!["selection_id"]!.ToString();
-        var undo = await fixture.PostAsync("/api/v1/executions/undo", new { ticket_id = job.Ticket, also_undo = new[] { kept } });
-        var deletion = await fixture.RunJobAsync(job.Ticket, ["run", "watch", $"{undo["session_id"]}"], _folder);
 
-        deletion.Reviews.ShouldHaveSingleItem().ShouldContain("delete persistentvolumeclaims/data");
-        (await HasClaimAsync()).ShouldBeFalse();
+        string[] selected = isSelected ? [kept] : [];
+        var undo = await fixture.PostAsync("/api/v1/executions/undo", new { ticket_id = job.Ticket, also_undo = selected });
+        var undone = await fixture.RunJobAsync(job.Ticket, ["run", "watch", $"{undo["session_id"]}"], _folder);
+
+        job.Reviews[0].ShouldContain("an undo keeps it");
+        undone.Reviews.ShouldHaveSingleItem().ShouldContain($"{(isSelected ? "delete" : "keep")} persistentvolumeclaims/data");
+        (await HasClaimAsync()).ShouldBe(!isSelected);
         (await ReadStateAsync(name)).ShouldBe(before);
 
         async Task<bool> HasClaimAsync() => (await fixture.Cluster.GetAsync($"/api/v1/namespaces/{name}/persistentvolumeclaims"))["items"]!

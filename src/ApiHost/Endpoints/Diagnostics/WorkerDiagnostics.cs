@@ -55,7 +55,11 @@ internal static class WorkerDiagnostics
         if (WorkerPresetRules.FindProblem(worker, policy) is not null)
             return Warn("does not accept the team preset, so it takes no staging or prod runs", SetPolicy("team"));
         if (WorkerSandboxRules.DescribeCauses(worker) is { } problem)
-            return Warn(problem, service.Diagnose);
+        {
+            var lacksOnlyCgroups = worker.Labels.ContainsKey(WorkerSandboxRules.ContainerLimitsLabel) && worker.Sandbox.Contains("prod-standard");
+            return Warn(problem, lacksOnlyCgroups ? "cavra worker token NAME --env prod  # for a worker outside containers" : service.Diagnose);
+        }
+
         return WorkerAcceptancePredictor.EnforcesPolicy(worker, policy)
             ? null
             : Warn("is not known to enforce the active policy, so it may refuse steps that the policy allows", SetPolicy("accepted"));

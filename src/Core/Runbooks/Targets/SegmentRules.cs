@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -28,14 +29,19 @@ public static class SegmentRules
             return Refusal.Create(ApiError.HostsInvalid, $"{other.Name} is in the network segment {other.Segment}, but the runbook's "
                 + $"worker_requirements name {requirements.NetworkSegment}. Remove that requirement, or choose other targets.");
         var groups = named.GroupBy(destination => destination.Segment!, destination => destination.Name, StringComparer.Ordinal).ToList();
-        if (groups.Count < 2 || !NeedsOneWorker(steps))
+        var isChange = NeedsOneWorker(steps);
+        if (groups.Count < 2 || !(isChange || steps.Any(step => IsEndless(step) && FindRequiredSegment([step]) is null)))
             return null;
-        return Refusal.Create(ApiError.HostsInvalid, FormatSplit(groups.Select(group => ($"segment {group.Key}", group.ToList()))));
+        var places = groups.Select(group => ($"segment {group.Key}", group.ToList()));
+        return Refusal.Create(ApiError.HostsInvalid, FormatSplit(places, isChange ? "change" : "followed log"));
     }
 
+    /// <summary>Returns whether a read would never end in one segment, and so never reach the next.</summary>
+    public static bool IsEndless(PlannedStep step) => Destination.List([step]).Skip(1).Any() && FollowDetector.IsFollow(step.Command.ToString());
+
     /// <summary>Tells how to divide a change that no single worker can reach.</summary>
-    public static string FormatSplit(IEnumerable<(string Place, List<string> Names)> groups) =>
-        "No single worker can reach all targets of this change. Submit it separately for each network: "
+    public static string FormatSplit(IEnumerable<(string Place, List<string> Names)> groups, string kind = "change") =>
+        $"No single worker can reach all targets of this {kind}. Submit it separately for each network: "
         + string.Join("; ", groups.Select(group => $"{FormatSelection(group.Names)} ({group.Place})")) + ".";
 
     private static string FormatSelection(List<string> names)

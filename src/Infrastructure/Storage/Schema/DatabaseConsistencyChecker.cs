@@ -36,7 +36,7 @@ internal static class DatabaseConsistencyChecker
             throw new StorageStartException(
                 "database_mismatch",
                 $"The database {DatabaseLocationFormatter.FormatLocation(connection)} is empty, but this server has used another. Correct "
-                    + $"CAVRA_DATABASE, or run `cavra restore FILE --replace`. To start a new installation, delete {usedDirectory}.");
+                    + $"CAVRA_DATABASE, or run `cavra restore FILE --replace`. To start a new installation, delete {usedDirectory} or its volume.");
     }
 
     internal static bool IsDuplicateObject(PostgresException error) => error.SqlState is PostgresErrorCodes.DuplicateTable

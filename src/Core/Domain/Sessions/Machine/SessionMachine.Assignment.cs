@@ -32,7 +32,7 @@ internal static partial class SessionMachine
             StopsBetweenHosts = offer.StopsBetweenHosts,
             CanEstimate = offer.CanEstimate && session.Steps.Any(step => step.Estimate is not null),
             Choice = turn.DecisionContext.HasEleventhFormat && WorkerMoveRules.CanMatter(session, offer.Choice) ? offer.Choice : null,
-            ContainerLimits = turn.DecisionContext.HasEleventhFormat ? offer.ContainerLimits : null,
+            ContainerLimits = offer.ContainerLimits,
             WorkerRelease = HasPreviews(session) ? offer.Release : null,
         });
         return turn.ToAcceptedDecision();

@@ -20,8 +20,8 @@ internal static class WorkerMoveRules
     private const int MaxSampledTargets = 64;
 
     /// <summary>Returns whether an assignment's alternatives are worth recording.</summary>
-    public static bool CanMatter(Session session, WorkerChoice? choice) =>
-        choice is not null && (!choice.Others.IsEmpty || Destination.List(session.Plan.Steps).Any(target => target.Segment is not null));
+    public static bool CanMatter(Session session, WorkerChoice? choice) => choice is not null
+        && (!choice.Others.IsEmpty || !session.Moves.IsEmpty || Destination.List(session.Plan.Steps).Any(target => target.Segment is not null));
 
     /// <summary>Returns the targets by which the dispatcher remembers and finds a worker.</summary>
     public static ImmutableArray<string> ListTargets(Session session) => session.Placement.Move switch
@@ -81,7 +81,12 @@ internal static class WorkerMoveRules
         }
 
         var failures = progress.Hosts.Values.Count(host => host.State == StepState.Failed && !IsUnreached(host));
-        if (failures >= step.Rollout?.StopAfter)
+        var isHalted = verdict.Reason is not (null or StepReason.Unreachable or StepReason.HostKeyChanged) && ListRemaining(session, step)
+            .Where(target => IsUnstarted(session, step, target) && target.IsServedBy(choice.Segment))
+            .Any(target => FindKnownWorker(session, step, target) is null);
+
+        // A worker leaves its own hosts out if it refuses the step, or if a canary fails.
+        if (isHalted || failures >= step.Rollout?.StopAfter)
             return default;
         var elsewhere = ListRemaining(session, step).FindAll(target => !target.IsServedBy(choice.Segment) && IsUnstarted(session, step, target));
         if (elsewhere.Exists(target => target.HasOwnResult))
@@ -144,7 +149,7 @@ internal static class WorkerMoveRules
     {
         var known = session.Placement.Choice!.Others.FirstOrDefault(other => other.Targets.Contains(target.Name) && target.IsServedBy(other.Segment));
         var canMove = known is not null && target.HasOwnResult && IsUnstarted(session, step, target) && session.Moves.Length < MaxMoves
-            && !IsApproved(session) && CanLeave(session) && FindFixedSegment(session) is null;
+            && !IsApproved(session) && CanLeave(session) && FindFixedSegment(session) is null && !SegmentRules.IsEndless(step);
         return canMove ? known!.WorkerId : null;
     }
 
