@@ -27,7 +27,8 @@ internal sealed class UndoEndpoints(
 
     private static readonly ListShape SelectionShape = new(
         "Undoes what the preview selects, and also these changes. Even an empty list includes the edits before an unknown program",
-        new TextShape("A selection_id from the preview", MaxSelectionIdLength, "^[0-9]+/[0-9]+$", "such as 12/1"), 0, UndoHistoryReader.MaxRuns);
+        new TextShape("A selection_id from the preview", MaxSelectionIdLength, "^[0-9]+/[0-9]+(/created)?$", "such as 12/1"),
+        0, UndoHistoryReader.MaxRuns);
 
     private static readonly ApiError[] ErrorCodes =
     [
@@ -80,7 +81,7 @@ internal sealed class UndoEndpoints(
 
     private static bool IsSelectionId(JsonElement item) =>
         item.ValueKind == JsonValueKind.String && item.GetString() is { Length: <= MaxSelectionIdLength } text
-        && text.Split('/') is [[_, ..] run, [_, ..] line] && (run + line).All(char.IsAsciiDigit);
+        && text.Split('/') is [[_, ..] run, [_, ..] line, .. [] or ["created"]] && (run + line).All(char.IsAsciiDigit);
 
     private static (UndoJob Job, string? Reason, string? Key) ReadJobRequest(JsonBody body) => (
         ReadJob(body),
