@@ -35,7 +35,12 @@ internal static class BackupLog
         const string Fix = "sudo cavra backup /var/backups/cavra-$(date +%F)  # regularly, and copy it to another machine";
         if (!int.TryParse(text, CultureInfo.InvariantCulture, out var days))
             return new(CheckName, DiagnosticStatus.Warning, "no `cavra backup` is on record", Fix);
-        var age = days == 0 ? "the last one is less than a day old" : $"the last one is {text} {(days == 1 ? "day" : "days")} old";
+        var age = days switch
+        {
+            0 => "the last one is less than a day old",
+            1 => "the last one is 1 day old",
+            _ => $"the last one is {text} days old",
+        };
         return days < MaxAgeDays ? DiagnosticCheck.ForSuccess(CheckName, age) : new(CheckName, DiagnosticStatus.Warning, age, Fix);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
     // The connection string that the restored server gets, or null for an embedded database.
     private string? _connectionString;
 
-    /// <summary>Whether the result is a copy, which must use nothing of the original and do nothing by itself.</summary>
+    /// <summary>Whether the result is a copy, which must not use the original's database or start automatic work.</summary>
     internal bool IsTrial { get; init; }
 
     /// <summary>After the restore, the lines that tell the operator what to review.</summary>

@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Processes;
 
 namespace Cavra.Actors.Cli.Setup;
 
-/// <summary>Keeps a server on the database of its own installation, and moves that installation to an empty one.</summary>
+/// <summary>Checks that a database belongs to this server's installation, and moves the installation to an empty database.</summary>
 internal sealed class InstallationDatabase(CliContext context, ServerConfigurationFiles files)
 {
     private const string IdState = "INSTALLATION";

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Cavra.Actors.Cli.Setup;
 
-/// <summary>Makes a server's settings fit the addresses that this machine has.</summary>
+/// <summary>Updates the addresses in a server's settings to those of this machine.</summary>
 internal static class MachineAddress
 {
     private const string ClusterVariable = "CAVRA_CLUSTER__ADDRESS";

@@ -63,7 +63,7 @@ public sealed record SiloSettings
     /// <summary>Whether traces include a span for each call between grains.</summary>
     public bool TracesGrainCalls { get; init; }
 
-    /// <summary>Whether the server is a copy of another installation, and so must do nothing by itself.</summary>
+    /// <summary>Whether the server is a copy of another installation, and so must start no automatic work.</summary>
     public bool IsTrial { get; init; }
 
     /// <inheritdoc cref="SharedSettings"/>

@@ -27,7 +27,7 @@ internal sealed class MachineSandboxSupport(ImmutableDictionary<string, (bool Ok
     internal ImmutableArray<string> SupportedProfiles =>
         [.. SandboxProfile.Names.Where(name => FindMissingControl(SandboxProfile.FindByName(name)!) is null)];
 
-    /// <summary>Returns whether the container's limits stand in for the profile's control group.</summary>
+    /// <summary>Returns whether the container's limits replace the profile's control group.</summary>
     internal bool UsesContainerLimits(SandboxProfile profile) =>
         profile.AcceptsContainerLimits && DetectedControls.ContainsKey(SandboxControlNames.ContainerLimits);
 

@@ -41,7 +41,7 @@ internal sealed class SandboxPipes : IDisposable
 
     internal SafeFileHandle TakeStatusReadEnd() => _statusRead;
 
-    /// <summary>Returns the explanation of a bwrap that has already exited. A worker that is process 1 reaps its children at once.</summary>
+    /// <summary>Returns the error output of a bwrap that has already exited. A worker that is process 1 reaps its children immediately.</summary>
     internal async Task<string> ReadEarlyErrorAsync()
     {
         await using var stream = new FileStream(ErrorRead, FileAccess.Read, bufferSize: 0);

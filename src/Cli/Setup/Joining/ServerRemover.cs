@@ -18,7 +18,7 @@ internal sealed class ServerRemover(CliContext context, ServerConfigurationFiles
         await client.EnsureReachableAsync();
         var database = await RestoredDatabase.OpenAsync(client);
 
-        // A renamed server leaves its old name behind.
+        // A server that was renamed still has a row under its old name.
         var silent = isRunning ? "AND seen_at < now() - interval '2 minutes'" : "";
         var names = await database.QueryAsync(
             $"DELETE FROM known_servers WHERE address = {DatabaseClient.QuoteText(peer.ToString())} {silent} RETURNING name");

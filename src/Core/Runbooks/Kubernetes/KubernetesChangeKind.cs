@@ -195,7 +195,7 @@ internal sealed class KubernetesChangeKind : ChangeKind
         return step with { Cluster = cluster, IsProvenReadOnly = readsPod };
     }
 
-    /// <summary>Entering a pod has no dry run, but the cluster can say whether it is allowed.</summary>
+    /// <summary>kubectl exec has no dry run, but the API server can check its permission.</summary>
     private static PlannedStep? PlanAccessCheck(PlannedStep step, string entered, InspectionScope scope)
     {
         StepCommand command = new() { Argv = ["kubectl", "auth", "can-i", "create", "pods", "--subresource=exec", "--namespace", entered] };

@@ -19,7 +19,7 @@ public abstract class StepTarget
     /// <summary>The hosts that the step's SSH connections lead to.</summary>
     public virtual ImmutableArray<PlannedHost> SshDestinations => [];
 
-    /// <summary>What the step's worker must reach.</summary>
+    /// <summary>The hosts, cluster or database that the step's worker must connect to.</summary>
     public virtual IEnumerable<Destination> Destinations => [];
 
     /// <summary>The users that the step logs in as.</summary>

@@ -10,7 +10,7 @@ internal sealed class PermissionChecker(KubernetesApiClient client)
     internal static string FormatRefusal(string action, string cluster) =>
         $"the cluster's RBAC rules do not let Cavra {action}. An admin can bind a role that allows it. To see the permissions: cavra kube check {cluster}";
 
-    /// <summary>Returns null if the server does not say.</summary>
+    /// <summary>Returns null if the API server gives no answer.</summary>
     internal async Task<bool?> IsAllowedAsync(KubernetesRequestInfo request, CancellationToken cancellationToken)
     {
         var attributes = new JsonObject

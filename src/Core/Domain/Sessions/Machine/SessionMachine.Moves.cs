@@ -75,7 +75,7 @@ internal static partial class SessionMachine
         return true;
     }
 
-    /// <summary>A read goes on with its remaining hosts. The previews of a change start again, because its worker must have seen them all.</summary>
+    /// <summary>A read continues with its remaining hosts. A change repeats all of its previews, because they must come from one worker.</summary>
     private static void RepeatOnNextWorker(SessionTurn turn, int number)
     {
         var session = turn.Session;
