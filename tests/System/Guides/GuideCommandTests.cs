@@ -88,7 +88,7 @@ public sealed partial class GuideCommandTests(DefaultInstallationFixture fixture
 
         if (CreateTokenIdRegex().Match(output.ToString()) is { Success: true } token) _token = token.Value;
         if (arguments is not ["run", "start", ..]) return;
-        _sessionId = CreateNumberRegex().Match(output.ToString()).Value;
+        _sessionId = CreateRunIdRegex().Matches(output.ToString()).ShouldHaveSingleItem(output.ToString()).Groups["id"].Value;
         await fixture.Client.ReadEventsUntilAsync(CurrentSessionId, e => e["event"]!.ToString() == "approval.requested");
     }
 
@@ -107,6 +107,7 @@ public sealed partial class GuideCommandTests(DefaultInstallationFixture fixture
     [GeneratedRegex("tok-[0-9a-f]{10}", RegexOptions.None, 10_000)]
     private static partial Regex CreateTokenIdRegex();
 
-    [GeneratedRegex(@"\d+", RegexOptions.None, 10_000)]
-    private static partial Regex CreateNumberRegex();
+    // Warnings come first, and can contain other numbers.
+    [GeneratedRegex(@"^run:? +(?<id>\d+)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 10_000)]
+    private static partial Regex CreateRunIdRegex();
 }
