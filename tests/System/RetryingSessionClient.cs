@@ -141,8 +141,19 @@ internal sealed class RetryingSessionClient(Func<string, HttpClient> createClien
 
     internal Task<JsonNode> GetSessionAsync(long session) => SendWithRetryAsync(_operator, HttpMethod.Get, $"/api/v1/executions/{session}", null, HttpStatusCode.OK);
 
+    /// <summary>Returns the session when it has ended or needs a person. Reading it again and again would take much of the server's time.</summary>
+    internal Task<JsonNode> WaitUntilSettledAsync(long session) => new Poller(WaitTimeout, TimeSpan.FromMilliseconds(20)).ReadUntilAsync(
+        async () =>
+        {
+            var view = await GetSessionAsync(session);
+            if (!IsSettled(view["state"]))
+                await ReadEventsUntilAsync(session, e => IsSettled(e["payload"]?["to"]), after: view["last_event_seq"]!.GetValue<long>());
+            return view;
+        },
+        view => IsSettled(view["state"]));
+
     /// <summary>Long-polls the session's events until one matches or the session ends, and returns all events received.</summary>
-    internal async Task<List<JsonNode>> ReadEventsUntilAsync(long session, Func<JsonNode, bool> predicate)
+    internal async Task<List<JsonNode>> ReadEventsUntilAsync(long session, Func<JsonNode, bool> predicate, long after = 0)
     {
         var events = new List<JsonNode>();
         using var timeout = new CancellationTokenSource(WaitTimeout);
@@ -150,7 +161,7 @@ internal sealed class RetryingSessionClient(Func<string, HttpClient> createClien
         {
             if (timeout.IsCancellationRequested)
                 throw new TimeoutException($"session {session} did not come that far within {WaitTimeout}\n{await DescribeStuckSessionAsync(session, events)}");
-            var since = events.Count == 0 ? 0 : events[^1]["event_id"]!.GetValue<long>();
+            var since = events.Count == 0 ? after : events[^1]["event_id"]!.GetValue<long>();
             var page = await SendWithRetryAsync(
                 _operator,
                 HttpMethod.Get,
@@ -169,6 +180,8 @@ internal sealed class RetryingSessionClient(Func<string, HttpClient> createClien
     }
 
     internal Task<List<JsonNode>> WaitForEndAsync(long session) => ReadEventsUntilAsync(session, _ => false);
+
+    private static bool IsSettled(JsonNode? state) => $"{state}" is "waiting_for_approval" or "paused" or "completed" or "failed";
 
     /// <summary>Returns diagnostics for a stuck session: its <c>why</c> response, its last events and the end of each process log.</summary>
     private async Task<string> DescribeStuckSessionAsync(long session, List<JsonNode> events)

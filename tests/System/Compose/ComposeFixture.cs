@@ -94,7 +94,7 @@ public sealed class ComposeFixture : IAsyncLifetime
     /// <summary>Waits until the run ends or needs a person, checks its state, and returns all that its requester can read.</summary>
     internal async Task<string> WaitForAsync(long run, string state)
     {
-        var actual = (await WaitUntilSettledAsync(run))["state"]!.ToString();
+        var actual = (await Client.WaitUntilSettledAsync(run))["state"]!.ToString();
         var report = await RunCliAsync("run", "show", $"{run}") + await RunCliAsync("run", "logs", $"{run}");
         TestContext.Current.TestOutputHelper!.WriteLine(report);
         actual.ShouldBe(state);
@@ -111,13 +111,10 @@ public sealed class ComposeFixture : IAsyncLifetime
     internal async Task ApproveWithoutWaitingAsync(long run)
     {
         // Only an unexpected state is worth the cost of a report.
-        if ((await WaitUntilSettledAsync(run))["state"]!.ToString() != "waiting_for_approval")
+        if ((await Client.WaitUntilSettledAsync(run))["state"]!.ToString() != "waiting_for_approval")
             await WaitForAsync(run, "waiting_for_approval");
         await Client.ApprovePendingRequestAsync(await Client.GetSessionAsync(run));
     }
-
-    private Task<JsonNode> WaitUntilSettledAsync(long run) => RunPoller.ReadUntilAsync(
-        () => Client.GetSessionAsync(run), session => session["state"]!.ToString() is "waiting_for_approval" or "paused" or "completed" or "failed");
 
     private long Track(string response)
     {

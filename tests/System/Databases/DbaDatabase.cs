@@ -102,6 +102,5 @@ internal sealed class DbaDatabase(DatabaseInstallationFixture fixture, MariaDbSe
 
     public void Dispose() => _proxy?.Dispose();
 
-    private async Task<SqlRun> WaitAsync(long id) => new(await DatabaseInstallationFixture.Poller.ReadUntilAsync(
-        () => fixture.Client.GetSessionAsync(id), view => $"{view["state"]}" is "waiting_for_approval" or "paused" or "completed" or "failed"));
+    private async Task<SqlRun> WaitAsync(long id) => new(await fixture.Client.WaitUntilSettledAsync(id));
 }

@@ -89,8 +89,7 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
 
         async Task<JsonNode> WaitForAsync(string expected)
         {
-            var session = await DatabaseInstallationFixture.Poller.ReadUntilAsync(
-                () => fixture.Client.GetSessionAsync(run), found => $"{found["state"]}" is "paused" or "completed" or "failed" || $"{found["state"]}" == expected);
+            var session = await fixture.Client.WaitUntilSettledAsync(run);
             output.WriteLine(await fixture.RunAsync("run", "show", $"{run}"));
             $"{session["state"]}".ShouldBe(expected);
             return session;

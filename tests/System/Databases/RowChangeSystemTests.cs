@@ -114,8 +114,7 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
 
         for (var state = ""; state != "paused";)
         {
-            var session = await DatabaseInstallationFixture.Poller.ReadUntilAsync(
-                () => Client.GetSessionAsync(run), view => $"{view["state"]}" is "waiting_for_approval" or "paused" or "failed" or "completed");
+            var session = await Client.WaitUntilSettledAsync(run);
             state = $"{session["state"]}";
             state.ShouldBeOneOf(["waiting_for_approval", "paused"], session.ToJsonString());
             if (state == "paused")

@@ -61,8 +61,7 @@ internal sealed class SqlTarget(DatabaseInstallationFixture fixture, MariaDbServ
         var votedStep = 0;
         while (true)
         {
-            var run = new SqlRun(await DatabaseInstallationFixture.Poller.ReadUntilAsync(
-                () => fixture.Client.GetSessionAsync(id), view => $"{view["state"]}" is "waiting_for_approval" or "paused" or "completed" or "failed"));
+            var run = new SqlRun(await fixture.Client.WaitUntilSettledAsync(id));
             if (run.State != "waiting_for_approval")
                 return run;
             await (beforeApproval?.Invoke() ?? Task.CompletedTask);

@@ -131,8 +131,7 @@ public sealed partial class HostRollbackSystemTests
         var id = await StartChangeAsync("web-1", [.. job.Commands.Select(command => command.Replace("@", folder))]);
         for (var votes = 0; ; votes++)
         {
-            var run = await JobPoller.ReadUntilAsync(
-                () => _site.Client.GetSessionAsync(id), view => $"{view["state"]}" is "waiting_for_approval" or "paused" or "completed" or "failed");
+            var run = await _site.Client.WaitUntilSettledAsync(id);
             if ($"{run["state"]}" == "paused")
                 await _site.Client.CancelSessionAsync(id);
             if ($"{run["state"]}" != "waiting_for_approval")

@@ -36,7 +36,6 @@ public sealed class NginxHostFixture : IAsyncLifetime
         ln -s /dev/null systemd-tmpfiles-setup.service
         """;
 
-    private static readonly Poller RunPoller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100));
     private HostSystemd? _systemd;
 
     internal static string? SkipReason { get; } = new SshHostsFactAttribute().Skip
@@ -110,7 +109,7 @@ public sealed class NginxHostFixture : IAsyncLifetime
     /// <summary>Waits until the run ends or needs a person, and checks its state.</summary>
     internal async Task<JsonNode> WaitForAsync(long run, string state)
     {
-        var session = await WaitUntilSettledAsync(run);
+        var session = await Client.WaitUntilSettledAsync(run);
         var report = await RunCliAsync("run", "show", $"{run}") + await RunCliAsync("run", "logs", $"{run}");
         TestContext.Current.TestOutputHelper!.WriteLine(report);
         session["state"]!.ToString().ShouldBe(state);
@@ -126,13 +125,10 @@ public sealed class NginxHostFixture : IAsyncLifetime
 
     internal async Task ApproveWithoutWaitingAsync(long run)
     {
-        var session = await WaitUntilSettledAsync(run);
+        var session = await Client.WaitUntilSettledAsync(run);
         // Only an unexpected state is worth the cost of a report.
         if (session["state"]!.ToString() != "waiting_for_approval")
             session = await WaitForAsync(run, "waiting_for_approval");
         await Client.ApprovePendingRequestAsync(session);
     }
-
-    private Task<JsonNode> WaitUntilSettledAsync(long run) => RunPoller.ReadUntilAsync(
-        () => Client.GetSessionAsync(run), session => session["state"]!.ToString() is "waiting_for_approval" or "paused" or "completed" or "failed");
 }
