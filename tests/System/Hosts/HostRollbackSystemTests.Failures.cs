@@ -12,7 +12,8 @@ public sealed partial class HostRollbackSystemTests
     [Fact]
     public async Task GeneratedJobs_KeepTheDataThatPlainSshKeeps()
     {
-        var setting = Array.ConvertAll((Environment.GetEnvironmentVariable("CAVRA_LIVE_DIFFERENTIAL") ?? "4:1").Split(':'), int.Parse);
+        var fallback = NightlyRun.IsActive ? "4:1" : "2:1";
+        var setting = Array.ConvertAll((Environment.GetEnvironmentVariable("CAVRA_LIVE_DIFFERENTIAL") ?? fallback).Split(':'), int.Parse);
         var outcomes = new List<string>();
         var faults = new List<string>();
         foreach (var seed in Enumerable.Range(setting[1], setting[0]))

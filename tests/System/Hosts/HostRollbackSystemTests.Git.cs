@@ -99,7 +99,7 @@ public sealed partial class HostRollbackSystemTests
     [Theory]
     [InlineData("git pull && /srv/check-settings", "check-settings")]
     [InlineData("git checkout version", "discards their local changes")]
-    [InlineData("curl -X POST -o answer localhost", "curl -X")]
+    [NightlyData("curl -X POST -o answer localhost", "curl -X")]
     public async Task GitOrDownload_WithoutAnUndo_SaysWhyAndRuns(string command, string reason)
     {
         await CreateDeploymentAsync();

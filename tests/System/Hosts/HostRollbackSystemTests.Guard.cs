@@ -101,6 +101,11 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Fact]
+    [CoveredBy(
+        "HostRollbackSystemTests.Guard_Queue_IsKeptOrRevertedWhole",
+        "HostRollbackSystemTests.Edit_CheckFails_FileIsRestored",
+        "HostRollbackSystemTests.Edit_FileChangesDuringApproval_DraftIsAppliedToTheNewVersion",
+        "LockoutGuardPlanTests.Compile_UndoOfAGuardedStep_IsGuardedOrElseWarnedAbout")]
     public async Task Guard_EditWithQueuedReload_StaysOnlyIfALoginWorks()
     {
         var start = await _gate.PrepareAsync(_site);

@@ -113,6 +113,10 @@ public sealed partial class HostRollbackSystemTests
 
     /// <summary>Both hosts are one machine, so they share all storage.</summary>
     [Theory]
+    [CoveredBy(
+        "HostRollbackSystemTests.Inspection_QueueChangesASharedFile_CompletesOnEveryHost",
+        "HostRollbackSystemTests.Inspection_FileChangesDuringApproval_OnlyTheApprovedDiffIsApplied",
+        "HostChangeTests.Step_FileChangedAfterPreview_DoesNotStart")]
     [InlineData("echo new >/srv/shared.conf", "completed")]
     [InlineData("echo other >/srv/shared.conf", "failed")]
     public async Task Inspection_SharedFileHasChanged_RunsOnlyIfItHasTheApprovedResult(string change, string state)

@@ -43,15 +43,16 @@ public sealed partial class HostRollbackSystemTests
 
     /// <summary>The oracle is the host: every record that exists before the undo must exist after it, outside Cavra's own copies.</summary>
     [Theory]
-    [InlineData(1)]
-    [NightlyData(2)]
-    [NightlyData(3)]
-    [NightlyData(4)]
-    public async Task UndoOffer_GeneratedJob_LosesNoData_AndWithholdsOnlyCopies(int seed)
+    [InlineData(2, 2)]
+    [NightlyData(1, 4)]
+    [NightlyData(2, 4)]
+    [NightlyData(3, 4)]
+    [NightlyData(4, 4)]
+    public async Task UndoOffer_GeneratedJob_LosesNoData_AndWithholdsOnlyCopies(int seed, int jobCount)
     {
         var random = new Random(seed);
         var folder = await CreateJobFolderAsync("for n in 0 1 2 3; do echo record-$n >data$n; echo size=1 >app$n.conf; done");
-        var jobs = Enumerable.Range(0, 4).Select(n => new Queue<string>(
+        var jobs = Enumerable.Range(0, jobCount).Select(n => new Queue<string>(
         [
             $"sed -i s/1/2/ {folder}/app{n}.conf",
             random.Next(2) == 0 ? $"cp {folder}/data{n} {folder}/copy{n}" : $"cat {folder}/data{n} > {folder}/copy{n}",
@@ -67,7 +68,7 @@ public sealed partial class HostRollbackSystemTests
 
         var state = await _site.RunOnWebAsync($"cat {folder}/* | sort -u");
         state.Trim().ShouldBe("record-0\nrecord-1\nrecord-2\nrecord-3\nsize=1", string.Join('\n', commands));
-        (offer["undone"]!.AsArray().Count, ListSelectionIds(offer).Length).ShouldBe((4, 4), "undone and withheld");
+        (offer["undone"]!.AsArray().Count, ListSelectionIds(offer).Length).ShouldBe((jobCount, jobCount), "undone and withheld");
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Theory]
-    [InlineData("old-healthy", "recovered")]
+    [NightlyData("old-healthy", "recovered")]
     [InlineData("old-down", "still_failing")]
     public async Task Rollback_RepeatsTheCheck_WhoseResultIsTheOutcome(string content, string outcome)
     {

@@ -49,6 +49,10 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
     }
 
     [Theory]
+    [CoveredBy(
+        "ActivationOrderTests.RollbackAndUndo_RestoreFiles_BeforeTheCommandsThatApplyThem",
+        "HostRollbackSystemTests.CheckFails_FileIsRestoredBeforeNginxReloads",
+        "HostRollbackSystemTests.UndoAll_QueuesAndWrittenRollback_RestoresFilesAndThenServicesWithOneApproval")]
     [NightlyData("edit restart")]
     [NightlyData("edit stop start")]
     [InlineData("stop edit start")]
