@@ -11,7 +11,8 @@ public sealed partial class ComposeSystemTests
         await _site.ResetAsync("services: {api: {image: '127.0.0.1:5000/shop:1', network_mode: host, stop_grace_period: 0s}}");
         await _site.RunAsync(Up);
         var version = 1;
-        foreach (var caller in table.Callers.Where(caller => caller != "shell"))
+        var callers = table.Callers.Where(caller => NightlyRun.IsActive ? caller != "shell" : caller is "terminal" or "mcp" or "runbook");
+        foreach (var caller in callers)
         {
             await _site.RunAsync($"sed -i s/shop:{version}/shop:{3 - version}/ compose.yaml");
             version = 3 - version;

@@ -94,7 +94,7 @@ public sealed partial class ComposeSystemTests : IClassFixture<ComposeFixture>
     }
 
     [Theory]
-    [InlineData("sed -i s/TAG=1/TAG=2/ .env\nsudo docker compose up -d", "1 2")]
+    [NightlyData("sed -i s/TAG=1/TAG=2/ .env\nsudo docker compose up -d", "1 2")]
     [NightlyData($"TAG=2 {Up}", "1 2")]
     [InlineData("docker stop shop-db-1", "1 -")]
     [InlineData($"docker compose down\n{Upgrade}\nsudo {Up}", "2 1")]

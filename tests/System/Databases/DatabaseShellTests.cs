@@ -40,7 +40,7 @@ public sealed class DatabaseShellTests(DatabaseInstallationFixture fixture)
         Assert.SkipUnless(File.Exists("/usr/bin/tmux"), "needs tmux");
         using var database = await CreateShopAsync(client);
 
-        await new ClientComparison(fixture, database, client).CompareAsync(database.Name, Prompt, quickCount: 3);
+        await new ClientComparison(fixture, database, client).CompareAsync(database.Name, Prompt, quickCount: 2);
     }
 
     [Fact]

@@ -332,7 +332,7 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
     }
 
     [Theory]
-    [InlineData(false)]
+    [NightlyData(false)]
     [InlineData(true)]
     public async Task WorkerKilledAtCommit_Rollback_RestoresOnlyACommittedChangeAndPausesAtALaterEdit(bool isDelivered)
     {

@@ -16,7 +16,7 @@ public sealed class SqlArchiveSequenceTests(DatabaseInstallationFixture fixture,
 
     [Theory]
     [InlineData(true)]
-    [InlineData(false)]
+    [NightlyData(false)]
     public async Task GeneratedJobs_KeepTheRowsThatTheNativeClientKeeps(bool isPostgres)
     {
         var settings = Array.ConvertAll((Environment.GetEnvironmentVariable("CAVRA_SQL_SEQUENCES") ?? "3:1").Split(':'), int.Parse);

@@ -22,7 +22,9 @@ public sealed class SqlSequenceTests(DatabaseInstallationFixture fixture, ITestO
 
     private async Task CompareSequencesAsync(bool isPostgres)
     {
-        var settings = Array.ConvertAll((Environment.GetEnvironmentVariable("CAVRA_SQL_SEQUENCES") ?? "6:1").Split(':'), int.Parse);
+        // Seeds 4 to 6 have every rollback mode, and failures of both row and schema changes.
+        var sequences = Environment.GetEnvironmentVariable("CAVRA_SQL_SEQUENCES") ?? (NightlyRun.IsActive ? "6:1" : "3:4");
+        var settings = Array.ConvertAll(sequences.Split(':'), int.Parse);
         using var target = await (isPostgres ? SqlTarget.AddPostgresAsync(fixture) : SqlTarget.AddMariaDbAsync(fixture));
         var outcomes = new List<string>();
 

@@ -6,7 +6,7 @@ namespace Cavra.Actors.SystemTests.Hosts;
 public sealed partial class ShellSystemTests
 {
     [Fact]
-    public Task TutorialSessions_EndAsInBash_OrAreRefusedFirst() => new BashComparison(_site).CompareAsync("web-1", "$", quickCount: 4);
+    public Task TutorialSessions_EndAsInBash_OrAreRefusedFirst() => new BashComparison(_site).CompareAsync("web-1", "$", quickCount: 2);
 
     [Theory]
     [InlineData("web-1")]

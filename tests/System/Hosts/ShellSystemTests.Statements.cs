@@ -13,7 +13,9 @@ public sealed partial class ShellSystemTests
         printf '#!/bin/sh\necho "$(date +%%s.%%N) $0 $*" >>"${0%%/*}/log"\n[ $1 = undo ] || [ -d "${0%%/*}/$2" ]\n' >mark; chmod +x mark; touch log
         """;
 
-    public static TheoryData<int> StatementSeeds => [.. Enumerable.Range(1, NightlyRun.IsActive ? 80 : 8)];
+    // The five seeds of every run have both host orders, a success, failures with and without a pause, and every kind of line.
+    public static TheoryData<int> StatementSeeds =>
+        [.. Enumerable.Range(1, 80).Where(seed => NightlyRun.IsActive || seed is 1 or 3 or 4 or 7 or 8)];
 
     [Theory]
     [MemberData(nameof(StatementSeeds))]
