@@ -5,12 +5,12 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Chaos;
 
 /// <summary>
-/// Kills the API server and workers with SIGKILL at random points while sessions run: 3 rounds, or 30 with <c>CAVRA_NIGHTLY=1</c>. Every
+/// Kills the API server and workers with SIGKILL at random points while sessions run: 2 rounds, or 30 with <c>CAVRA_NIGHTLY=1</c>. Every
 /// session must end, no step may run twice, and no event may be missing (F01, B06).
 /// </summary>
 public sealed class KilledProcessesTests(ITestOutputHelper output)
 {
-    private static readonly int KillCount = NightlyRun.IsActive ? 30 : 3;
+    private static readonly int KillCount = NightlyRun.IsActive ? 30 : 2;
 
     [Fact]
     public async Task F01_Recovery_ProcessesKilledRepeatedly_SessionsEndConsistently()

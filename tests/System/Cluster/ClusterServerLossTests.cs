@@ -151,7 +151,9 @@ public sealed class ClusterServerLossTests(EngineClusterFixture cluster, ITestOu
         using var client = new RetryingSessionClient(cluster.Running.CreateClient);
         var marks = await MarkerFileRunbook.UploadRunbookAsync(cluster.Running, client, "rb-cluster-replaced");
         var sessions = new List<long>();
-        foreach (var server in new[] { "silo-1", "silo-2", "api-2", "api" })
+        var servers = new List<string> { "silo-1", "silo-2", "api-2", "api" };
+        if (!NightlyRun.IsActive) servers.Remove("api-2");
+        foreach (var server in servers)
         {
             for (var n = 0; n < 3; n++)
                 sessions.Add(

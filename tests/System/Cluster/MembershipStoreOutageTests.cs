@@ -6,7 +6,7 @@ namespace Cavra.Actors.SystemTests.Cluster;
 [Collection(ClusterCollection.Name)]
 public sealed class MembershipStoreOutageTests(ProcessClusterFixture cluster)
 {
-    private const int SessionCount = 8;
+    private static readonly int SessionCount = NightlyRun.IsActive ? 8 : 4;
 
     [Fact]
     public async Task Cluster_RedisUnresponsive_KeepsRunningSessions()

@@ -43,7 +43,7 @@ public sealed class SiloProgramTests : IDisposable
     }
 
     [Theory]
-    [InlineData("CAVRA_API_PORT")]
+    [NightlyData("CAVRA_API_PORT")]
     [InlineData("CAVRA_CLUSTER__SILO_PORT")]
     public async Task Silo_PortInUse_FailsNamingSetting(string variable)
     {

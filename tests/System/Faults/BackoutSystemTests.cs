@@ -7,8 +7,8 @@ namespace Cavra.Actors.SystemTests.Faults;
 [Collection(FaultCollection.Name)]
 public sealed class BackoutSystemTests(FaultInstallationFixture installation)
 {
-    private const int SessionCount = 10;
     private const string FlagPath = "/api/v1/feature-flags/worker_orchestration.enabled";
+    private static readonly int SessionCount = NightlyRun.IsActive ? 10 : 2;
 
     [Fact]
     public async Task F05_Backout_SessionsRunning_CancelsThemAndKillsTheirProcesses()

@@ -115,6 +115,10 @@ public sealed class UnresponsiveWorkerTests(FaultInstallationFixture installatio
     }
 
     [Fact]
+    [CoveredBy(
+        "WorkerMachineTimeoutTests.B04_RestoreStatus_SilentWorker_GetsFullGracePeriod",
+        "WorkerGrainTests.B04_GetWorkerView_SilentFor20SecondsAfterRestart_IsNotOffline",
+        "UnresponsiveWorkerTests.B05_Worker_ThawedAfterFailover_IsFencedOff")]
     public async Task B04_ServerRestart_SilentWorker_GetsFullGracePeriod()
     {
         var (marker, testId) = (FaultInstallationFixture.CreateProcessMarker(), Guid.NewGuid().ToString("N")[..8]);

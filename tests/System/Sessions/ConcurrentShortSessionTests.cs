@@ -9,7 +9,7 @@ namespace Cavra.Actors.SystemTests.Sessions;
 public sealed class ConcurrentShortSessionTests(ITestOutputHelper output)
 {
     private const int Concurrency = 48;
-    private static readonly int SessionCount = NightlyRun.IsActive ? 60_000 : 200;
+    private static readonly int SessionCount = NightlyRun.IsActive ? 60_000 : 2 * Concurrency;
 
     [Fact]
     public async Task CreateSession_ManyConcurrentWithPreferWait_AllReturnCompleted()

@@ -36,7 +36,7 @@ public sealed class InterruptedStartTests : IDisposable
     [InlineData(UpStartupStage.Database, "INT")]
     [NightlyData(UpStartupStage.Engine, "TERM")]
     [NightlyData(UpStartupStage.Worker, "INT")]
-    [InlineData(UpStartupStage.WorkerSandbox, "TERM")]
+    [NightlyData(UpStartupStage.WorkerSandbox, "TERM")]
     public async Task Up_InterruptedDuringStartup_LeavesNothingRunning(UpStartupStage stage, string signal)
     {
         // The PostgreSQL user needs permission to traverse the directory.

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Up;
 
@@ -55,6 +56,7 @@ public sealed class SupervisorTests : IAsyncDisposable
     [Fact]
     public async Task F01_Down_PostgresRestartedThenUpKilled_StopsRemainingProcesses()
     {
+        _up.Variables["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath;
         await _up.StartAsync();
         var first = PidsFile.Read(_up.Data.PidsFilePath)!.Postgres;
         // Make the PIDs file unwritable, as on a full disk. A killed process must still be restarted.

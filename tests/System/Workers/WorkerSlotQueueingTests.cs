@@ -15,6 +15,11 @@ public sealed class WorkerSlotQueueingTests(FaultInstallationFixture installatio
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
 
     [Fact]
+    [CoveredBy(
+        "WorkerConcurrencyLimitTests.Commands_ExceedMaxConcurrency_StartInOrder",
+        "WorkerConcurrencyLimitTests.Command_RevokedWhileHoldingSlot_PassesSlotToNext",
+        "WorkerMachineTests.ReserveSlot_WaitingSessions_FreeSlotsUpToMaxWaiting",
+        "SessionGrainTimeoutTests.StepDeadline_StepQueuedOnWorker_KeepsWaitingAndExplainsWhy")]
     public async Task Worker_MoreApprovedSessionsThanSlots_RunsThemInOrder()
     {
         await installation.StartWorkerAsync("local-2", "--max-concurrency", "1", "--capabilities", "one-at-a-time");

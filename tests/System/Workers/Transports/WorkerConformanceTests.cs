@@ -35,6 +35,7 @@ public abstract class WorkerConformanceTests(TransportWorkerFixture worker)
     [Fact]
     public async Task Registration_SecondKeyForSameName_IsRejected()
     {
+        SkipUnlessNightlyOr(worker.IsGrainClient);
         var folder = Directory.CreateDirectory(Path.Combine(worker.Folder, "second")).FullName;
         await worker.EnrollWorkerAsync(folder);
 
@@ -58,6 +59,7 @@ public abstract class WorkerConformanceTests(TransportWorkerFixture worker)
     [Fact]
     public async Task CriticalStep_RunsOnlyAfterApproval()
     {
+        SkipUnlessNightlyOr(!worker.IsGrainClient);
         var sessionId = await worker.StartSessionAsync("approval", "steps: [{name: Gated, command: [echo, approved], critical: true, confidence_score: 0.99}]");
         TransportWorkerFixture.ReadOutput(await Client.WaitForEventAsync(sessionId, "approval.requested")).ShouldBeEmpty();
 
@@ -108,6 +110,7 @@ public abstract class WorkerConformanceTests(TransportWorkerFixture worker)
     [SshHostsFact]
     public async Task HostLogin_HostTrustsCa_UsesSignedCertificate()
     {
+        SkipUnlessNightlyOr(worker.IsGrainClient);
         const string sshdConfig = "TrustedUserCAKeys /etc/ssh/cavra_ca.pub\nAuthorizedPrincipalsFile /etc/ssh/cavra_principals/%u";
         await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("trusting") { ExtraSshdConfig = sshdConfig });
         await using var trustingHost = await CaTrustingHost.AddToInventoryAsync(worker.Cluster.CreateClient, hosts["trusting"]);
@@ -134,6 +137,7 @@ public abstract class WorkerConformanceTests(TransportWorkerFixture worker)
     [Fact]
     public async Task Sigterm_StepRunning_FinishesStepBeforeUnregistering()
     {
+        SkipUnlessNightlyOr(worker.IsGrainClient);
         var (sessionId, releaseFile) = await StartBlockedSessionAsync("drain");
 
         RunningInstallation.SendSignal(worker.Process, "TERM");
@@ -151,6 +155,7 @@ public abstract class WorkerConformanceTests(TransportWorkerFixture worker)
     [Fact]
     public async Task Unregister_WorkerStillRunning_StaysOutUntilItHasANewKey()
     {
+        SkipUnlessNightlyOr(!worker.IsGrainClient);
         await worker.WaitForWorkerAsync(w => w["state"]!.ToString() == "idle");
         var log = worker.Cluster.ReadLog(worker.Name);
 
@@ -180,6 +185,10 @@ public abstract class WorkerConformanceTests(TransportWorkerFixture worker)
         await worker.Cluster.WaitForRestartAsync(worker.FirstServer, serverPid);
         TransportWorkerFixture.ReadOutput(events).ShouldBe("before\nafter\n");
     }
+
+    /// <summary>Leaves a case to the nightly run on a transport whose own part in it is checked by other tests.</summary>
+    private static void SkipUnlessNightlyOr(bool runsEveryTime) =>
+        Assert.SkipUnless(NightlyRun.IsActive || runsEveryTime, "an exhaustive variant; set CAVRA_NIGHTLY=1");
 
     /// <summary>Starts a session whose step waits until the returned file exists.</summary>
     private async Task<(long Run, string Release)> StartBlockedSessionAsync(string topic)
