@@ -35,7 +35,7 @@ public sealed class SmallTeamTests(BuiltInAccountsFixture fixture) : IAsyncLifet
     }
 
     [Theory]
-    [InlineData(true)]
+    [NightlyData(true)]
     [InlineData(false)]
     public async Task TeamOfTwo_NeedsAFreshConfirmationAndTheColleague(bool confirmsFirst)
     {

@@ -17,7 +17,8 @@ public sealed class BackoutTests(ApiFixture fixture)
     {
         var tenant = fixture.CreateTenant();
         await CreateRunbooksAsync(tenant);
-        for (var round = 0; round < 3; round++)
+        var rounds = NightlyRun.IsActive ? 3 : 2;
+        for (var round = 0; round < rounds; round++)
         {
             (await tenant.Admin.PutAsync(FlagPath, new { enabled = true, reason = "r" })).Status.ShouldBe(200);
             await using var worker = await tenant.ConnectWorkerAsync($"w-{tenant.Name}-{round}");
@@ -58,7 +59,7 @@ public sealed class BackoutTests(ApiFixture fixture)
             .EnumerateArray()
             .Select(s => s.GetProperty("state").GetString())
             .ShouldBeSubsetOf(["completed", "cancelled"]);
-        (await tenant.Viewer.GetAsync($"/api/v1/workers/w-{tenant.Name}-2"))["sessions"].GetArrayLength().ShouldBe(0);
+        (await tenant.Viewer.GetAsync($"/api/v1/workers/w-{tenant.Name}-{rounds - 1}"))["sessions"].GetArrayLength().ShouldBe(0);
     }
 
     [Fact]

@@ -63,7 +63,8 @@ public sealed class DatabasePageTests(ConsoleFixture fixture) : IClassFixture<De
     public async Task Approval_ThousandsOfRows_LoadsOnePageAtATime()
     {
         await using var person = await fixture.SignInAsync("operator");
-        var run = await SubmitAsync(person.Page, "INSERT INTO order_items SELECT 1, 'gift ' || n, 1 FROM generate_series(1, 10000) n");
+        var (rows, shownRows) = NightlyRun.IsActive ? ("10000", "10,000") : ("3000", "3,000");
+        var run = await SubmitAsync(person.Page, $"INSERT INTO order_items SELECT 1, 'gift ' || n, 1 FROM generate_series(1, {rows}) n");
         await using var approver = await fixture.SignInAsync("approver");
         var page = approver.Page;
         var requestCount = 0;
@@ -71,7 +72,7 @@ public sealed class DatabasePageTests(ConsoleFixture fixture) : IClassFixture<De
 
         await page.GotoAsync(run);
 
-        await page.GetByText("1 to 20 of 10,000 rows").WaitForAsync();
+        await page.GetByText($"1 to 20 of {shownRows} rows").WaitForAsync();
         requestCount.ShouldBe(1);
         await PageQualityChecker.SaveScreenshotAsync(page, "console-many-rows");
         for (var click = 0; click < 50; click++)

@@ -15,7 +15,12 @@ public sealed class ReadGrantPageTests(ConsoleFixture fixture)
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
         var policy = Path.Combine(folder, "policy.yaml");
         await File.WriteAllTextAsync(policy, "preset: team\nsettings: {read_grants: offer}\n");
-        var settings = new Dictionary<string, string> { ["CAVRA_POLICY__DATA"] = policy, ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1" };
+        var settings = new Dictionary<string, string>
+        {
+            ["CAVRA_POLICY__DATA"] = policy,
+            ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
+            ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
+        };
         await using var installation = await RunningInstallation.StartAsync(folder, 1, 1, settings);
         await RequestReadAsync(installation);
         await using var approver = await fixture.OpenOtherInstanceAsync(new Uri(installation.Dev.Console));

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Pages;
 
-/// <summary>Tests the console on a busy instance: 200 runs, long names and many connected browsers.</summary>
+/// <summary>Tests the console on a busy instance: many runs, long names and many connected browsers.</summary>
 [Collection(ConsoleCollection.Name)]
 public sealed class BusyInstanceTests(ConsoleFixture fixture)
 {
@@ -14,13 +14,14 @@ public sealed class BusyInstanceTests(ConsoleFixture fixture)
     private static readonly Uri DemoHistoryUri = new("/api/v1/demo/history", UriKind.Relative);
 
     [Fact]
-    public async Task SessionLists_200Sessions_ShowManyRowsWithoutLayoutProblems()
+    public async Task SessionLists_ManySessions_ShowManyRowsWithoutLayoutProblems()
     {
         using var admin = fixture.Installation.CreateClient("admin");
         using var operators = fixture.Installation.CreateClient("operator");
         using var colleague = fixture.Installation.CreateClient();
         colleague.DefaultRequestHeaders.Authorization = new("Bearer", fixture.CreateToken(LongUserName, "operator"));
-        using (var seeded = await admin.PostAsJsonAsync(DemoHistoryUri, new { runs = 200, days = 14 })) seeded.IsSuccessStatusCode.ShouldBeTrue();
+        var runs = NightlyRun.IsActive ? 200 : 60;
+        using (var seeded = await admin.PostAsJsonAsync(DemoHistoryUri, new { runs, days = 14 })) seeded.IsSuccessStatusCode.ShouldBeTrue();
         var waiting = new List<long>();
         try
         {

@@ -35,7 +35,7 @@ public sealed class LiveUpdateTests(ConsoleFixture fixture)
     // Advances the page's clock by 30 seconds, which would trigger any polling timer.
     [Theory]
     [InlineData("/")]
-    [InlineData("/executions?show=all")]
+    [NightlyData("/executions?show=all")]
     [NightlyData("/workers")]
     [NightlyData("/schedules")]
     public async Task LiveUpdates_IdleTab_SendsNoRequests(string path)

@@ -17,9 +17,12 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         using var client = fixture.Installation.CreateClient("operator");
         fixture.Receiver.EnqueueResponse(503);
         await PostJsonAsync(client, AuditsPath, new { delivery_provider = "webhook", retries = 0 });
-        await PostJsonAsync(client, AuditsPath + "/retry-plan", new { retry_policy = new { retry_delay_minutes = 0 } });
+        // Deciding on a retry that is not due yet also plans it again. In the nightly run, SpecificationTourTests checks that case.
+        var delay = NightlyRun.IsActive ? 0 : 15;
+        await PostJsonAsync(client, AuditsPath + "/retry-plan", new { retry_policy = new { retry_delay_minutes = delay } });
 
         await using var person = await fixture.SignInAsync("operator");
+        await SendWorkerAlertAsync(person);
         var clicks = await ClickCounter.StartAtHomePageAsync(person);
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Settings", Exact = true }).ClickAsync();
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Advanced", Exact = true }).ClickAsync();
@@ -50,6 +53,14 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         var rows = await client.GetFromJsonAsync<JsonElement>($"{DrillsPath}?acknowledgement_state=deferred");
         var acknowledgement = rows.GetProperty("items")[0].GetProperty("retry_acknowledgement");
         (acknowledgement.GetProperty("acknowledged_by").GetString(), acknowledgement.GetProperty("notes").GetString()).ShouldBe(("operator", "after the freeze"));
+    }
+
+    private static async Task SendWorkerAlertAsync(BrowserUser person)
+    {
+        await person.Page.GotoAsync("/assurance");
+        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Send Worker Alert", Exact = true }).ClickAsync();
+        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Send", Exact = true }).ClickAsync();
+        await person.Page.GetByText("Alert sent.").WaitForAsync();
     }
 
     private static async Task PostJsonAsync(HttpClient client, string path, object body)

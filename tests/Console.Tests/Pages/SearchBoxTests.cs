@@ -7,7 +7,7 @@ public sealed class SearchBoxTests(ConsoleFixture fixture)
 {
     [Theory]
     [InlineData("viewer", "/executions", "Command, target or ticket")]
-    [InlineData("auditor", "/audit", "Search all fields")]
+    [NightlyData("auditor", "/audit", "Search all fields")]
     public async Task SearchBox_PauseBetweenWords_KeepsBothWords(string role, string path, string label)
     {
         await using var person = await fixture.SignInAsync(role);

@@ -8,6 +8,10 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 public sealed class SpecificationTourTests(ConsoleFixture fixture)
 {
     [Fact]
+    [CoveredBy(
+        "RetryDecisionTests.AcknowledgeRetries_OffersFiveDecisionsAndRecordsSelection",
+        "HandoffPageTests.Handoff_OpenedFromPalette_ShowsTheApiResponse",
+        "WatchAndApproveTests.Session_ApprovedByAnotherUser_CompletesInBothBrowsers")]
     public async Task FreshInstance_WithSampleData_CompletesTheThreeWorkflows()
     {
         await using var installation = await RunningInstallation.StartAsync();

@@ -130,8 +130,8 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Beco
     [SshHostsTheory]
     [InlineData("open", false)]
     [InlineData("narrow", false)]
-    [InlineData("password", false)]
-    [InlineData("open", true)]
+    [NightlyData("password", false)]
+    [NightlyData("open", true)]
     [InlineData("password", true)]
     [InlineData("doas", true)]
     public async Task Become_Cancelled_LeavesNoRootProcesses(string host, bool isScript)
@@ -149,7 +149,7 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Beco
     }
 
     [SshHostsTheory]
-    [InlineData(false)]
+    [NightlyData(false)]
     [InlineData(true)]
     public async Task Become_TimedOut_LeavesNoRootProcesses(bool isScript)
     {

@@ -53,7 +53,7 @@ public sealed partial class PlaybookStepTests
             """;
         var folder = CreateFolder(("ansible.cfg", "[defaults]\ninventory = hosts\n"), ("hosts", "other\n[web]\nweb-1\nweb-2\n"));
 
-        var log = await CompareWithAnsiblePlaybookAsync(Play, folder, new Rollout(2, 1, 0));
+        var log = await CompareWithAnsiblePlaybookAsync(Play, folder, new Rollout(2, 1, 0), isLogKnown: true);
 
         log.ShouldBe("web-1 migrated\nweb-1 of ['web-1', 'web-2']\nweb-2 of ['web-1', 'web-2']\n");
     }
@@ -82,8 +82,11 @@ public sealed partial class PlaybookStepTests
 
     private static StepExecution SetRollout(StepExecution step, Rollout rollout) => step with { Planned = step.Planned! with { Rollout = rollout } };
 
-    /// <summary>Runs a playbook as a step and directly with local connections, checks that both write the same log, and returns it.</summary>
-    private async Task<string> CompareWithAnsiblePlaybookAsync(string play, string folder, Rollout rollout)
+    /// <summary>
+    /// Runs a playbook as a step and directly with local connections, checks that both write the same log, and returns it. If the caller
+    /// asserts the whole log, the direct run only confirms that expectation, so it is left to the nightly run.
+    /// </summary>
+    private async Task<string> CompareWithAnsiblePlaybookAsync(string play, string folder, Rollout rollout, bool isLogKnown = false)
     {
         var (remoteLog, localLog) = ($"/tmp/{Path.GetFileName(folder)}.log", folder + ".log");
         var (result, _) = await RunPlaybookAsync(
@@ -91,6 +94,8 @@ public sealed partial class PlaybookStepTests
             [HostStepFactory.CreatePlannedHost(hostFixture.Hosts["other"]), .. hostFixture.CreatePlannedWebHosts()],
             folder: folder, configureStep: step => SetRollout(step, rollout));
         result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        var log = (await hostFixture.Hosts.RunCommandAsync("other", "cat " + remoteLog)).Output;
+        if (isLogKnown && !NightlyRun.IsActive) return log;
 
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec ansible-playbook -c local site.yml -e \"log=$0\" </dev/null 2>&1", localLog])
         {
@@ -105,7 +110,6 @@ public sealed partial class PlaybookStepTests
         await process.WaitForExitAsync(timeout.Token);
         process.ExitCode.ShouldBe(0, output);
 
-        var log = (await hostFixture.Hosts.RunCommandAsync("other", "cat " + remoteLog)).Output;
         log.ShouldBe(await File.ReadAllTextAsync(localLog, timeout.Token));
         return log;
     }

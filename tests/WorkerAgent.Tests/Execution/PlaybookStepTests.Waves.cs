@@ -67,7 +67,7 @@ public sealed partial class PlaybookStepTests
         var folder = CreateFolder([.. SharingFiles, ("stored", "fixed\n"),
             ("ansible.cfg", "[defaults]\ninventory = hosts\nforks = 1\n"), ("hosts", "other\n[web]\nweb-1 site=fra\nweb-2 site=fra\n")]);
 
-        var log = await CompareWithAnsiblePlaybookAsync(Play, folder, new Rollout(1, 1, 0));
+        var log = await CompareWithAnsiblePlaybookAsync(Play, folder, new Rollout(1, 1, 0), isLogKnown: true);
 
         log.ShouldBe("web-1 web-1 frafra 7 fixed alone 20\nweb-2 web-2 frafra 7 fixed alone 20\n");
     }

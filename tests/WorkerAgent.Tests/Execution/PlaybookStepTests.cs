@@ -31,7 +31,6 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
             """;
 
         var (first, observer) = await RunPlaybookAsync(Play, ["site.yml", "-e", "release={{ 7*7 }}"]);
-        var (second, _) = await RunPlaybookAsync(Play, ["site.yml", "-e", "release={{ 7*7 }}"]);
 
         first.Outcome.ShouldBe(StepOutcome.Succeeded, first.Detail + first.StderrTail + observer.GetText("stdout"));
         var output = observer.Chunks.Where(c => c is { Type: "stdout", Host: "web-1" }).Aggregate("", (text, chunk) => text + chunk.Data);
@@ -41,6 +40,9 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         observer.Chunks.SelectMany(c => c.Hosts.IsDefault ? [] : c.Hosts).Where(h => h.State == StepState.Succeeded).Select(h => h.Host)
             .ShouldBe(["web-1", "web-2"], ignoreOrder: true);
         (await hostFixture.Hosts.RunCommandAsync("web-2", "cat '/etc/motd.d-{{ 7*7 }}'")).Output.ShouldBe("from web-2 in fra\n");
+        if (!NightlyRun.IsActive) return;
+
+        var (second, _) = await RunPlaybookAsync(Play, ["site.yml", "-e", "release={{ 7*7 }}"]);
         second.Outcome.ShouldBe(StepOutcome.Succeeded);
     }
 

@@ -91,6 +91,9 @@ public sealed class WorkerProcessTests : IAsyncLifetime
 
     /// <summary>Restarting a worker must not block on a session that is waiting for approval.</summary>
     [Fact]
+    [CoveredBy(
+        "WorkerRestartTests.B09_Drain_SessionAwaitsApproval_SessionResumesAfterRestart",
+        "WorkerProcessTests.B09_Sigterm_DuringStep_DrainsAndExitsWithZero")]
     public async Task B09_Sigterm_SessionAwaitsApproval_SessionResumesAfterRestart()
     {
         var worker = StartWorker();
@@ -113,6 +116,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     /// The step was approved while the worker was stopped. The session requests any worker and is assigned to the same one again.
     /// </summary>
     [Fact]
+    [CoveredBy("WorkerRestartTests.Session_RevokedAndReassignedAfterRestart_KeepsItsFiles")]
     public async Task Session_ReassignedAfterWorkerRestart_KeepsItsFiles()
     {
         var worker = StartWorker();
@@ -138,6 +142,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     }
 
     [Fact]
+    [CoveredBy("WorkerProcessTests.Sigterm_OrchestratorUnreachableDuringStep_ReportsAfterRestart")]
     public async Task Sigterm_OrchestratorUnreachable_Exits()
     {
         var worker = StartWorker();
@@ -160,6 +165,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         SendSignal(worker, "TERM");
         await File.WriteAllTextAsync(Path.Combine(_folder, "data", "work", "asg-1-1", "go"), "");
         await worker.WaitForExitAsync().WaitAsync(OrchestratorStandIn.WaitTimeout);
+        worker.ExitCode.ShouldBe(0);
         await RestartOrchestratorAsync();
         StartWorker();
         (await _orchestrator.WaitForFrameAsync<StepResultFrame>()).Stdout.ShouldBe("finished\n");
@@ -167,7 +173,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
 
     [Theory]
     [InlineData("INT")]
-    [InlineData("TERM")]
+    [NightlyData("TERM")]
     public async Task Signal_DuringSandboxSelfTest_LeavesNoProcesses(string signal)
     {
         var label = SandboxInfrastructure.GetSandboxLabel(Path.Combine(_folder, "data"));

@@ -24,7 +24,7 @@ public sealed class LogReloadProcessTests : IDisposable
     }
 
     [Theory]
-    [InlineData("env")]
+    [NightlyData("env")]
     [InlineData("nohup")]
     public async Task Sighup_SettingsChanged_ReloadsOnlyValidSettings(string launcher)
     {
