@@ -1,15 +1,15 @@
+using System.Reflection;
 using Xunit.v3;
 
 namespace Cavra.Actors.Nightly;
 
-/// <summary>
-/// Leaves a slow test to the nightly run, because cheaper tests check its behavior in every run. It still runs if you select it by name.
-/// </summary>
+/// <summary>Skips a slow test except in the nightly run, because cheaper tests check its behavior in every run.</summary>
 /// <param name="tests">Those tests, each as <c>Class.Method</c>.</param>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class CoveredByAttribute(params string[] tests) : Attribute, ITraitAttribute
+internal sealed class CoveredByAttribute(params string[] tests) : BeforeAfterTestAttribute
 {
     public string[] Tests { get; } = tests;
 
-    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Run", "Nightly")];
+    public override void Before(MethodInfo methodUnderTest, IXunitTest test) =>
+        Assert.SkipUnless(NightlyRun.IsActive, "covered by cheaper tests; set CAVRA_NIGHTLY=1");
 }

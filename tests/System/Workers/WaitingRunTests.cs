@@ -11,13 +11,6 @@ namespace Cavra.Actors.SystemTests.Workers;
 public sealed class WaitingRunTests
 {
     [SshHostsFact]
-    [CoveredBy(
-        "SessionStepCheckTests.I9_HostChangedWhileWaiting_StopsStepAndNamesTheChange",
-        "SessionStepCheckTests.I9_FreezeAcceptedWhileWaiting_StopsFirstChange",
-        "SessionStepCheckTests.I9_NewApprovalRequirement_AsksAgainOnceForAllRemainingSteps",
-        "SeedSweepTests.Sweep_FiftyFurtherSeeds_HoldsInvariants",
-        "TenantScalingTests.PlanSession_HostAddedThroughApiHost_EverySiloSeesItAtOnce",
-        "TenantScalingTests.PlanSession_PolicyAcceptedThroughApiHost_EverySiloAppliesItAtOnce")]
     public async Task I9_ProdRun_HostMovedThenFrozenThenTwoApproversRequired_ChangesHostOnlyWhenAllowed()
     {
         await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("waiting"));

@@ -91,9 +91,6 @@ public sealed class WorkerProcessTests : IAsyncLifetime
 
     /// <summary>Restarting a worker must not block on a session that is waiting for approval.</summary>
     [Fact]
-    [CoveredBy(
-        "WorkerRestartTests.B09_Drain_SessionAwaitsApproval_SessionResumesAfterRestart",
-        "WorkerProcessTests.B09_Sigterm_DuringStep_DrainsAndExitsWithZero")]
     public async Task B09_Sigterm_SessionAwaitsApproval_SessionResumesAfterRestart()
     {
         var worker = StartWorker();
@@ -116,7 +113,6 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     /// The step was approved while the worker was stopped. The session requests any worker and is assigned to the same one again.
     /// </summary>
     [Fact]
-    [CoveredBy("WorkerRestartTests.Session_RevokedAndReassignedAfterRestart_KeepsItsFiles")]
     public async Task Session_ReassignedAfterWorkerRestart_KeepsItsFiles()
     {
         var worker = StartWorker();
