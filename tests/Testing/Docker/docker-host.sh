@@ -46,11 +46,12 @@ pivot_root . .
 umount -l .
 cd /
 
-start() { env -i PATH=/usr/sbin:/usr/bin "$@" >>/var/log/daemons.log 2>&1 </dev/null & }
+# Docker and Compose are Go programs, which start a quarter cheaper if they collect garbage less often.
+start() { env -i PATH=/usr/sbin:/usr/bin GOGC=1000 "$@" >>/var/log/daemons.log 2>&1 </dev/null & }
 start docker-registry serve /etc/docker/registry.yml
 echo $! >/run/registry.pid
 start dockerd
-start /usr/sbin/sshd -D -p 2222 -o TrustedUserCAKeys=/etc/ssh/ca.pub
+start /usr/sbin/sshd -D -p 2222 -o TrustedUserCAKeys=/etc/ssh/ca.pub -o SetEnv=GOGC=1000
 env -i PATH=/usr/bin timeout 90 sh -c 'until docker version && curl -f 127.0.0.1:5000; do sleep 0.2; done' >/dev/null 2>&1 ||
   { tail /var/log/daemons.log >&2; exit 1; }
 echo ready
