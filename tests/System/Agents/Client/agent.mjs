@@ -17,7 +17,12 @@ const { tools } = await client.listTools()
 console.log(JSON.stringify({ tools: tools.map((tool) => tool.name) }))
 const [runbook] = JSON.parse(await call('find_runbooks', { words: 'disk app' }))
 const started = JSON.parse(await call('start_run', { runbook_id: runbook.runbook_id, ticket_id: 'INC-AGENT', reason: 'the disk on app-1 is full' }))
-await call('get_run', { run: started.session_id, wait_seconds: 50 })
+// A wait ends early only for a new request, and the request may already be pending.
+for (let tries = 0; tries < 60; tries++) {
+  const answer = await client.callTool({ name: 'get_run', arguments: { run: started.session_id, wait_seconds: 1 } })
+  if (JSON.parse(answer.content[0].text).waits_for?.length > 0) break
+}
+await call('get_run', { run: started.session_id })
 await call('read_output', { run: started.session_id, step: 1 })
 await call('approve_step', { run: started.session_id, step: 2 }).catch((error) => console.log(JSON.stringify({ tool: 'approve_step', refused: true, text: error.message })))
 await client.close()
