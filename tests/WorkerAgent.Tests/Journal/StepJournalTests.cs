@@ -274,10 +274,10 @@ public sealed class StepJournalTests : IDisposable
             if (Environment.UserName != "root")
                 return null;
             Directory.CreateDirectory(path);
-            return RunMountCommand("-t", "tmpfs", "-o", $"size={size}", "tmpfs", path) == 0 ? new TmpfsMount { Path = path } : null;
+            return RunProgram("mount", "-t", "tmpfs", "-o", $"size={size}", "tmpfs", path) == 0 ? new TmpfsMount { Path = path } : null;
         }
 
-        internal void Resize(string size) => RunMountCommand("-o", $"remount,size={size}", Path).ShouldBe(0);
+        internal void Resize(string size) => RunProgram("mount", "-o", $"remount,size={size}", Path).ShouldBe(0);
 
         internal void FillCompletely()
         {
@@ -297,15 +297,12 @@ public sealed class StepJournalTests : IDisposable
             }
         }
 
-        public void Dispose()
-        {
-            using var process = Process.Start("umount", Path);
-            process.WaitForExit();
-        }
+        // A process that another test is starting holds copies of this process's descriptors for a moment, which keeps the disk busy.
+        public void Dispose() => RunProgram("umount", "--lazy", Path).ShouldBe(0);
 
-        private static int RunMountCommand(params string[] arguments)
+        private static int RunProgram(string program, params string[] arguments)
         {
-            using var process = Process.Start("mount", arguments);
+            using var process = Process.Start(program, arguments);
             process.WaitForExit();
             return process.ExitCode;
         }
