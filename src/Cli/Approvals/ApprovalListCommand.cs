@@ -9,6 +9,9 @@ namespace Cavra.Actors.Cli.Approvals;
 /// <summary>Implements <c>cavra approvals</c> and <c>cavra approval list</c>.</summary>
 internal static class ApprovalListCommand
 {
+    private static readonly TimeSpan ListingTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
     internal static Command Create(CliContext context, string name)
     {
         var id = new RunIdArgument("ID") { Description = "Run ID or ticket ID. If you specify one, the command shows the details of that run's approval requests.", Arity = ArgumentArity.ZeroOrOne };
@@ -49,11 +52,33 @@ internal static class ApprovalListCommand
         });
     }
 
-    /// <summary>Returns a page with the approval requests of one run. The API cannot filter by run.</summary>
+    /// <summary>Returns the approval requests of one run. A request is listed shortly after its run starts to wait, so this waits for it.</summary>
     private static async Task<ApprovalItemPage> GetRequestsForRunAsync(ApiCommandContext call, long runId, string state)
     {
-        var all = await call.Client.Approvals.GetAllAsync(new() { State = state }, call.CancellationToken);
-        return ApprovalItemPage.FromItems(all.Items.Where(request => request.SessionId == runId));
+        var time = call.Context.Time;
+        var started = time.GetTimestamp();
+        while (true)
+        {
+            var all = await call.Client.Approvals.GetAllAsync(new() { State = state, SessionId = runId }, call.CancellationToken);
+            // Earlier servers ignore the filter.
+            var page = ApprovalItemPage.FromItems(all.Items.Where(request => request.SessionId == runId));
+            if (page.Items.Count > 0 || state == "decided" || time.GetElapsedTime(started) > ListingTimeout || !await IsWaitingAsync(call, runId))
+                return page;
+            await Task.Delay(PollInterval, time, call.CancellationToken);
+        }
+    }
+
+    private static async Task<bool> IsWaitingAsync(ApiCommandContext call, long runId)
+    {
+        try
+        {
+            return (await BriefResponseReader.GetRunAsync(call, runId)).State == "waiting_for_approval";
+        }
+        catch (CliFailureException e) when (e.Code is not null)
+        {
+            // A run that the caller cannot open has no requests for them.
+            return false;
+        }
     }
 
     private static void PrintTable(CliOutputPrinter printer, List<ApprovalItem> requests, bool isOpen, string emptyMessage) => printer.PrintTable(

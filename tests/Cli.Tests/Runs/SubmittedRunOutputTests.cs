@@ -90,6 +90,24 @@ public sealed class SubmittedRunOutputTests
         cli.Out.ShouldContain(@"cut -d'\t' -f1");
     }
 
+    [Theory]
+    [InlineData("approvals 7", "waiting_for_approval", true)]
+    [InlineData("approvals 7 -o json", "waiting_for_approval", true)]
+    [InlineData("approvals 7 --state decided", "waiting_for_approval", false)]
+    [InlineData("approvals 7", "executing", false)]
+    public async Task Approvals_RequestIsNotListedYet_WaitsForItOnlyIfItsRunDoes(string line, string state, bool isShown)
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("GET /api/v1/executions/7", $$"""{"session_id":7,"state":"{{state}}"}""")
+            .AddResponse("GET /api/v1/approvals", """{"items":[]}""")
+            .AddResponse("GET /api/v1/approvals", """{"items":[{"session_id":7,"step_numbers":[1],"commands":["reboot"]}]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync(line.Split(' '))).ShouldBe(0, cli.Error);
+
+        cli.Out.Contains("reboot", StringComparison.Ordinal).ShouldBe(isShown, cli.Out);
+    }
+
     private static async Task<StandInApi> StartApiAsync(string state)
     {
         var run = $$"""{"session_id":7,"ticket_id":"FIX-1","state":"{{state}}"}""";

@@ -420,9 +420,6 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
         var events = await Client.ReadEventsUntilAsync(run, e => $"{e["event"]}" == "approval.requested" && (bool?)e["payload"]!["automatic"] != true
             && requests.Add(e.ToJsonString()) && requests.Count == count);
         requests.Count.ShouldBe(count, events[^1].ToJsonString());
-        // The request is listed shortly after its event.
-        await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(200))
-            .ReadUntilAsync(() => fixture.RunAsync("approvals", $"{run}"), text => !text.Contains("no pending", StringComparison.Ordinal));
         return requests.Last();
     }
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Callers;
-using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Hosts;
 
@@ -100,8 +99,7 @@ public sealed partial class HostRollbackSystemTests
         var run = await _site.StartAsync($"hosts: {host}\nsteps: [{{command: \"{command}\", irreversible: true}}]");
         await _site.WaitForAsync(run, "waiting_for_approval");
 
-        var review = await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(100))
-            .ReadUntilAsync(() => _site.RunCliAsync("approvals", $"{run}"), text => !text.Contains("no pending"));
+        var review = await _site.RunCliAsync("approvals", $"{run}");
 
         review.ShouldContain("Estimate");
         review.ShouldContain(shown);

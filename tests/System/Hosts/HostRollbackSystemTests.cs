@@ -246,8 +246,7 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
 
         var undo = run + 1;
         await _site.WaitForAsync(undo, "waiting_for_approval");
-        var request = await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(200))
-            .ReadUntilAsync(() => _site.RunCliAsync("approvals", $"{undo}"), text => text.Contains("started by", StringComparison.Ordinal));
+        var request = await _site.RunCliAsync("approvals", $"{undo}");
         await _site.ApproveAsync(undo, "completed");
         printed.ShouldStartWith("warning:");
         printed.ShouldNotContain("(Look)");

@@ -44,9 +44,7 @@ public sealed class KubernetesProxySystemTests(KubeInstallationFixture fixture) 
         await client.ApproveStepAsync(run, 1);
         await WaitForApprovalRequestAsync(2);
 
-        // The request appears in the list shortly after its event.
-        var listed = await new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200))
-            .ReadUntilAsync(() => RunCliAsync("approvals", $"{run}"), output => output.Contains("replicas: 2"));
+        var listed = await RunCliAsync("approvals", $"{run}");
         listed.ShouldMatch(@"\| update deployments.apps/web in namespace [^\n]*\s+\|   spec:\s+\| -   replicas: 2\s+\| \+   replicas: 3");
         ((int)(await cluster.GetAsync(web))["spec"]!["replicas"]!).ShouldBe(2);
         await cluster.PatchAsync(web + "/status", """{"status":{"replicas":2}}""");

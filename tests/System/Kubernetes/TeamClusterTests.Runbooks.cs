@@ -35,8 +35,7 @@ public sealed partial class TeamClusterTests
         var request = (await client.WaitForEventAsync(run, "approval.requested"))[^1];
         request["payload"]!["step_numbers"]!.ToJsonString().ShouldBe("[4,5,6,7]");
         (await GetReplicasAsync()).ShouldBe((2, 2));
-        // The request appears in the list shortly after its event.
-        var listed = await Poller.ReadUntilAsync(() => fixture.RunCliAsync("approvals", $"{run}"), output => output.Contains("replicas: 2"));
+        var listed = await fixture.RunCliAsync("approvals", $"{run}");
         listed.ShouldMatch(@"(?s)kubectl get deployments.*\+   replicas: 3.*\+   replicas: 4");
         await client.ApproveStepAsync(run, 4);
         var events = (await client.WaitForEndAsync(run)).ConvertAll(e => e["event"]!.ToString());
