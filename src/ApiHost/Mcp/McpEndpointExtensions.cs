@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Installation.Runtime;
+using ModelContextProtocol;
 using ModelContextProtocol.Server;
 
 namespace Cavra.Actors.ApiHost.Mcp;
@@ -23,6 +24,8 @@ internal static class McpEndpointExtensions
         services.AddSingleton<McpNextStepAdvisor>();
         services.AddSingleton<AiAgentCallAuditor>();
         services.AddSingleton<ToolResultRedactor>();
+        // The SDK caches each tool, with its service provider, for as long as these options live. Its own would keep a disposed server alive.
+        var json = new JsonSerializerOptions(McpJsonUtilities.DefaultOptions);
         services
             .AddMcpServer(options =>
             {
@@ -36,15 +39,15 @@ internal static class McpEndpointExtensions
             })
             // In stateless mode, any API server can handle any request, and a restart does not disconnect clients.
             .WithHttpTransport(options => options.Stateless = true)
-            .WithTools<RunbookTools>()
-            .WithTools<RunTools>()
-            .WithTools<UndoTools>()
-            .WithTools<RunPageTools>()
-            .WithTools<ReadCommandTools>()
-            .WithTools<HostTools>()
-            .WithTools<FileTools>()
-            .WithTools<InvestigationTools>()
-            .WithTools<DatabaseTools>()
+            .WithTools<RunbookTools>(json)
+            .WithTools<RunTools>(json)
+            .WithTools<UndoTools>(json)
+            .WithTools<RunPageTools>(json)
+            .WithTools<ReadCommandTools>(json)
+            .WithTools<HostTools>(json)
+            .WithTools<FileTools>(json)
+            .WithTools<InvestigationTools>(json)
+            .WithTools<DatabaseTools>(json)
             .WithRequestFilters(filters =>
                 filters.AddCallToolFilter(LargeToolResultStream.CreateToolCallFilter)
                     .AddCallToolFilter(ToolResultRedactor.CreateToolCallFilter).AddCallToolFilter(ToolSchemaValidator.CreateToolCallFilter)
