@@ -1,10 +1,14 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
 namespace Cavra.Actors.Testing;
 
 /// <summary>Checks a condition until it is true. After the timeout, throws a <see cref="TimeoutException"/> that names the condition.</summary>
 /// <param name="timeout">The limit for each wait, including a check that is still running.</param>
-/// <param name="interval">The time between checks. With zero, the poller only yields between them.</param>
+/// <param name="interval">
+/// The pause after a check. It grows to five times that in a long wait, so that checks do not slow down what they wait for. With zero, the
+/// poller only yields.
+/// </param>
 public sealed class Poller(TimeSpan timeout, TimeSpan interval)
 {
     /// <summary>Returns diagnostics for the timeout message, such as the end of a log.</summary>
@@ -34,19 +38,25 @@ public sealed class Poller(TimeSpan timeout, TimeSpan interval)
     private async Task PollUntilTrueAsync(Func<CancellationToken, Task<bool>> condition, Func<string> getDescription)
     {
         using var deadline = new CancellationTokenSource(timeout);
-        using var timer = interval > TimeSpan.Zero ? new PeriodicTimer(interval) : null;
+        var started = Stopwatch.GetTimestamp();
         try
         {
             while (!await condition(deadline.Token).WaitAsync(deadline.Token))
             {
                 deadline.Token.ThrowIfCancellationRequested();
-                if (timer is null) await Task.Yield();
-                else await timer.WaitForNextTickAsync(deadline.Token);
+                if (interval == TimeSpan.Zero) await Task.Yield();
+                else await WaitForNextCheckAsync(Stopwatch.GetElapsedTime(started), deadline.Token);
             }
         }
         catch (OperationCanceledException error) when (deadline.IsCancellationRequested)
         {
             throw new TimeoutException($"Timed out after {timeout} while waiting for: {getDescription()}\n{DescribeState?.Invoke()}".TrimEnd(), error);
         }
+    }
+
+    private async Task WaitForNextCheckAsync(TimeSpan waited, CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(interval * Math.Clamp(waited / interval / 8, 1, 5));
+        await timer.WaitForNextTickAsync(cancellationToken);
     }
 }

@@ -39,7 +39,7 @@ internal sealed class CallerTable(RunningInstallation installation, RetryingSess
         if (request["quorum"]!.ToString().StartsWith('2'))
             await client.ApproveStepAsync(run, step, voter: "approver2");
         var session = await Poller.ReadUntilAsync(
-            () => client.GetSessionAsync(run), found => found["state"]!.ToString() is "paused" or "completed" or "failed");
+            () => client.WaitUntilSettledAsync(run), found => found["state"]!.ToString() != "waiting_for_approval");
         session["state"]!.ToString().ShouldBe("completed", $"{caller}: {session["detail"]}");
         await call;
         return new(review, request, session);

@@ -110,8 +110,13 @@ public sealed class NginxHostFixture : IAsyncLifetime
     internal async Task<JsonNode> WaitForAsync(long run, string state)
     {
         var session = await Client.WaitUntilSettledAsync(run);
-        var report = await RunCliAsync("run", "show", $"{run}") + await RunCliAsync("run", "logs", $"{run}");
-        TestContext.Current.TestOutputHelper!.WriteLine(report);
+        // The report is costly, so only the nightly run prints it for a run that went as expected.
+        if (session["state"]!.ToString() != state || NightlyRun.IsActive)
+        {
+            var report = await RunCliAsync("run", "show", $"{run}") + await RunCliAsync("run", "logs", $"{run}");
+            TestContext.Current.TestOutputHelper!.WriteLine(report);
+        }
+
         session["state"]!.ToString().ShouldBe(state);
         return session;
     }
@@ -123,12 +128,6 @@ public sealed class NginxHostFixture : IAsyncLifetime
         return await WaitForAsync(run, state);
     }
 
-    internal async Task ApproveWithoutWaitingAsync(long run)
-    {
-        var session = await Client.WaitUntilSettledAsync(run);
-        // Only an unexpected state is worth the cost of a report.
-        if (session["state"]!.ToString() != "waiting_for_approval")
-            session = await WaitForAsync(run, "waiting_for_approval");
-        await Client.ApprovePendingRequestAsync(session);
-    }
+    internal async Task ApproveWithoutWaitingAsync(long run) =>
+        await Client.ApprovePendingRequestAsync(await WaitForAsync(run, "waiting_for_approval"));
 }
