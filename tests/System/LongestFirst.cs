@@ -29,7 +29,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(Privacy.PlantedSecretTests), nameof(ReadGrantSystemTests), Credentials.VaultInstallationFixture.Name,
         nameof(Compatibility.InterfaceCompatibilityTests), nameof(ServerRestartUnderLoadTests), nameof(Notifications.SlackPrivateEditTests),
         nameof(PolicyExampleTests), nameof(Backups.ColdBackupTests), nameof(KilledProcessesTests), nameof(SiloProgramTests),
-        nameof(Backups.RestoredInstallationTests), nameof(DatabaseFailoverTests), nameof(Login.ProviderOutageTests), nameof(FrozenDatabaseTests),
+        nameof(Backups.RestoredInstallationTests), nameof(DatabaseFailoverTests), nameof(Login.ProviderOutageTests),
         nameof(Notifications.NotificationRedeliveryTests), nameof(SupervisorTests), nameof(InterruptedStartTests),
     ];
 

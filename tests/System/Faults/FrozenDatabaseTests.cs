@@ -1,23 +1,23 @@
 using System.Net;
 using System.Net.Http.Json;
+using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Faults;
 
 /// <summary>PostgreSQL accepts connections but does not answer, because all of its processes are stopped.</summary>
-[Trait("Tier", "Slow")]
-public sealed class FrozenDatabaseTests
+[Collection(DefaultInstallationCollection.Name)]
+public sealed class FrozenDatabaseTests(DefaultInstallationFixture fixture)
 {
     private static readonly Uri Executions = new("/api/v1/executions", UriKind.Relative);
 
     [Fact]
     public async Task F01_Api_DatabaseFrozen_Returns503WithRetryAfter()
     {
-        await using var installation = await RunningInstallation.StartAsync(
-            workerCount: 0, new Dictionary<string, string> { ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath });
-        using var client = new RetryingSessionClient(installation);
+        var installation = fixture.Processes;
+        var client = fixture.Client;
         await client.PutRunbookAsync("rb-frozen", "runbook_id: rb-frozen\ntitle: Frozen\nsteps: [{name: Look, command: [uptime], confidence_score: 0.99}]");
-        await client.StartSessionAsync("BEFORE", "rb-frozen", "dev-flex");
+        await client.WaitForEndAsync(await client.StartSessionAsync("BEFORE", "rb-frozen", "dev-flex"));
         using var http = installation.CreateClient();
         http.Timeout = TimeSpan.FromSeconds(20);
 
@@ -41,6 +41,7 @@ public sealed class FrozenDatabaseTests
             foreach (var process in children.Append(postmaster)) RunningInstallation.SendSignal(process, "CONT");
         }
 
-        (await client.StartSessionAsync("AFTER", "rb-frozen", "dev-flex")).ShouldBePositive();
+        var events = await client.WaitForEndAsync(await client.StartSessionAsync("AFTER", "rb-frozen", "dev-flex"));
+        events[^1]["event"]!.ToString().ShouldBe("session.completed");
     }
 }
