@@ -1,4 +1,6 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
+using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Tests;
 
@@ -13,4 +15,17 @@ public sealed class StoreLifetimeTests(StorageFixture fixture) : IClassFixture<S
         stores.ShouldNotBeEmpty();
         stores.Where(p => p.GetValue(fixture.Storage) is IDisposable or IAsyncDisposable).Select(p => p.Name).ShouldBeEmpty();
     }
+
+    [Fact]
+    public void StorageConnections_NoLongerReferenced_AreCollectedWhileTheirThreadLives()
+    {
+        var connections = CreateUnopenedConnections();
+
+        GC.Collect();
+
+        connections.IsAlive.ShouldBeFalse();
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference CreateUnopenedConnections() => new(new StorageConnections(_ => ("Host=database.invalid", false), new()));
 }

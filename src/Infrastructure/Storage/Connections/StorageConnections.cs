@@ -16,7 +16,9 @@ internal sealed class StorageConnections : IAsyncDisposable
     private readonly string _appendConnectionString;
     private readonly string _appendSetupSql;
     private readonly int _commandTimeoutSeconds;
-    private readonly ConcurrentBag<PrimaryDataSource> _pools = [];
+
+    // A ConcurrentBag would keep this object and its server alive for as long as the thread that created it.
+    private readonly ConcurrentQueue<PrimaryDataSource> _pools = [];
     private readonly PrimaryDataSource _systemPool;
     private readonly PrimaryDataSource _tenantPool;
 
@@ -136,7 +138,7 @@ internal sealed class StorageConnections : IAsyncDisposable
         var pool = new PrimaryDataSource(settings.ConnectionString, Failover?.Primary, text => new NpgsqlDataSourceBuilder(text)
             .UsePhysicalConnectionInitializer(connection => Initialize(connection, setupSql), connection => InitializeAsync(connection, setupSql))
             .Build());
-        _pools.Add(pool);
+        _pools.Enqueue(pool);
         return pool;
     }
 
