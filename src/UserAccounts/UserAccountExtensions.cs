@@ -31,6 +31,7 @@ public static class UserAccountExtensions
         services.AddScoped<UserAccountStore>().AddScoped<IUserStore<UserAccount>>(provider => provider.GetRequiredService<UserAccountStore>());
         services.AddScoped<IPasskeyHandler<UserAccount>, PasskeyHandler<UserAccount>>();
         services.AddOptions<IdentityPasskeyOptions>().Configure<UserAccountOptions>(PasskeyVerifier.Configure);
+        services.Configure<PasswordHasherOptions>(PasswordHashService.Configure);
         services.AddAuthentication().AddCookie(BrowserSignInService.CookieScheme);
         services.AddOptions<CookieAuthenticationOptions>(BrowserSignInService.CookieScheme)
             .Configure<UserAccountOptions>(BrowserSignInService.ConfigureCookie);

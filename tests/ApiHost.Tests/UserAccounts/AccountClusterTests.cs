@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Cavra.Actors.ApiHost.Tests.Changes;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Silo.Settings;
@@ -31,6 +32,9 @@ public sealed class AccountClusterTests : IDisposable
         using var browser = new AccountBrowser(PublicUrl) { Server = first.Address };
         var link = await BuiltInAccountsFixture.InviteAsync(first, "ada", BuiltInAccountsFixture.AdminTenant, "admin");
         await browser.EnrollAsync(link);
+        // ASP.NET Core Identity stores the iteration count behind a version byte and the algorithm.
+        var hash = Convert.FromBase64String(await first.QueryScalarAsync("SELECT password_hash FROM user_accounts"));
+        BinaryPrimitives.ReadInt32BigEndian(hash.AsSpan(5)).ShouldBe(220_000);
         var client = await OAuthTestClient.DiscoverAsync(browser);
         var tokens = await client.LogInAsync();
         var device = await client.StartDeviceLoginAsync();

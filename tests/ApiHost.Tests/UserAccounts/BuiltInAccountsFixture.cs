@@ -3,7 +3,9 @@ using Cavra.Actors.Testing;
 using Cavra.Actors.UserAccounts.Data;
 using Cavra.Actors.UserAccounts.Enrollment;
 using Cavra.Actors.UserAccounts.SignIns;
+using Microsoft.AspNetCore.Identity;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace Cavra.Actors.ApiHost.Tests.UserAccounts;
 
@@ -25,6 +27,8 @@ public sealed class BuiltInAccountsFixture : IAsyncLifetime
         var settings = CreateSettings($"http://127.0.0.1:{port}");
         settings["API_PORT"] = $"{port}";
         Host = await TestApiServer.StartAsync(settings);
+        // These tests check hundreds of passwords. AccountClusterTests uses the shipped count.
+        Services.GetRequiredService<IOptions<PasswordHasherOptions>>().Value.IterationCount = 5_000;
     }
 
     public ValueTask DisposeAsync() => Host.DisposeAsync();
