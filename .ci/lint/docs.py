@@ -1,4 +1,4 @@
-"""Keeps the manual short: checks its size, repeated sentences, and the pages that other files cite.
+"""Keeps the manual short: checks the size of each page, repeated sentences, and the pages that other files cite.
 
 Usage: docs.py, from the repository's root. Exits with 1 and prints each problem.
 """
@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 MAX_GUIDE_WORDS = 1500
-MAX_MANUAL_WORDS = 67000
-MAX_CONTRIBUTOR_WORDS = 21000
+# Only single pages have limits. A limit on the total would make each new feature cost an old explanation.
+MAX_PAGE_WORDS = 3200
 # Shorter sentences, such as "The run then pauses.", repeat by chance.
 MIN_REPEATED_WORDS = 12
 GENERATED = {"agent-protocol", "cli", "events", "http-api", "options", "runbook", "sandbox"}
@@ -35,9 +35,11 @@ def read_sentences(page: Path) -> Iterator[str]:
             yield " ".join(words)
 
 
-def check_size(name: str, pages: list[Path], max_words: int) -> Iterator[str]:
-    if (words := sum(map(count_words, pages))) > max_words:
-        yield f"{name}: {words} words of prose. Shorten the pages to {max_words}."
+def check_size(pages: list[Path]) -> Iterator[str]:
+    for page in pages:
+        max_words = MAX_GUIDE_WORDS if page.parent.name == "guides" else MAX_PAGE_WORDS
+        if (words := count_words(page)) > max_words:
+            yield f"{page} has {words} words of prose, and the limit is {max_words}. Split the page, or move a topic to another."
 
 
 def check_repetition(pages: list[Path]) -> Iterator[str]:
@@ -65,13 +67,10 @@ def main() -> int:
     manual = [Path("README.md"), *sorted(docs.glob("*.md")), *guides, *reference]
     contributor = [Path("CONTRIBUTING.md"), *sorted(docs.glob("internals/*.md")), *sorted(docs.glob("adr/*.md"))]
     problems = [
-        *check_size("The user manual", manual, MAX_MANUAL_WORDS),
-        *check_size("The contributor pages", contributor, MAX_CONTRIBUTOR_WORDS),
+        *check_size([*manual, *contributor]),
         *check_repetition(manual),
         *check_citations(),
     ]
-    for guide in guides:
-        problems.extend(check_size(str(guide), [guide], MAX_GUIDE_WORDS))
     for problem in problems:
         print(problem, file=sys.stderr)
     return 1 if problems else 0
