@@ -290,6 +290,7 @@ internal sealed partial class SessionPlanner(
             AllowsTreeUndo = format.Level >= FormatLevel.Ninth,
             HasTenthFormat = format.Level >= FormatLevel.Tenth,
             HasEleventhFormat = format.Level >= FormatLevel.Eleventh,
+            HasTwelfthFormat = format.Level >= FormatLevel.Twelfth,
             HasExternalPolicy = secondEvaluator.IsConfigured,
             InspectsChanges = format.Level >= FormatLevel.Tenth && !request.Shadow,
             DeclinesDiff = request.Command is { DeclinesDiff: true },

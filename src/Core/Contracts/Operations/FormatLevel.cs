@@ -39,8 +39,11 @@ public static class FormatLevel
     /// <summary>Plans carry the order, privacy and failure rules that make a run do what its approval says.</summary>
     public const int Eleventh = 11;
 
+    /// <summary>Plans and results say what is unknown, and carry what a whole undo of a checkout and a secret parameter need.</summary>
+    public const int Twelfth = 12;
+
     /// <summary>The newest level that this release supports.</summary>
-    public const int Newest = Eleventh;
+    public const int Newest = Twelfth;
 
     /// <summary>The label in which a worker reports its newest level. A label is used because every release accepts labels.</summary>
     public const string Label = "format";

@@ -160,7 +160,7 @@ public sealed record CompileRequest : PlanningRequest
         digest.WriteBoolean(AllowsTreeUndo).WriteBoolean(HasTenthFormat).WriteBoolean(HasEleventhFormat).WriteBoolean(PredatesV1);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard).WriteBoolean(IsUnattended).WriteBoolean(InspectsChanges);
-        digest.WriteBoolean(IsForFutureRuns);
+        digest.WriteBoolean(IsForFutureRuns).WriteBoolean(HasTwelfthFormat);
         return digest.WriteBoolean(WasSavedAsWritten).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }

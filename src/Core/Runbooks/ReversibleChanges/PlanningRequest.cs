@@ -55,6 +55,9 @@ public abstract record PlanningRequest
     /// <summary>Whether every server and worker can read the plans of format level 11.</summary>
     public bool HasEleventhFormat { get; init; } = true;
 
+    /// <summary>Whether every server and worker can read the plans of format level 12.</summary>
+    public bool HasTwelfthFormat { get => field && HasEleventhFormat; init; } = true;
+
     /// <summary>The format level of the newest programs that hosts can preview and undo in this plan.</summary>
     internal int ProgramLevel => this switch
     {
