@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Accounts;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Assurance;
@@ -142,6 +143,11 @@ internal static class CliApplication
         {
             // A file system error that the command did not handle. The exception message already includes the path.
             await context.Error.WriteLineAsync("cavra: error: " + TerminalTextEscaper.EscapeLine(e.Message));
+            return ExitCodes.Failed;
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            await context.Error.WriteLineAsync("cavra: error: the input is too complex to analyze. Shorten its longest lines, or split it.");
             return ExitCodes.Failed;
         }
         catch (OperationCanceledException) when (context.CancellationToken.IsCancellationRequested)

@@ -85,13 +85,13 @@ internal sealed partial class BackupReader(ZipArchive archive, BackupManifest ma
         if (!paths.Contains(BackupManifest.DumpPath)) throw new InvalidDataException("it has no database");
         if (archive.Entries.Count != manifest.Entries.Count(entry => entry.Sha256 is not null) + 2)
             throw new InvalidDataException("it has entries that its manifest does not list");
-        if (!manifest.Units.All(unit => UnitRegex().IsMatch(unit ?? "")) || !manifest.Roles.All(role => RoleRegex().IsMatch(role ?? "")))
+        if (!manifest.Units.All(unit => UnitRegex.IsMatch(unit ?? "")) || !manifest.Roles.All(role => RoleRegex().IsMatch(role ?? "")))
             throw new InvalidDataException("it names a service or role that is not Cavra's");
     }
 
     private static bool IsAllowed(BackupEntry entry, HashSet<string> directories)
     {
-        if (entry.Mode is < 0 or > 0b111_111_111 || !OwnerRegex().IsMatch(entry.Owner)) return false;
+        if (entry.Mode is < 0 or > 0b111_111_111 || !OwnerRegex.IsMatch(entry.Owner)) return false;
         if (entry.Path == BackupManifest.DumpPath) return entry.Sha256 is not null;
         var parts = entry.Path.Split('/');
         return directories.Contains(entry.Path[..(entry.Path.LastIndexOf('/') + 1)]) && parts[^1] is not ("" or "." or "..")
@@ -106,12 +106,10 @@ internal sealed partial class BackupReader(ZipArchive archive, BackupManifest ma
         return Encoding.UTF8.GetString(bytes, 0, stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false));
     }
 
-    [GeneratedRegex(@"^cavra-(host|silo|worker@[\w.:\\-]+)\.service\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex UnitRegex();
+    private static BoundedRegex UnitRegex => field ??= new(@"^cavra-(host|silo|worker@[\w.:\\-]+)\.service\z", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^cavra_(writer|app)(_[0-9a-f]{8})?\z", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^cavra_(writer|app)(_[0-9a-f]{8})?\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex RoleRegex();
 
-    [GeneratedRegex(@"^\w[\w.@$-]*:\w[\w.@$ -]*\z", RegexOptions.None, 1000)]
-    private static partial Regex OwnerRegex();
+    private static BoundedRegex OwnerRegex => field ??= new(@"^\w[\w.@$-]*:\w[\w.@$ -]*\z");
 }

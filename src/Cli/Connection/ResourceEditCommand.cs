@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 
@@ -10,7 +9,7 @@ namespace Cavra.Actors.Cli.Connection;
 /// Implements <c>NOUN edit</c>, which changes only the settings that are named. It takes over the options of the resource's <c>add</c>
 /// command that precede <c>--replace</c>. By default, <c>--some-name</c> sets the field <c>some_name</c>.
 /// </summary>
-internal abstract partial class ResourceEditCommand<T>(ResourceCommandFactory<T> resource)
+internal abstract class ResourceEditCommand<T>(ResourceCommandFactory<T> resource)
     where T : ApiModel, IApiModel<T>
 {
     private readonly Argument<string> _name = resource.CreateNameArgument();
@@ -86,7 +85,7 @@ internal abstract partial class ResourceEditCommand<T>(ResourceCommandFactory<T>
         foreach (var option in _settings)
         {
             option.Required = false;
-            option.Description = DefaultValueRemark().Replace(option.Description ?? "", "");
+            option.Description = DefaultValueRemark.Replace(option.Description ?? "", "");
             if (option is Option<string> text) text.DefaultValueFactory = null;
             command.Add(option);
             if (!HasEntries(option.Name)) continue;
@@ -109,8 +108,7 @@ internal abstract partial class ResourceEditCommand<T>(ResourceCommandFactory<T>
         ApiCommandContext call, string path, T stored, Action<ResourceSettings> change) =>
         ResourceUpdater.UpdateAsync(call, path, stored, ReadOnlyFields, change);
 
-    [GeneratedRegex(@" \(default[^)]*\)|; default: [^)]*", RegexOptions.None, 1000)]
-    private static partial Regex DefaultValueRemark();
+    private static BoundedRegex DefaultValueRemark => field ??= new(@" \(default[^)]*\)|; default: [^)]*");
 
     private string GetFieldName(Option option) => FindFieldName(option.Name) ?? option.Name[2..].Replace('-', '_');
 

@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Databases;
 namespace Cavra.Actors.Cli.Databases;
 
 /// <summary>Handles the backslash commands of psql and mysql.</summary>
-internal static partial class SqlBackslashTranslator
+internal static class SqlBackslashTranslator
 {
     internal const string Help = """
         \d NAME                 columns, indexes and constraints of a table
@@ -26,7 +26,7 @@ internal static partial class SqlBackslashTranslator
     }
 
     /// <summary>People expect a table's indexes with its columns, but programs that read CSV or JSON expect one table.</summary>
-    internal static string SelectDetails(string text, bool isExport) => DescribeRegex().Replace(text, isExport ? @"\d" : @"\d+");
+    internal static string SelectDetails(string text, bool isExport) => DescribeRegex.Replace(text, isExport ? @"\d" : @"\d+");
 
     /// <summary>Returns whether output is expanded after the line, or null if it is not <c>\x</c>.</summary>
     internal static bool? ReadExpanded(string line, bool current) => line.Trim().TrimEnd(';').Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
@@ -41,6 +41,5 @@ internal static partial class SqlBackslashTranslator
     internal static bool IsExpanded(string text) => text.TrimEnd().TrimEnd(';') is [.., '\\', 'G'] or [.., '\\', 'g', 'x']
         || text.Split('\n').Any(line => ReadExpanded(line, current: false) == true);
 
-    [GeneratedRegex(@"\A\s*\\d\+?(?= +[^\s*?]+\s*\z)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex DescribeRegex();
+    private static BoundedRegex DescribeRegex => field ??= new(@"\A\s*\\d\+?(?= +[^\s*?]+\s*\z)", RegexOptions.ExplicitCapture);
 }

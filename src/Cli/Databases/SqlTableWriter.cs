@@ -8,7 +8,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Databases;
 
 /// <summary>Writes one table of a SQL result in the selected format. No value can control the terminal or become a formula.</summary>
-internal abstract partial class SqlTableWriter
+internal abstract class SqlTableWriter
 {
     /// <summary>Writes the headings.</summary>
     /// <param name="sample">The rows that determine the widths of the columns.</param>
@@ -35,10 +35,9 @@ internal abstract partial class SqlTableWriter
     {
     }
 
-    private static bool IsNumber(SqlResultColumn column, string value) => column.Type == "number" && NumberRegex().IsMatch(value);
+    private static bool IsNumber(SqlResultColumn column, string value) => column.Type == "number" && NumberRegex.IsMatch(value);
 
-    [GeneratedRegex(@"\A-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex NumberRegex();
+    private static BoundedRegex NumberRegex => field ??= new(@"\A-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?\z", RegexOptions.ExplicitCapture);
 
     private sealed class AlignedWriter(ApiCommandContext call, SqlResultTable table, string?[][] sample) : SqlTableWriter
     {

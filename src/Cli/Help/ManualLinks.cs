@@ -6,7 +6,7 @@ using Cavra.Actors.Cli.Login;
 namespace Cavra.Actors.Cli.Help;
 
 /// <summary>Links to the manual that the selected server serves. Finding the server sends no request.</summary>
-internal sealed partial class ManualLinks(CliContext context, ParseResult parsed)
+internal sealed class ManualLinks(CliContext context, ParseResult parsed)
 {
     /// <summary>Where <c>cavra up</c> listens by default.</summary>
     private const string LocalServer = "http://127.0.0.1:8080";
@@ -14,11 +14,11 @@ internal sealed partial class ManualLinks(CliContext context, ParseResult parsed
     internal string GetIndexUrl() => FindServer() is { } server ? server + "/docs/" : $"{LocalServer}/docs/ (after `cavra up`)";
 
     /// <summary>Replaces each cited page, such as <c>docs/guides/hosts.md</c>, with its link. The user's own files keep their paths.</summary>
-    internal string ReplacePaths(string text) => PagePathRegex().Replace(text, match =>
+    internal string ReplacePaths(string text) => PagePathRegex.Replace(text, match =>
         parsed.Tokens.Any(token => token.Value.Contains(match.Value, StringComparison.Ordinal)) ? match.Value : FormatLink(match));
 
     /// <summary>Replaces each cited page with the words "the manual" and collects its link, which must not be wrapped with the text.</summary>
-    internal string MovePathsTo(List<string> links, string text) => PagePathRegex().Replace(text, match =>
+    internal string MovePathsTo(List<string> links, string text) => PagePathRegex.Replace(text, match =>
     {
         links.Add(FormatLink(match));
         return "the manual";
@@ -39,9 +39,7 @@ internal sealed partial class ManualLinks(CliContext context, ParseResult parsed
         }
     }
 
-    [GeneratedRegex(
+    private static BoundedRegex PagePathRegex => field ??= new(
         @"(?<=^|[\s(])(?<page>docs/((guides|reference|internals)/[a-z0-9-]+|concepts|getting-started))\.md\b",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
-    private static partial Regex PagePathRegex();
+        RegexOptions.ExplicitCapture);
 }

@@ -4,14 +4,14 @@ using Cavra.Actors.Importers.Inventories;
 namespace Cavra.Actors.Cli.Hosts;
 
 /// <summary>Reads an SSH configuration with the files that it includes, which the server cannot see.</summary>
-internal sealed partial class SshConfigFile(CliContext context)
+internal sealed class SshConfigFile(CliContext context)
 {
     /// <summary>The limit of OpenSSH.</summary>
     private const int MaxDepth = 16;
 
     private readonly StringBuilder _text = new();
 
-    internal static bool IsSshConfig(string text) => DirectiveRegex().IsMatch(text) && !text.Split('\n').Any(line => line.StartsWith('['));
+    internal static bool IsSshConfig(string text) => DirectiveRegex.IsMatch(text) && !text.Split('\n').Any(line => line.StartsWith('['));
 
     internal static string ExpandHome(CliContext context, string path)
     {
@@ -67,6 +67,6 @@ internal sealed partial class SshConfigFile(CliContext context)
             .SelectMany(parent => Directory.EnumerateFileSystemEntries(parent, Path.GetFileName(path), new EnumerationOptions()));
     }
 
-    [GeneratedRegex(@"^[ \t]*(?:host|include)[ \t]+[^\s=,;]+(?:[ \t]+[^\s=,;]+)*\r?$", RegexOptions.IgnoreCase | RegexOptions.Multiline, 5000)]
-    private static partial Regex DirectiveRegex();
+    private static BoundedRegex DirectiveRegex => field ??= new(
+        @"^[ \t]*(?:host|include)[ \t]+[^\s=,;]+(?:[ \t]+[^\s=,;]+)*\r?$", RegexOptions.IgnoreCase | RegexOptions.Multiline, limitMs: 5000);
 }

@@ -43,7 +43,7 @@ internal static partial class StdinEmbedder
         if (command.StartsWith("#!", StringComparison.Ordinal)) throw CreateNotDeliveredError("the command is a script that starts with #!");
 
         var target = PlainCommandParser.Parse(command) is null ? $"{{\n{command.Trim()}\n}}" : command.Trim();
-        var attached = text.EndsWith('\n') && !NeedsEscapeRegex().IsMatch(text)
+        var attached = text.EndsWith('\n') && !NeedsEscapeRegex.IsMatch(text)
             ? $"{target} <<'{Delimiter}'\n{text}{Delimiter}"
             : $"printf '%b' '{EscapeForPrintf(text)}' | {target}";
         return attached.Length <= AdHocCommand.MaxTextLength ? attached : throw CreateNotDeliveredError(
@@ -66,7 +66,7 @@ internal static partial class StdinEmbedder
     }
 
     /// <summary>Escapes text for use as a single-quoted argument of <c>printf '%b'</c>.</summary>
-    private static string EscapeForPrintf(string text) => NeedsEscapeRegex()
+    private static string EscapeForPrintf(string text) => NeedsEscapeRegex
         .Replace(text.Replace(@"\", @"\\", StringComparison.Ordinal), match => EscapeBytes(match.Value))
         .Replace("'", EscapeBytes("'"), StringComparison.Ordinal);
 
@@ -76,13 +76,12 @@ internal static partial class StdinEmbedder
     /// <summary>
     /// Matches invisible characters, and the first character of text that would be read as a placeholder, a template or a reserved name.
     /// </summary>
-    [GeneratedRegex(@"[\r\p{Cf}\p{Co}\p{Zl}\p{Zp}]|<(?=[A-Za-z][A-Za-z0-9_-]*>)|\{(?=\{ *[A-Za-z_])|C(?=AVRA_STDIN)|c(?=avra_input_)",
-        RegexOptions.None, 1000)]
-    private static partial Regex NeedsEscapeRegex();
+    private static BoundedRegex NeedsEscapeRegex => field ??= new(
+        @"[\r\p{Cf}\p{Co}\p{Zl}\p{Zp}]|<(?=[A-Za-z][A-Za-z0-9_-]*>)|\{(?=\{ *[A-Za-z_])|C(?=AVRA_STDIN)|c(?=avra_input_)");
 
-    [GeneratedRegex(@"[;&\n]|\|\|", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"[;&\n]|\|\|", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex CommandSeparatorRegex();
 
-    [GeneratedRegex("/dev/stdin|/fd/0", RegexOptions.None, 1000)]
+    [GeneratedRegex("/dev/stdin|/fd/0", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex StdinDeviceRegex();
 }

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Cli.Parsing;
 
 /// <summary>Finds the mistakes in a command line and describes each one once, with a suggestion if it looks like a typo.</summary>
-internal static partial class UsageErrorFormatter
+internal static class UsageErrorFormatter
 {
     /// <summary>Returns the error messages, or none if the command line is valid.</summary>
     internal static IReadOnlyList<string> GetErrors(ParseResult result)
@@ -32,7 +32,7 @@ internal static partial class UsageErrorFormatter
         var isOptionValue = false;
         foreach (var token in result.Tokens.TakeWhile(t => t.Type != TokenType.DoubleDash))
         {
-            if (token.Type == TokenType.Argument && !isOptionValue && OptionRegex().Match(token.Value) is { Success: true } name) return name.Value;
+            if (token.Type == TokenType.Argument && !isOptionValue && OptionRegex.Match(token.Value) is { Success: true } name) return name.Value;
             isOptionValue = token.Type == TokenType.Option
                 && command.Options.Any(o => o.ValueType != typeof(bool) && (o.Name == token.Value || o.Aliases.Contains(token.Value)));
         }
@@ -68,10 +68,10 @@ internal static partial class UsageErrorFormatter
     /// <summary>Rewrites the parser's messages that contain .NET type names or line breaks.</summary>
     private static string FormatParserError(Command command, string message)
     {
-        if (ConversionErrorRegex().Match(message) is { Success: true } conversion)
+        if (ConversionErrorRegex.Match(message) is { Success: true } conversion)
             return $"invalid value '{conversion.Groups["value"]}' for {conversion.Groups["place"]}"
                 + (conversion.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? ": expected an integer" : "");
-        if (ChoiceErrorRegex().Match(message) is { Success: true } choice)
+        if (ChoiceErrorRegex.Match(message) is { Success: true } choice)
         {
             var (value, choices) = (choice.Groups["value"].Value, choice.Groups["choice"].Captures.Select(c => c.Value).ToList());
             var isEnvironment = choices.Contains("dev-flex") && value is "dev" or "staging" or "prod" && command.Options.Any(o => o.Name == "--environment");
@@ -85,18 +85,13 @@ internal static partial class UsageErrorFormatter
             : message;
     }
 
-    [GeneratedRegex("^--?[A-Za-z][A-Za-z0-9_-]*(?==|$)", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex OptionRegex();
+    private static BoundedRegex OptionRegex => field ??= new("^--?[A-Za-z][A-Za-z0-9_-]*(?==|$)");
 
-    [GeneratedRegex(
+    private static BoundedRegex ConversionErrorRegex => field ??= new(
         "^Cannot parse argument '(?<value>.*)' for (command|option) (?<place>'.*') as expected type '(?<type>.*)'",
-        RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
-    private static partial Regex ConversionErrorRegex();
+        RegexOptions.Singleline | RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(
+    private static BoundedRegex ChoiceErrorRegex => field ??= new(
         @"^Argument '(?<value>.*)' not recognized\. Must be one of:(\s+'(?<choice>[^']*)')+",
-        RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
-    private static partial Regex ChoiceErrorRegex();
+        RegexOptions.Singleline | RegexOptions.ExplicitCapture);
 }

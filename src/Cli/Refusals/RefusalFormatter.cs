@@ -11,7 +11,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Refusals;
 
 /// <summary>Rewrites a refusal for a CLI user: options in place of request fields, and commands in place of the server's general advice.</summary>
-internal static partial class RefusalFormatter
+internal static class RefusalFormatter
 {
     /// <summary>The options whose names do not follow from their request field.</summary>
     private static readonly Dictionary<string, string> OptionsByField = new(StringComparer.Ordinal)
@@ -67,7 +67,7 @@ internal static partial class RefusalFormatter
             message = PhraseFallback.ReplaceStepFields(message);
         // In other errors, such a word is a field of a runbook, a policy or another file.
         if (refused.Problem.Code != ApiError.ValidationFailed || refused.Problem.Problems.Count > 0) return message;
-        return FieldRegex().Replace(PhraseFallback.RemoveErrorsHint(message), match =>
+        return FieldRegex.Replace(PhraseFallback.RemoveErrorsHint(message), match =>
         {
             var field = match.Groups["field"].Value;
             var isRejectedValue = match.Value[0] == '\'' && refused.HasValue(field);
@@ -77,6 +77,6 @@ internal static partial class RefusalFormatter
     }
 
     // A field name before its error, or in quotes.
-    [GeneratedRegex(@"(?<=^validation_failed: |\n  )(?<field>[a-z_]+)(?=: )|'(?<field>[a-z_]+)'", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex FieldRegex();
+    private static BoundedRegex FieldRegex => field ??= new(
+        @"(?<=^validation_failed: |\n  )(?<field>[a-z_]+)(?=: )|'(?<field>[a-z_]+)'", RegexOptions.ExplicitCapture);
 }

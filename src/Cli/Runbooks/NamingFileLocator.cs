@@ -7,7 +7,7 @@ namespace Cavra.Actors.Cli.Runbooks;
 /// Identifies a file so that the server can tell it from another file with the same name. In a Git checkout, the result is the same in every
 /// clone, such as <c>acme/ops:web/restart.yaml</c>. Elsewhere, it is the file's full path.
 /// </summary>
-internal static partial class NamingFileLocator
+internal static class NamingFileLocator
 {
     // The API limits the length of a query parameter.
     private const int MaxLength = 200;
@@ -56,13 +56,13 @@ internal static partial class NamingFileLocator
     /// </summary>
     private static string GetRepositoryName(string git)
     {
-        var origin = OriginPathRegex().Match(File.ReadAllText(Path.Combine(git, "config")));
+        var origin = OriginPathRegex.Match(File.ReadAllText(Path.Combine(git, "config")));
         var segments = (origin.Success ? origin.Groups["path"].Value : git).Split(['/', '\\'], StringSplitOptions.RemoveEmptyEntries)
             .Select(segment => segment.EndsWith(".git", StringComparison.Ordinal) ? segment[..^".git".Length] : segment);
         return string.Join('/', segments.Where(segment => segment is not ("" or ".")).TakeLast(2)).ToLowerInvariant();
     }
 
-    [GeneratedRegex("""^\[remote "origin"\][^[]*?^\s*url\s*=\s*(\w+://[^/\r\n]*|[^/:\r\n]+:)?(?<path>[^?\r\n]+)""",
-        RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex OriginPathRegex();
+    private static BoundedRegex OriginPathRegex => field ??= new(
+        """^\[remote "origin"\][^[]*?^\s*url\s*=\s*(\w+://[^/\r\n]*|[^/:\r\n]+:)?(?<path>[^?\r\n]+)""",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture);
 }

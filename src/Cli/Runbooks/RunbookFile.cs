@@ -13,7 +13,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Runbooks;
 
 /// <summary>A runbook file on disk. The server parses the content; uploading needs only the format and the ID.</summary>
-internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJson)
+internal sealed record RunbookFile(string Path, byte[] Bytes, bool IsJson)
 {
     /// <summary>The full path of the directory that contains the file.</summary>
     internal required string Folder { get; init; }
@@ -171,7 +171,7 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         if (IsNamedByFile) return DefaultId!;
         if (IsJson) return RunbookIds.Normalize(ReadIdFromJson());
         // The pattern finds the ID even if the YAML has syntax errors. Flow-style YAML, such as JSON, needs the parser.
-        return !IsMarkdown && YamlIdRegex().Match(Encoding.UTF8.GetString(Bytes)) is { Success: true } match
+        return !IsMarkdown && YamlIdRegex.Match(Encoding.UTF8.GetString(Bytes)) is { Success: true } match
             ? RunbookIds.Normalize(match.Groups["id"].Value)
             : GetId() ?? "";
     }
@@ -200,12 +200,9 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         }
     }
 
-    [GeneratedRegex(
+    private static BoundedRegex YamlIdRegex => field ??= new(
         """^(?:runbook_id|"runbook_id"|'runbook_id')[ \t]*:[ \t]+["']?(?<id>[^\s"'#]+)""",
-        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000
-    )]
-    private static partial Regex YamlIdRegex();
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture);
 
     private static byte[] ReadInput(CliContext context)
     {

@@ -10,7 +10,7 @@ using Cavra.Actors.Runbooks.Model;
 namespace Cavra.Actors.Cli.Runbooks;
 
 /// <summary>Implements <c>cavra runbook import</c>, which converts a Rundeck, Ansible or AWX file to a runbook offline.</summary>
-internal static partial class RunbookImportCommand
+internal static class RunbookImportCommand
 {
     internal const int PartialImportExitCode = 3;
 
@@ -38,7 +38,7 @@ internal static partial class RunbookImportCommand
         {
             var path = parsed.GetValue(file)!;
             var runbookId = RunbookIds.Normalize(parsed.GetValue(id));
-            if (runbookId is not null && !RunbookIdRegex().IsMatch(runbookId))
+            if (runbookId is not null && !RunbookIdRegex.IsMatch(runbookId))
                 throw new CliFailureException(
                     $"{runbookId} is not a valid runbook ID. Use letters, digits, dots, dashes or underscores.", ExitCodes.Usage);
             var text = Encoding.UTF8.GetString(ReadSourceFile(context, path));
@@ -129,7 +129,7 @@ internal static partial class RunbookImportCommand
     /// <summary>Converts a file to UTF-8. XML uses its declared encoding, and all other files follow the encoding rules for runbooks.</summary>
     private static byte[] ConvertToUtf8(string path, byte[] bytes)
     {
-        var name = XmlEncodingRegex().Match(Encoding.Latin1.GetString(bytes, 0, Math.Min(bytes.Length, 200))).Groups["name"].Value;
+        var name = XmlEncodingRegex.Match(Encoding.Latin1.GetString(bytes, 0, Math.Min(bytes.Length, 200))).Groups["name"].Value;
         if (name.Length == 0 || name.StartsWith("utf-", StringComparison.OrdinalIgnoreCase)) return UserTextFileReader.ConvertToUtf8(path, bytes);
         try
         {
@@ -159,9 +159,9 @@ internal static partial class RunbookImportCommand
         }
     }
 
-    [GeneratedRegex("""\A<\?xml\s[^>]*encoding=["'](?<name>[A-Za-z0-9._-]+)["']""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex XmlEncodingRegex();
+    private static BoundedRegex XmlEncodingRegex => field ??= new(
+        """\A<\?xml\s[^>]*encoding=["'](?<name>[A-Za-z0-9._-]+)["']""", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\Arb-[A-Za-z0-9][A-Za-z0-9._-]{0,123}\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex RunbookIdRegex();
+    private static BoundedRegex RunbookIdRegex => field ??= new(
+        @"\Arb-[A-Za-z0-9][A-Za-z0-9._-]{0,123}\z", RegexOptions.ExplicitCapture, limitMs: 30_000);
 }

@@ -13,7 +13,7 @@ internal sealed partial class AdminQuestionnaire(CliContext context, SetupOption
     private readonly SetupAnswerReader _reader = new(context, parsed);
     private readonly string? _given = parsed.GetValue(options.Admins) is { Length: > 0 } names ? string.Join(',', names) : null;
 
-    [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9._+@'-]{0,99}\z", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
+    [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9._+@'-]{0,99}\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex UserNamePattern { get; }
 
     internal async Task<(string[] Admins, bool IsSinglePerson)> AskAsync(bool hasProvider)

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Cli.Setup;
 
 /// <summary>Converts a <c>postgresql://</c> URL, as hosted databases provide it, to the server's connection string.</summary>
-internal static partial class PostgresUrlConverter
+internal static class PostgresUrlConverter
 {
     private static readonly Dictionary<string, string> Keywords = new(StringComparer.Ordinal)
     {
@@ -25,10 +25,9 @@ internal static partial class PostgresUrlConverter
     };
 
     // `Uri` cannot parse a list of hosts, or a socket's folder as the host.
-    [GeneratedRegex(
+    private static BoundedRegex UrlPattern => field ??= new(
         @"^postgres(ql)?://((?<user>[^:@/]*)(:(?<password>[^@/]*))?@)?(?<host>[^@/?\s]*?)(:(?<port>[0-9]{1,5}))?(/(?<dbname>[^@?\s]*))?(\?(?<query>\S*))?$",
-        RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 5000)]
-    private static partial Regex UrlPattern { get; }
+        RegexOptions.ExplicitCapture, limitMs: 5000);
 
     /// <summary>Returns other text unchanged. Errors quote no part of the URL, because any part may be a misplaced password.</summary>
     internal static string ToConnectionString(string text)

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.Shell;
 
 /// <summary>The variables of a cluster's prompt. They stay on the requester's machine, and each line is sent with the values that it uses.</summary>
 /// <param name="getInherited">Returns a variable of the requester's own environment.</param>
-internal sealed partial class ClusterVariables(Func<string, string?> getInherited)
+internal sealed class ClusterVariables(Func<string, string?> getInherited)
 {
     private static readonly SearchValues<char> SplitOrMatched = SearchValues.Create(" \t\n*?[");
 
@@ -17,7 +17,7 @@ internal sealed partial class ClusterVariables(Func<string, string?> getInherite
     /// <summary>Returns the name and the unexpanded value if the text is one assignment.</summary>
     internal static (string Name, string Value)? ParseAssignment(string text)
     {
-        if (AssignmentRegex().Match(text) is not { Success: true } match)
+        if (AssignmentRegex.Match(text) is not { Success: true } match)
             return null;
         var value = match.Groups["value"].Value;
         var isOneWord = value.Length == 0
@@ -29,7 +29,7 @@ internal sealed partial class ClusterVariables(Func<string, string?> getInherite
     internal string Substitute(string text)
     {
         var line = new TypedLine(text);
-        bool IsOwn(string name) => line.Assigns(name) || LoopRegex().Matches(text).Any(loop => loop.Value.Split(' ').Contains(name));
+        bool IsOwn(string name) => line.Assigns(name) || LoopRegex.Matches(text).Any(loop => loop.Value.Split(' ').Contains(name));
         var edits = new TextEdits(text);
 
         // Positions inside backquotes can be shifted by escapes.
@@ -68,7 +68,7 @@ internal sealed partial class ClusterVariables(Func<string, string?> getInherite
             }
             else if (rest[0] == '$')
             {
-                var match = VariableRegex().Match(source, index);
+                var match = VariableRegex.Match(source, index);
                 var value = match.Success && isUnknown?.Invoke(match.Groups["name"].Value) != true ? Find(match.Groups["name"].Value) : null;
                 if (value is null || (isSplit && !isQuoted && (value.Length == 0 || value.AsSpan().ContainsAny(SplitOrMatched))))
                     return null;
@@ -104,12 +104,11 @@ internal sealed partial class ClusterVariables(Func<string, string?> getInherite
 
     private string? Find(string name) => Values.GetValueOrDefault(name) ?? getInherited(name);
 
-    [GeneratedRegex(@"\A(export +)?(?<name>[A-Za-z_][A-Za-z0-9_]*)=(?<value>.*)\z", RegexOptions.ExplicitCapture | RegexOptions.Singleline, 1000)]
-    private static partial Regex AssignmentRegex();
+    private static BoundedRegex AssignmentRegex => field ??= new(
+        @"\A(export +)?(?<name>[A-Za-z_][A-Za-z0-9_]*)=(?<value>.*)\z", RegexOptions.ExplicitCapture | RegexOptions.Singleline);
 
-    [GeneratedRegex(@"\G\$((?<name>[A-Za-z_][A-Za-z0-9_]*)|\{(?<name>[A-Za-z_][A-Za-z0-9_]*)\})", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex VariableRegex();
+    private static BoundedRegex VariableRegex => field ??= new(
+        @"\G\$((?<name>[A-Za-z_][A-Za-z0-9_]*)|\{(?<name>[A-Za-z_][A-Za-z0-9_]*)\})", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\bfor +\w+|\bread( +-?\w+)+", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex LoopRegex();
+    private static BoundedRegex LoopRegex => field ??= new(@"\bfor +\w+|\bread( +-?\w+)+", RegexOptions.ExplicitCapture);
 }

@@ -20,7 +20,7 @@ internal sealed partial class QueuedConnection(bool isPostgres)
         var isNeeded = false;
         foreach (var statement in statements)
         {
-            if (statements.Count == 1 && UnkeptRegex().IsMatch(statement))
+            if (statements.Count == 1 && UnkeptRegex.IsMatch(statement))
                 throw Refuse("this setting would end with its own connection. Use SET with a constant, or put it in a transaction.");
             var used = ListUsed(statement).Intersect(_connectionNames).ToList();
             if (used.Except(earlier.SelectMany(ListDefined)).FirstOrDefault() is { } lost)
@@ -69,15 +69,15 @@ internal sealed partial class QueuedConnection(bool isPostgres)
 
     private static CliFailureException Refuse(string message) => CliFailureException.WithCode(ApiError.StateNotKept, message);
 
-    private static IEnumerable<string> ListNames(Regex pattern, string statement) =>
+    private static IEnumerable<string> ListNames(BoundedRegex pattern, string statement) =>
         pattern.Matches(statement).SelectMany(match => match.Groups["name"].Captures).Select(capture => capture.Value);
 
-    private static IEnumerable<string> ListDefined(string statement) => ListNames(DefinitionRegex(), statement);
+    private static IEnumerable<string> ListDefined(string statement) => ListNames(DefinitionRegex, statement);
 
-    private static IEnumerable<string> ListUsed(string statement) => ListNames(UseRegex(), DefinitionRegex().Replace(statement, " "));
+    private static IEnumerable<string> ListUsed(string statement) => ListNames(UseRegex, DefinitionRegex.Replace(statement, " "));
 
     private bool IsConstant(string statement) => statement.StartsWith("set ", StringComparison.Ordinal)
-        && !VolatileRegex().IsMatch(statement) && !_connectionNames.Overlaps(ListUsed(statement));
+        && !VolatileRegex.IsMatch(statement) && !_connectionNames.Overlaps(ListUsed(statement));
 
     /// <summary>Returns each statement as lowercase words with single spaces, and without its strings.</summary>
     private List<string> Normalize(string text) =>
@@ -87,29 +87,30 @@ internal sealed partial class QueuedConnection(bool isPostgres)
             .Select(words => words.Replace("@ ", isPostgres ? "" : "@", StringComparison.Ordinal).Replace(": =", ":=", StringComparison.Ordinal)),
     ];
 
-    [GeneratedRegex(
+    private static BoundedRegex DefinitionRegex => field ??= new(
         @"(\Aset|(?<=\Aset .*),) (?<name>@\w+) =|(?<name>@\w+) :=|\binto( ,| (?<name>@\w+))+|(?<=\Acall .*)(?<name>@\w+)"
         + @"|\b(create|replace|local|global|into) temp(orary)? ((table|view|sequence) )?(if not exists )?(?<name>\w+)|\A(prepare|declare) (?<name>\w+)",
-        RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex DefinitionRegex();
+        RegexOptions.ExplicitCapture, limitMs: 5000);
 
-    [GeneratedRegex(@"(?<!@)(?<name>@\w+)|\b(from|join|into|update|table|exists|truncate|using|execute) (?<name>\w+)", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex UseRegex();
-
-    [GeneratedRegex(@"\b((?<id>last_insert_id|currval|lastval)|row_count|found_rows) \(|(?<id>@@identity|@@last_insert_id)", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex ResultRegex();
-
-    [GeneratedRegex(@"\b(insert|replace into|call|nextval|setval|next value)\b", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex GeneratorRegex();
-
-    [GeneratedRegex(@"\(|\b(current_\w+|utc_\w+|localtime\w*|next value)\b", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex VolatileRegex();
-
-    [GeneratedRegex(@"\Alock tables\b|\b(get_lock|pg_(try_)?advisory_lock) \(", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex LockRegex();
+    private static BoundedRegex UseRegex => field ??= new(
+        @"(?<!@)(?<name>@\w+)|\b(from|join|into|update|table|exists|truncate|using|execute) (?<name>\w+)",
+        RegexOptions.ExplicitCapture, limitMs: 5000);
 
     [GeneratedRegex(
+        @"\b((?<id>last_insert_id|currval|lastval)|row_count|found_rows) \(|(?<id>@@identity|@@last_insert_id)",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex ResultRegex();
+
+    [GeneratedRegex(@"\b(insert|replace into|call|nextval|setval|next value)\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex GeneratorRegex();
+
+    private static BoundedRegex VolatileRegex => field ??= new(
+        @"\(|\b(current_\w+|utc_\w+|localtime\w*|next value)\b", RegexOptions.ExplicitCapture, limitMs: 5000);
+
+    [GeneratedRegex(@"\Alock tables\b|\b(get_lock|pg_(try_)?advisory_lock) \(", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex LockRegex();
+
+    private static BoundedRegex UnkeptRegex => field ??= new(
         @"\A(listen |set transaction |select (pg_catalog\.)?set_config \(|set (?!@\w|global|@@global|persist|statement|password).*\()",
-        RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex UnkeptRegex();
+        RegexOptions.ExplicitCapture, limitMs: 5000);
 }

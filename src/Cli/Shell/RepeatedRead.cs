@@ -5,7 +5,7 @@ using Cavra.Actors.CommandAnalysis;
 namespace Cavra.Actors.Cli.Shell;
 
 /// <summary>A <c>top</c> or <c>watch</c>, as a read that the CLI repeats.</summary>
-internal sealed partial record RepeatedRead(string Command, TimeSpan Interval)
+internal sealed record RepeatedRead(string Command, TimeSpan Interval)
 {
     private const int MaxRepetitions = 150;
     private const double DefaultSeconds = 2;
@@ -15,7 +15,7 @@ internal sealed partial record RepeatedRead(string Command, TimeSpan Interval)
     {
         if (new TypedLine(line).Calls is [{ Program: "top" } top] && !InteractiveProgramFinder.HasOption(top, 'b', "--batch"))
             return new(line.Insert(top.Words[^1].End, " -b -n 1") + " | head -n 22", TimeSpan.FromSeconds(DefaultSeconds));
-        if (WatchRegex().Match(line) is not { Success: true } watch || new TypedLine(line).Calls.Count != 1)
+        if (WatchRegex.Match(line) is not { Success: true } watch || new TypedLine(line).Calls.Count != 1)
             return null;
         // Like watch itself, pass the joined words to a shell.
         var rest = watch.Groups["command"].Value;
@@ -45,8 +45,7 @@ internal sealed partial record RepeatedRead(string Command, TimeSpan Interval)
         return LineResult.Ok;
     }
 
-    [GeneratedRegex(
+    private static BoundedRegex WatchRegex => field ??= new(
         @"\A(?<sudo>sudo +)?watch +((-[dtc]*n *|--interval[ =]+)(?<seconds>[0-9.]+) +|(-[dtc]+|--differences|--no-title|--color|--) +)*(?<command>[^-].*)\z",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex WatchRegex();
+        RegexOptions.ExplicitCapture);
 }

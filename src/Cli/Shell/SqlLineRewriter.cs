@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Databases;
 namespace Cavra.Actors.Cli.Shell;
 
 /// <summary>Does the work of a database's own client: it fills in psql's variables, and settles a transaction's savepoints and mode.</summary>
-internal sealed partial class SqlLineRewriter(bool isPostgres)
+internal sealed class SqlLineRewriter(bool isPostgres)
 {
     private readonly Dictionary<string, string> _variables = new(StringComparer.Ordinal);
 
@@ -16,7 +16,7 @@ internal sealed partial class SqlLineRewriter(bool isPostgres)
     /// <summary>Returns false unless the text sets a variable of the client, or autocommit.</summary>
     internal bool TrySet(string text)
     {
-        if (SettingRegex().Match(text) is not { Success: true } setting)
+        if (SettingRegex.Match(text) is not { Success: true } setting)
             return false;
         var name = setting.Groups["name"];
         _variables[name.Success ? name.Value : "AUTOCOMMIT"] = setting.Groups["value"].Value;
@@ -32,7 +32,7 @@ internal sealed partial class SqlLineRewriter(bool isPostgres)
         return first is [SqlStatementKind.Transactional or SqlStatementKind.Compound] ? "BEGIN; " + text : text;
     }
 
-    internal string FillVariables(string text) => !isPostgres ? text : VariableRegex().Replace(text, match =>
+    internal string FillVariables(string text) => !isPostgres ? text : VariableRegex.Replace(text, match =>
     {
         if (!_variables.TryGetValue(match.Groups["name"].Value, out var value))
             return match.Value;
@@ -56,15 +56,13 @@ internal sealed partial class SqlLineRewriter(bool isPostgres)
         return kept.SequenceEqual(statements, StringComparer.Ordinal) ? text : SqlScript.JoinTexts(kept);
     }
 
-    [GeneratedRegex(
+    private static BoundedRegex SettingRegex => field ??= new(
         @"\A(\\set +(?<name>\w+) +('(?<value>[^'\\]*)'|(?<value>[\w.@/+-]+))|(?i:set +(session +|@@(session\.)?)?autocommit) *= *(?<value>\w+) *;)\z",
-        RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, 1000)]
-    private static partial Regex SettingRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant);
 
-    [GeneratedRegex(
+    private static BoundedRegex VariableRegex => field ??= new(
         """::|:(?<quote>['"]?)(?<name>\w+)\k<quote>|\b[Ee]'(\\.|[^'\\])*'|'[^']*'|"[^"]*"|(?<tag>\$\w*\$).*?\k<tag>|--[^\n]*|/\*.*?\*/""",
-        RegexOptions.ExplicitCapture | RegexOptions.Singleline, 5000)]
-    private static partial Regex VariableRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.Singleline, limitMs: 5000);
 
     private bool IsOn(string name) => _variables.GetValueOrDefault(name)?.ToUpperInvariant() is "1" or "ON" or "TRUE" or "INTERACTIVE";
 

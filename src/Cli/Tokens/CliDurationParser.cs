@@ -34,8 +34,6 @@ internal static partial class CliDurationParser
 
     [GeneratedRegex(
         @"^(?=\d)(?:(?<d>\d{1,6})d)?(?:(?<h>\d{1,7})h)?(?:(?<m>\d{1,9})m)?(?:(?<s>\d{1,11}(?:\.\d{1,3})?)s)?$",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000
-    )]
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DurationRegex();
 }

@@ -99,9 +99,9 @@ internal sealed partial class PlaybookChecker(string currentDirectory)
     }
 
     [GeneratedRegex(@"^[^#\n]*(\bhostvars(\[ *[^i ]|\[ *item|[^\[])|\bansible_play_batch\b|\bgroup_by:|lookup\( *.(ansible\.builtin\.)?password\b)",
-        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex SharingRegex();
 
-    [GeneratedRegex(@"^[ -]*(ansible\.builtin\.)?fetch:", RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
+    [GeneratedRegex(@"^[ -]*(ansible\.builtin\.)?fetch:", RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex FetchRegex();
 }

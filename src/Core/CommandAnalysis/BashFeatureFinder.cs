@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Finds syntax, builtins and variables of bash that a POSIX <c>sh</c> rejects or reads differently.</summary>
-internal static partial class BashFeatureFinder
+internal static class BashFeatureFinder
 {
     private static readonly SearchValues<char> BashReadOptions = SearchValues.Create("adnNstu");
 
@@ -26,14 +26,14 @@ internal static partial class BashFeatureFinder
         or "UID" or "EUID" or "HOSTNAME" or "OSTYPE" or "PIPESTATUS" or "FUNCNAME" or "BASHPID" or "BASH_SOURCE" or "BASH_REMATCH";
 
     /// <param name="parameter">The text between <c>${</c> and <c>}</c>.</param>
-    public static bool IsBashParameter(string parameter) => BashParameterRegex().IsMatch(parameter);
+    public static bool IsBashParameter(string parameter) => BashParameterRegex.IsMatch(parameter);
 
     /// <summary>Returns whether braces in a word expand. Templates such as <c>{{.Name}},{{.Id}}</c> do not.</summary>
     /// <param name="unquoted">The word's characters outside of quotes and expansions.</param>
     public static bool HasBraceExpansion(string unquoted)
     {
         var separators = new Stack<bool>();
-        foreach (var c in RangeRegex().Replace(unquoted, "{,}"))
+        foreach (var c in RangeRegex.Replace(unquoted, "{,}"))
         {
             if (c == '{')
                 separators.Push(false);
@@ -61,9 +61,9 @@ internal static partial class BashFeatureFinder
         _ => null,
     };
 
-    [GeneratedRegex(@"\A(!\w|#?\w+\[|(\w+|[@*])([/^,@]|:[^-=?+]))", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex BashParameterRegex();
+    private static BoundedRegex BashParameterRegex => field ??= new(
+        @"\A(!\w|#?\w+\[|(\w+|[@*])([/^,@]|:[^-=?+]))", RegexOptions.ExplicitCapture, limitMs: 5000);
 
-    [GeneratedRegex(@"\{(-?[0-9]+\.\.-?[0-9]+|[A-Za-z]\.\.[A-Za-z])(\.\.-?[0-9]+)?\}", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex RangeRegex();
+    private static BoundedRegex RangeRegex => field ??= new(
+        @"\{(-?[0-9]+\.\.-?[0-9]+|[A-Za-z]\.\.[A-Za-z])(\.\.-?[0-9]+)?\}", RegexOptions.ExplicitCapture, limitMs: 5000);
 }

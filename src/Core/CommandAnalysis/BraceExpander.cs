@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Expands braces in a word's source text, as bash does before any other expansion.</summary>
-internal static partial class BraceExpander
+internal static class BraceExpander
 {
     private const int MaxWords = 64;
     private const int MaxLength = 1024;
@@ -13,7 +13,7 @@ internal static partial class BraceExpander
     {
         if (word.Length > MaxLength)
             return null;
-        var tokens = new Queue<string>(TokenRegex().Matches(word).Select(match => match.Value));
+        var tokens = new Queue<string>(TokenRegex.Matches(word).Select(match => match.Value));
         if (tokens.Sum(token => token.Length) != word.Length)
             return null;
         return ExpandSequence(tokens, isInBraces: false);
@@ -69,11 +69,10 @@ internal static partial class BraceExpander
         Enumerable.Range(0, Math.Min(Math.Abs(last - first), MaxWords) + 1).Select(index => first + (index * Math.Sign(last - first)));
 
     // Joining these tokens in any order cannot start a comment, a quote or a substitution.
-    [GeneratedRegex(
+    private static BoundedRegex TokenRegex => field ??= new(
         """
         \G( \{([0-9]{1,9}\.\.[0-9]{1,9} | [a-z]\.\.[a-z] | [A-Z]\.\.[A-Z])\}
           | [{},] | [A-Za-z0-9_./:@%+=*?-]+ | \A~/ | \$[A-Za-z_] | \$\{\w+\} | '[^']*' | "([^"\\`$] | \$[A-Za-z_] | \$\{\w+\})*" )
         """,
-        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, 5000)]
-    private static partial Regex TokenRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, limitMs: 5000);
 }

@@ -18,6 +18,6 @@ internal sealed partial class CommandAnalyzer
         or [{ Text: "let" or "declare" or "typeset" or "local" or "export" or "readonly" or "read" or "unset" or "set" }, ..]
         or [{ Text: "test" or "[" or ShellScriptParser.TestPseudoProgram }, ..];
 
-    [GeneratedRegex(@"\w\[[^\]]*(\$\(|`)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
+    [GeneratedRegex(@"\w\[[^\]]*(\$\(|`)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex SubscriptCodeRegex();
 }

@@ -11,12 +11,12 @@ internal static partial class NamedSourceFinder
         if (call is not { HasInput: false, Words: [_, var file, ..] } || file.End > text.Length)
             return false;
         var name = text[file.Start..file.End].Replace("\"", "", StringComparison.Ordinal).Replace("'", "", StringComparison.Ordinal);
-        return PathRegex().IsMatch(name) && !DeviceRegex().IsMatch(name);
+        return PathRegex().IsMatch(name) && !DeviceRegex.IsMatch(name);
     }
 
-    [GeneratedRegex(@"\A(\$HOME/|\$VIRTUAL_ENV/|~/)?[\w./][\w./ @+-]*\z", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\A(\$HOME/|\$VIRTUAL_ENV/|~/)?[\w./][\w./ @+-]*\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex PathRegex();
 
-    [GeneratedRegex(@"\A[./]*/(dev|proc)/|\.\./+(dev|proc)/|(\A|/)(stdin|[0-9]+|environ|cmdline)\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex DeviceRegex();
+    private static BoundedRegex DeviceRegex => field ??= new(
+        @"\A[./]*/(dev|proc)/|\.\./+(dev|proc)/|(\A|/)(stdin|[0-9]+|environ|cmdline)\z", RegexOptions.ExplicitCapture);
 }

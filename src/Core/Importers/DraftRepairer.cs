@@ -8,7 +8,7 @@ namespace Cavra.Actors.Importers;
 /// Repairs a draft until the runbook loader accepts it. Each part that the loader rejects is restricted or removed and then reported, so
 /// the validation rules exist only in the loader.
 /// </summary>
-internal static partial class DraftRepairer
+internal static class DraftRepairer
 {
     private const string SafeValuePattern = "[A-Za-z0-9_.,/:@%+-]*";
 
@@ -46,7 +46,7 @@ internal static partial class DraftRepairer
     /// <summary>Tries to fix a loader problem by changing the draft. Returns whether the draft changed.</summary>
     private static bool TryFixProblem(RunbookDraft draft, RunbookProblem problem, HashSet<int> repairedSteps)
     {
-        if (ProblemPathRegex().Match(problem.Path) is not { Success: true } location)
+        if (ProblemPathRegex.Match(problem.Path) is not { Success: true } location)
             return false;
         var index = int.Parse(location.Groups["index"].ValueSpan);
         if (location.Groups["list"].Value == "inputs")
@@ -92,7 +92,7 @@ internal static partial class DraftRepairer
     private static bool TryRestrictInputs(RunbookDraft draft, string message, DraftStep step)
     {
         var isRestricted = false;
-        foreach (Match reference in InputReferenceRegex().Matches(message))
+        foreach (Match reference in InputReferenceRegex.Matches(message))
         {
             if (draft.Inputs.Find(i => i.Name == reference.Groups["name"].Value) is not { Type: null, Pattern: null, Enum.Count: 0 } input)
                 continue;
@@ -110,13 +110,9 @@ internal static partial class DraftRepairer
         return isRestricted;
     }
 
-    [GeneratedRegex(
+    private static BoundedRegex ProblemPathRegex => field ??= new(
         @"\A(?<list>steps|inputs)\[(?<index>\d+)\](\.steps\[(?<inner>\d+)\])?(\.(?<field>[a-z_]+))?",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 30_000
-    )]
-    private static partial Regex ProblemPathRegex();
+        RegexOptions.ExplicitCapture, limitMs: 30_000);
 
-    [GeneratedRegex(@"\{\{inputs\.(?<name>\w+)\}\}", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex InputReferenceRegex();
+    private static BoundedRegex InputReferenceRegex => field ??= new(@"\{\{inputs\.(?<name>\w+)\}\}", RegexOptions.ExplicitCapture, limitMs: 30_000);
 }

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Importers;
 /// <summary>
 /// Writes a draft as YAML in a hand-written style: unquoted plain strings, block scalars for scripts and a blank line between steps.
 /// </summary>
-internal sealed partial class DraftYamlWriter
+internal sealed class DraftYamlWriter
 {
     private static readonly HashSet<string> YamlKeywords = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -208,7 +208,7 @@ internal sealed partial class DraftYamlWriter
     /// <summary>Formats text on one line, quoted unless every YAML parser reads it as a string.</summary>
     private static string FormatInlineScalar(string text)
     {
-        if (PlainScalarRegex().IsMatch(text) && !YamlKeywords.Contains(text)) return text;
+        if (PlainScalarRegex.IsMatch(text) && !YamlKeywords.Contains(text)) return text;
         var quoted = new StringBuilder("\"");
         foreach (var c in text)
         {
@@ -237,6 +237,6 @@ internal sealed partial class DraftYamlWriter
         return line[..end] + "...";
     }
 
-    [GeneratedRegex(@"\A[A-Za-z/_][A-Za-z0-9/_.@%+=-]*( [A-Za-z0-9/_.@%+=-]+)*\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex PlainScalarRegex();
+    private static BoundedRegex PlainScalarRegex => field ??= new(
+        @"\A[A-Za-z/_][A-Za-z0-9/_.@%+=-]*( [A-Za-z0-9/_.@%+=-]+)*\z", RegexOptions.ExplicitCapture, limitMs: 30_000);
 }

@@ -43,7 +43,7 @@ internal sealed record RewrittenScript(
 /// Rewrites the variable references in an imported script. Other tools substitute values anywhere in the text. Cavra passes each value as a
 /// single word of data, so a reference inside single quotes is moved out of the quotes.
 /// </summary>
-internal sealed class ScriptReferenceRewriter(Regex referenceRegex, Func<Match, ScriptReference> resolve, ScriptInputStyle style)
+internal sealed class ScriptReferenceRewriter(BoundedRegex referenceRegex, Func<Match, ScriptReference> resolve, ScriptInputStyle style)
 {
     private readonly List<string> _inputs = [];
     private readonly List<SecretReference> _secrets = [];
@@ -57,7 +57,7 @@ internal sealed class ScriptReferenceRewriter(Regex referenceRegex, Func<Match, 
     internal static string GetInputVariableName(string input) => "input_" + input;
 
     internal static RewrittenScript RewriteReferences(
-        string script, Regex referenceRegex, Func<Match, ScriptReference> resolve, ScriptInputStyle style) =>
+        string script, BoundedRegex referenceRegex, Func<Match, ScriptReference> resolve, ScriptInputStyle style) =>
         new ScriptReferenceRewriter(referenceRegex, resolve, style).RewriteScript(script);
 
     private RewrittenScript RewriteScript(string script)

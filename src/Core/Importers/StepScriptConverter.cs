@@ -10,7 +10,7 @@ namespace Cavra.Actors.Importers;
 internal static class StepScriptConverter
 {
     /// <summary>Sets the step's command. Returns the part that could not be converted, or null on success.</summary>
-    internal static UnknownReference? SetStepCommand(DraftStep step, string script, Regex referenceRegex, Func<Match, ScriptReference> resolve)
+    internal static UnknownReference? SetStepCommand(DraftStep step, string script, BoundedRegex referenceRegex, Func<Match, ScriptReference> resolve)
     {
         var text = script.ReplaceLineEndings("\n").TrimEnd();
         if (text.Length == 0) return new UnknownReference("an empty command", "add the command manually");
@@ -44,7 +44,7 @@ internal static class StepScriptConverter
     }
 
     private static UnknownReference? SetInterpreterCommand(
-        DraftStep step, string text, Regex referenceRegex, Func<Match, ScriptReference> resolve, IReadOnlyList<string> program,
+        DraftStep step, string text, BoundedRegex referenceRegex, Func<Match, ScriptReference> resolve, IReadOnlyList<string> program,
         ScriptInputStyle style)
     {
         var rewritten = ScriptReferenceRewriter.RewriteReferences(text, referenceRegex, resolve, style);

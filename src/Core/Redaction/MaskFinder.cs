@@ -37,10 +37,11 @@ public static partial class MaskFinder
 
     private static int GetLineNumber(string text, int index) => text.AsSpan(0, index).Count('\n') + 1;
 
-    [GeneratedRegex(@"(?<!\*)\*{3}(?!\*)", RegexOptions.None, 5000)]
+    [GeneratedRegex(@"(?<!\*)\*{3}(?!\*)", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex MaskRegex();
 
-    [GeneratedRegex("""\*{3}(?<=(^[ \t#/;-]{0,16}|['"])\*{3}) [^*=\n]{1,200} \*{3}""", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 5000)]
+    [GeneratedRegex(
+        """\*{3}(?<=(^[ \t#/;-]{0,16}|['"])\*{3}) [^*=\n]{1,200} \*{3}""", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex BannerRegex();
 
     // Tokens, hashes and private keys are masked for their format, so no rule matches the text that is left around them.
@@ -57,6 +58,6 @@ public static partial class MaskFinder
           | (?<=<<[ ]?['"]?(?<end>\w{1,32})['"]?\n\*{3})\n\k<end>$
         )
         """,
-        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace | RegexOptions.IgnoreCase, 5000)]
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace | RegexOptions.IgnoreCase, Timeout.Infinite)]
     private static partial Regex MaskedValueRegex();
 }

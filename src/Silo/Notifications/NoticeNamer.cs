@@ -32,7 +32,7 @@ internal static class NoticeNamer
 
     private static string NameFirstMention(string text, string subject, string name)
     {
-        var mention = new Regex($"(?<![^ ]){Regex.Escape(subject)}(?![^ ,])", RegexOptions.None, TimeSpan.FromSeconds(5));
+        var mention = new BoundedRegex($"(?<![^ ]){Regex.Escape(subject)}(?![^ ,])", limitMs: 5000);
         return mention.Replace(text, _ => PersonNameFormatter.Format(subject, name), count: 1);
     }
 }

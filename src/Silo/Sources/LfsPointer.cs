@@ -5,7 +5,7 @@ namespace Cavra.Actors.Silo.Sources;
 /// <summary>The text that Git LFS commits in place of a file's content.</summary>
 /// <param name="ObjectId">The SHA-256 hash of the content.</param>
 /// <param name="HasExtensions">Whether the content must be transformed by programs that are configured on the author's machine.</param>
-internal sealed partial record LfsPointer(string ObjectId, long Size, bool HasExtensions)
+internal sealed record LfsPointer(string ObjectId, long Size, bool HasExtensions)
 {
     private const int MaxBytes = 1024;
 
@@ -13,19 +13,20 @@ internal sealed partial record LfsPointer(string ObjectId, long Size, bool HasEx
     public static LfsPointer? ReadFile(string fullPath)
     {
         if (new FileInfo(fullPath).Length is 0 or >= MaxBytes) return null;
-        var match = PointerRegex().Match(File.ReadAllText(fullPath));
+        var match = PointerRegex.Match(File.ReadAllText(fullPath));
         return match.Success
             ? new(match.Groups["oid"].Value, long.Parse(match.Groups["size"].ValueSpan, CultureInfo.InvariantCulture), match.Groups["ext"].Success)
             : null;
     }
 
-    [GeneratedRegex("""
+    private static BoundedRegex PointerRegex => field ??= new(
+        """
         \A\s*version\ (?:https://(?:git-lfs|hawser)\.github\.com/spec/v1|http://git-media\.io/v/2)[\r\n]+
         (?<ext>ext-[^\r\n]+[\r\n]+)*
         oid\ sha256:(?<oid>[0-9a-f]{64})[\r\n]+
         size\ (?<size>[0-9]{1,18})\s*\z
-        """, RegexOptions.IgnorePatternWhitespace, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex PointerRegex();
+        """,
+        RegexOptions.IgnorePatternWhitespace);
 }
 
 /// <summary>A checked-out file that contains an LFS pointer.</summary>

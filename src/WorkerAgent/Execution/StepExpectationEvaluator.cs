@@ -9,7 +9,7 @@ internal static class StepExpectationEvaluator
     /// <summary>The amount of standard output that is searched for the expected pattern: the last 1 MiB.</summary>
     internal const int MaxSearchedChars = 1024 * 1024;
 
-    private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(2);
+    private const int SearchLimitMs = 2000;
 
     /// <summary>Returns the failure reason and detail, or null if the step met its expectation.</summary>
     /// <param name="stdout">The tail of standard output. Required if the expectation has a pattern.</param>
@@ -21,7 +21,7 @@ internal static class StepExpectationEvaluator
             return null;
         try
         {
-            return stdout!.IsMatch(pattern, RegexOptions.NonBacktracking | RegexOptions.Multiline, MatchTimeout)
+            return stdout!.IsMatch(BoundedRegex.For(pattern, RegexOptions.NonBacktracking | RegexOptions.Multiline, SearchLimitMs))
                 ? null
                 : (StepReason.ExpectationFailed, "standard output does not match the expected pattern");
         }

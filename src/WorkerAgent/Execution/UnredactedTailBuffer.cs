@@ -30,16 +30,15 @@ internal sealed class UnredactedTailBuffer(int limit) : IDisposable
     }
 
     /// <summary>Returns whether the tail matches a regular expression.</summary>
-    /// <exception cref="ArgumentException">The pattern is invalid.</exception>
-    /// <exception cref="RegexMatchTimeoutException">The match timed out.</exception>
-    internal bool IsMatch(string pattern, RegexOptions options, TimeSpan timeout)
+    /// <exception cref="RegexMatchTimeoutException">The search exceeded its limit.</exception>
+    internal bool IsMatch(BoundedRegex pattern)
     {
         var start = Math.Max(0, _length - limit);
         var text = GC.AllocateUninitializedArray<char>(Encoding.UTF8.GetMaxCharCount(_length - start), pinned: true);
         try
         {
             var length = Encoding.UTF8.GetChars(_bytes.AsSpan(start, _length - start), text);
-            return Regex.IsMatch(text.AsSpan(0, length), pattern, options, timeout);
+            return pattern.IsMatch(text.AsSpan(0, length));
         }
         finally
         {

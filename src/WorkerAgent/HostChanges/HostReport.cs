@@ -6,7 +6,7 @@ using Cavra.Actors.WorkerAgent.Execution;
 namespace Cavra.Actors.WorkerAgent.HostChanges;
 
 /// <summary>The output of <c>HostChangeScript</c> on one host. The host is not trusted, so a line of any other form is a failure.</summary>
-internal sealed partial class HostReport
+internal sealed class HostReport
 {
     private const int MaxContentLength = 512 * 1024;
     private readonly ILookup<string, string[]> _lines;
@@ -45,7 +45,7 @@ internal sealed partial class HostReport
 
     private static bool IsWellFormed(string line) => line.StartsWith("content\t", StringComparison.Ordinal)
         ? line.Length <= MaxContentLength && line.LastIndexOf('\t') == "content".Length && Base64.IsValid(line.AsSpan("content\t".Length))
-        : line.Length <= FileChangeRecord.MaxTextLength && !line.Contains('\0', StringComparison.Ordinal) && LineRegex().IsMatch(line);
+        : line.Length <= FileChangeRecord.MaxTextLength && !line.Contains('\0', StringComparison.Ordinal) && LineRegex.IsMatch(line);
 
     private static HostIdentity ReadIdentity(string id, string name) => new(ParseNumber(id), name == "UNKNOWN" ? id : name);
 
@@ -75,7 +75,8 @@ internal sealed partial class HostReport
 
     private FileExtras ReadExtra(string tag, string path, FileExtras extra) => _lines[tag].Any(line => line[0] == path) ? extra : FileExtras.None;
 
-    [GeneratedRegex("""
+    private static BoundedRegex LineRegex => field ??= new(
+        """
         ^( end | last | unchanged | reverted | (error|note|warning|acl|capabilities|attributes|uncertain|busy|tree|mounts)\t.+
         | device\t[^\t]+\t[0-9]+ | space\t[^\t]+(\t[0-9]{1,18}){2} | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
         | verdict\t(none|confirmed|reverted|failed) | home\t.*
@@ -87,6 +88,6 @@ internal sealed partial class HostReport
         | host\t[0-9]{1,10}\t[0-7]{1,4}\t[^\t]*\t[a-z]+ | group\t[^\t]+\t[0-9]{1,10} | user\t[^\t]+(\t[0-9]{1,10}){2}\t[0-9\ ]*
         | (current|original|before|after)\t/[^\t]*\t( (absent|blocked)(\t-){3} | (file|directory|link|special)\t[0-7]{1,4}(\t[0-9]{1,10}){2} )
           (\t[^\t]+){3}\t[0-9]{1,9}\t[0-9]{1,18}(\t[^\t]+){2} )$
-        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex LineRegex();
+        """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, limitMs: 5000);
 }

@@ -15,7 +15,7 @@ internal sealed partial class ConfirmationPage(
     ConfirmationLinkService links, IEnumerable<IConfirmationHandler> handlers, BrowserSignInService signIns, SignInForm form, PageWriter pages,
     ApiSettings settings) : IAccountPage
 {
-    [GeneratedRegex(@"[\p{C}\p{Zl}\p{Zp}-[\n\t]]", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
+    [GeneratedRegex(@"[\p{C}\p{Zl}\p{Zp}-[\n\t]]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex InvisibleCharacter { get; }
 
     public async Task GetAsync(HttpContext context)

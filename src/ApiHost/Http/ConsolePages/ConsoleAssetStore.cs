@@ -1,13 +1,12 @@
 using System.Collections.Frozen;
 using System.IO.Compression;
-using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.ApiHost.Http.ConsolePages;
 
 /// <summary>
 /// The built web console (<c>src/Console</c>), loaded into memory once at startup. It consists of a few files, most of which compress well.
 /// </summary>
-internal sealed partial class ConsoleAssetStore
+internal sealed class ConsoleAssetStore
 {
     /// <summary>The maximum total size of the files. A larger folder is not a valid console build.</summary>
     public const long MaxTotalBytes = 16 << 20;
@@ -66,7 +65,7 @@ internal sealed partial class ConsoleAssetStore
             if (totalBytes > MaxTotalBytes)
                 throw new InvalidDataException($"{folder} is larger than {MaxTotalBytes >> 20} MiB, so it is not a valid console build");
             var name = Path.GetRelativePath(folder, path);
-            files[name] = new ConsoleAsset(File.ReadAllBytes(path), contentType, HashedAssetNameRegex().IsMatch(name));
+            files[name] = new ConsoleAsset(File.ReadAllBytes(path), contentType, HashedAssetNameRegex.IsMatch(name));
         }
 
         return new ConsoleAssetStore(files);
@@ -83,8 +82,7 @@ internal sealed partial class ConsoleAssetStore
     }
 
     // Vite inserts an eight-character content hash before the file extension.
-    [GeneratedRegex(@"^assets/.*-[A-Za-z0-9_-]{8}\.[a-z]+$", RegexOptions.None, 1000)]
-    private static partial Regex HashedAssetNameRegex();
+    private static BoundedRegex HashedAssetNameRegex => field ??= new(@"^assets/.*-[A-Za-z0-9_-]{8}\.[a-z]+$");
 }
 
 /// <summary>A static file of the web console.</summary>

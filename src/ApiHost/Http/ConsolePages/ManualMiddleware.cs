@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using System.IO.Compression;
-using System.Text.RegularExpressions;
 using Cavra.Actors.ApiHost.Hosting;
 
 namespace Cavra.Actors.ApiHost.Http.ConsolePages;
@@ -9,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Http.ConsolePages;
 /// Serves the documentation site (<c>deploy/manual</c>) at <c>/docs/</c>, without authentication. Files are read for each request, because
 /// the site is larger than the console and rarely used.
 /// </summary>
-internal sealed partial class ManualMiddleware(RequestDelegate next, string folder)
+internal sealed class ManualMiddleware(RequestDelegate next, string folder)
 {
     /// <summary>
     /// Allows only the site's own scripts and style sheets. Syntax highlighting needs <c>style</c> attributes, and the hash is that of the
@@ -63,7 +62,7 @@ internal sealed partial class ManualMiddleware(RequestDelegate next, string fold
 
         var name = rest.Value == "/" ? "index.html" : rest.Value[1..];
         if (MovedPages.TryGetValue(Path.ChangeExtension(name, null), out var moved)) return RedirectAsync(context, moved + ".html");
-        if (FileNameRegex().IsMatch(name) && File.Exists(Path.Combine(folder, name)))
+        if (FileNameRegex.IsMatch(name) && File.Exists(Path.Combine(folder, name)))
         {
             // Messages and alerts cite pages by their path in the repository.
             if (name.EndsWith(".md", StringComparison.Ordinal))
@@ -116,6 +115,5 @@ internal sealed partial class ManualMiddleware(RequestDelegate next, string fold
     }
 
     // No segment starts with a dot, so a name cannot leave the folder.
-    [GeneratedRegex(@"^(?:[\w@-][\w.@-]{0,200}/){0,5}[\w@-][\w.@-]{0,200}\z", RegexOptions.None, 1000)]
-    private static partial Regex FileNameRegex();
+    private static BoundedRegex FileNameRegex => field ??= new(@"^(?:[\w@-][\w.@-]{0,200}/){0,5}[\w@-][\w.@-]{0,200}\z");
 }

@@ -10,7 +10,7 @@ namespace Cavra.Actors.Application.Workers.Frames;
 /// </summary>
 /// <param name="Path">A JSON path such as <c>$.checks[0].name</c>.</param>
 /// <param name="Expected">A description of the valid values, such as <c>an integer from 1 to 10000</c>.</param>
-public sealed partial record FrameValidationError(string Path, string Expected)
+public sealed record FrameValidationError(string Path, string Expected)
 {
     private static readonly JsonDocumentOptions StrictOptions = new() { AllowDuplicateProperties = false, MaxDepth = 32 };
 
@@ -63,7 +63,7 @@ public sealed partial record FrameValidationError(string Path, string Expected)
     private static (string Path, JsonNode Schema, JsonElement Value) ResolvePath(JsonNode schema, JsonElement value, string path)
     {
         var resolvedPath = "$";
-        foreach (Match part in PathSegmentRegex().Matches(path))
+        foreach (Match part in PathSegmentRegex.Matches(path))
         {
             var isItem = part.Groups["at"].Success;
             if ((isItem ? schema["items"] : schema["properties"]?[part.Groups["name"].Value]) is not { } inner)
@@ -81,6 +81,5 @@ public sealed partial record FrameValidationError(string Path, string Expected)
         return (resolvedPath, schema, value);
     }
 
-    [GeneratedRegex(@"\G(?:\.(?<name>[a-z_]+)|\[(?<at>[0-9]{1,6})\])", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex PathSegmentRegex();
+    private static BoundedRegex PathSegmentRegex => field ??= new(@"\G(?:\.(?<name>[a-z_]+)|\[(?<at>[0-9]{1,6})\])", RegexOptions.ExplicitCapture);
 }

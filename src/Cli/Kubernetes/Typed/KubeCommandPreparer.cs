@@ -11,7 +11,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Kubernetes.Typed;
 
 /// <summary>Sends what a typed command needs from the requester's machine, and points the command at it. An instance serves one command.</summary>
-internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
+internal sealed class KubeCommandPreparer(ApiCommandContext call)
 {
     private const string StandardInput = "/dev/stdin";
 
@@ -81,7 +81,7 @@ internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
     /// <summary>Lists the files of <c>cat FILE | kubectl</c> and of <c>kubectl &lt; FILE</c>.</summary>
     private static IEnumerable<KubeFileArgument> FindPipedFiles(string text, TypedLine line)
     {
-        var redirected = InputRegex().Matches(text.Split("<<")[0]).Select(match => match.Groups["path"])
+        var redirected = InputRegex.Matches(text.Split("<<")[0]).Select(match => match.Groups["path"])
             .Where(path => !line.Words.Any(word => word.Start < path.Index && path.Index < word.End))
             .Select(path => new TypedWord(path.Value, IsLiteral: true, path.Index, path.Index + path.Length));
         return redirected.Concat(line.Calls.Where(other => other.Program == "cat").SelectMany(cat => cat.Words.Skip(1)))
@@ -89,8 +89,7 @@ internal sealed partial class KubeCommandPreparer(ApiCommandContext call)
             .Select(word => new KubeFileArgument(word, word.Text, KubeFileKind.Data));
     }
 
-    [GeneratedRegex(@" < ?(?<path>[\w./-]+)(?=$|[\s;|&])", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex InputRegex();
+    private static BoundedRegex InputRegex => field ??= new(@" < ?(?<path>[\w./-]+)(?=$|[\s;|&])", RegexOptions.ExplicitCapture);
 
     private static string FindCommonDirectory(List<string> paths)
     {

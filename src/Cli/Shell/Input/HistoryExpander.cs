@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Shell.Input;
 
 /// <summary>Performs bash's common history expansions, and refuses the others.</summary>
-internal static partial class HistoryExpander
+internal static class HistoryExpander
 {
     private const RegexOptions Options = RegexOptions.ExplicitCapture | RegexOptions.Singleline;
 
@@ -17,12 +17,12 @@ internal static partial class HistoryExpander
 
         // Only a plain word is sure to be the last argument that bash passed. The server refuses any other $_ of an earlier line.
         if (PlainCommandParser.Parse(previous ?? "") is [_, .., var last] && ShellQuoting.Quote(last) == last)
-            text = LastArgumentRegex().Replace(text, _ => last);
-        return TokenRegex().Replace(text, token => token.Value switch
+            text = LastArgumentRegex.Replace(text, _ => last);
+        return TokenRegex.Replace(text, token => token.Value switch
         {
             ['!', ..] => Resolve(token.Value, previous),
             ['"', ..] when isTyped =>
-                QuotedTokenRegex().Replace(token.Value, inner => inner.Value is ['!', ..] ? Resolve(inner.Value, previous) : inner.Value),
+                QuotedTokenRegex.Replace(token.Value, inner => inner.Value is ['!', ..] ? Resolve(inner.Value, previous) : inner.Value),
             var other => other,
         });
     }
@@ -50,12 +50,11 @@ internal static partial class HistoryExpander
     private static CliFailureException Refuse(string reference) => CliFailureException.WithCode(
         ApiError.StateNotKept, $"bash would replace {reference} from its history. Recall the line with Up or Ctrl-R, or put the text in single quotes.");
 
-    [GeneratedRegex(@"(?<=\A[^;&|'\\\n]*)\$_\b", Options, 5000)]
-    private static partial Regex LastArgumentRegex();
+    private static BoundedRegex LastArgumentRegex => field ??= new(@"(?<=\A[^;&|'\\\n]*)\$_\b", Options, limitMs: 5000);
 
-    [GeneratedRegex("""'[^']*'|"(\\.|[^"\\])*"|\\.|\s#[^\n]*|(?<=<<[^\n]*)\n.*|(\$\{?|\[)!|![!$*^]:?|![^\s=(;&|)"']+""", Options, 5000)]
-    private static partial Regex TokenRegex();
+    private static BoundedRegex TokenRegex => field ??= new(
+        """'[^']*'|"(\\.|[^"\\])*"|\\.|\s#[^\n]*|(?<=<<[^\n]*)\n.*|(\$\{?|\[)!|![!$*^]:?|![^\s=(;&|)"']+""", Options, limitMs: 5000);
 
-    [GeneratedRegex("""\\.|\$\([^)]*\)|(\$\{?|\[)!|![!$*^]:?|![^\s=(;&|)<>"]+""", Options, 5000)]
-    private static partial Regex QuotedTokenRegex();
+    private static BoundedRegex QuotedTokenRegex => field ??= new(
+        """\\.|\$\([^)]*\)|(\$\{?|\[)!|![!$*^]:?|![^\s=(;&|)<>"]+""", Options, limitMs: 5000);
 }

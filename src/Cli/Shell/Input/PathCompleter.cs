@@ -11,7 +11,7 @@ internal sealed partial class PathCompleter(Func<string, Task<List<string>>>? li
     {
         if (_offers.IndexOf(text) is >= 0 and var offered)
             return _offers[(offered + 1) % _offers.Count];
-        var word = LastWordRegex().Match(text);
+        var word = LastWordRegex.Match(text);
         var paths = listPaths is null ? [] : await listPaths(word.Value.Replace("\\", "", StringComparison.Ordinal));
         // A file's name must not be able to end the line.
         paths.RemoveAll(path => path.Any(char.IsControl));
@@ -24,9 +24,8 @@ internal sealed partial class PathCompleter(Func<string, Task<List<string>>>? li
         string Insert(string path) => text[..word.Index] + SpecialCharacterRegex().Replace(path, @"\$0");
     }
 
-    [GeneratedRegex(@"(\\.|[^\s\\<>|;&=(])*\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex LastWordRegex();
+    private static BoundedRegex LastWordRegex => field ??= new(@"(\\.|[^\s\\<>|;&=(])*\z", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"[^\w./~@+,:-]", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"[^\w./~@+,:-]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex SpecialCharacterRegex();
 }

@@ -33,7 +33,7 @@ internal static partial class DestinationParser
         var pending = new Queue<string>([text]);
         for (var remaining = MaxAlternatives; pending.TryDequeue(out var next);)
         {
-            if (next.Length > MaxExpandedLength || AlternativesRegex().Match(next) is not { Success: true } match)
+            if (next.Length > MaxExpandedLength || AlternativesRegex.Match(next) is not { Success: true } match)
             {
                 yield return next;
                 continue;
@@ -56,6 +56,6 @@ internal static partial class DestinationParser
     [GeneratedRegex(@"\A([\w-]+=)?[A-Za-z0-9+.-]*:(?<slashes>/+)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex SchemeRegex();
 
-    [GeneratedRegex(@"[\[{](?<first>[0-9]{1,9})(-|\.\.)(?<last>[0-9]{1,9})(:[0-9]+)?[\]}]|\{(?<list>[^{}]*)\}", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex AlternativesRegex();
+    private static BoundedRegex AlternativesRegex => field ??= new(
+        @"[\[{](?<first>[0-9]{1,9})(-|\.\.)(?<last>[0-9]{1,9})(:[0-9]+)?[\]}]|\{(?<list>[^{}]*)\}", RegexOptions.ExplicitCapture);
 }

@@ -112,13 +112,12 @@ internal static partial class UrlActionClassifier
         return Array.Find(verbs, Verbs.Contains) ?? (isFinal && FinalVerbs.Contains(verbs[0]) ? verbs[0] : null);
     }
 
-    private static string[] SplitWords(string text) => [.. WordRegex().Matches(text).Select(match => match.Value.ToLowerInvariant())];
+    private static string[] SplitWords(string text) => [.. WordRegex.Matches(text).Select(match => match.Value.ToLowerInvariant())];
 
-    [GeneratedRegex("[A-Z]?[a-z][a-z0-9]*|[A-Z]+(?![a-z])|[0-9][a-z0-9]*", RegexOptions.None, 5000)]
-    private static partial Regex WordRegex();
+    private static BoundedRegex WordRegex => field ??= new("[A-Z]?[a-z][a-z0-9]*|[A-Z]+(?![a-z])|[0-9][a-z0-9]*", limitMs: 5000);
 
     // Names such as flushall and clearcache have no separator.
-    [GeneratedRegex(@"(?<=...)(?<!inst)(all|db|cache|data|index|user|config|logs|stats|queue)\z", RegexOptions.ExplicitCapture, 5000)]
+    [GeneratedRegex(@"(?<=...)(?<!inst)(all|db|cache|data|index|user|config|logs|stats|queue)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ObjectSuffixRegex();
 
     [GeneratedRegex(
@@ -127,6 +126,6 @@ internal static partial class UrlActionClassifier
         | \bselect\s.*\s(?<verb>into)\s | <(?<verb>delete|commit|optimize)\b
         """,
         RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
-        | RegexOptions.NonBacktracking, 5000)]
+        | RegexOptions.NonBacktracking)]
     private static partial Regex StatementRegex();
 }

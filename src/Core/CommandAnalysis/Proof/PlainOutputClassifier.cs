@@ -45,7 +45,7 @@ internal static partial class PlainOutputClassifier
             ("whoami" or "nproc" or "arch", "") or ("id", "-u" or "-g" or "-un" or "-gn") or ("uname", "-r" or "-m" or "-n" or "-s") => OneWord,
             ("hostname", "" or "-s" or "-f" or "--short" or "--fqdn") or ("wc", "-l") => OneWord,
             ("hostname", "-i" or "-I") => SeveralWords,
-            ("date", not null) when PlainDateRegex().IsMatch(text) => OneWord,
+            ("date", not null) when PlainDateRegex.IsMatch(text) => OneWord,
             ("head" or "tail", "-1" or "-n1" or "-n 1") => getInput() is { Layout: PlainOutputLayout.Lines } lines
                 ? lines with { Layout = PlainOutputLayout.Word }
                 : getInput(),
@@ -97,9 +97,9 @@ internal static partial class PlainOutputClassifier
             ? parsed
             : null;
 
-    [GeneratedRegex(@"\A(-u )?\+(%[YmdHMSFTsjy]|[A-Za-z0-9])(%[YmdHMSFTsjy]|[A-Za-z0-9_.:-])*\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex PlainDateRegex();
+    private static BoundedRegex PlainDateRegex => field ??= new(
+        @"\A(-u )?\+(%[YmdHMSFTsjy]|[A-Za-z0-9])(%[YmdHMSFTsjy]|[A-Za-z0-9_.:-])*\z", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\A(-(n ?)?[0-9]+)?\z", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\A(-(n ?)?[0-9]+)?\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex LineCountRegex();
 }

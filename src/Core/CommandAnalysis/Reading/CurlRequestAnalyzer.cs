@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>Analyzes curl commands that send HTTP or HTTPS requests and print the response.</summary>
-internal static partial class CurlRequestAnalyzer
+internal static class CurlRequestAnalyzer
 {
     /// <summary>The options for a request without a body, in the format of <see cref="ReadOnlyCommandSyntax"/>.</summary>
     public const string BodylessOptions = "sSfLiIvkG46 =mHAewXou --silent --show-error --fail --fail-with-body --location --include --head --verbose "
@@ -72,7 +72,7 @@ internal static partial class CurlRequestAnalyzer
     /// <summary>Returns the <c>host:port</c> of a URL, or null if curl might parse a different host from it.</summary>
     private static string? ParseHostAndPort(ShellWord url)
     {
-        var match = UrlRegex().Match(url.Dynamic ? url.KnownStart ?? "" : url.Text);
+        var match = UrlRegex.Match(url.Dynamic ? url.KnownStart ?? "" : url.Text);
         // Whatever is computed after the first slash of the path cannot change the server.
         if (!match.Success || (url.Dynamic && !match.Groups["path"].Success))
             return null;
@@ -82,9 +82,8 @@ internal static partial class CurlRequestAnalyzer
 
     // curl expands braces and brackets as URL lists, and programs disagree about user info and backslashes, so only a path can have them.
     // A port must be a number, because curl reads gopher:/host as a scheme.
-    [GeneratedRegex(
+    private static BoundedRegex UrlRegex => field ??= new(
         @"\A([Hh][Tt][Tt][Pp](?<secure>[Ss])?://)?(?<host>[A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:(?<port>[0-9]+))?"
         + @"((?<path>/[^\p{Cc}]*)|[?#][^{}\[\]\\@ \p{Cc}]*)?\z",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex UrlRegex();
+        RegexOptions.ExplicitCapture);
 }

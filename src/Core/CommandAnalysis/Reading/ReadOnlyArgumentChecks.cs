@@ -6,7 +6,7 @@ using Cavra.Actors.CommandAnalysis.Sql;
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>The checks that <c>read-only-programs.txt</c> names for what its option lists and operand patterns cannot express.</summary>
-internal static partial class ReadOnlyArgumentChecks
+internal static class ReadOnlyArgumentChecks
 {
     // Without a scheme, curl picks the protocol from these host name prefixes.
     private static readonly string[] GuessedProtocols = ["dict.", "ftp.", "imap.", "ldap.", "pop3.", "smtp."];
@@ -45,7 +45,7 @@ internal static partial class ReadOnlyArgumentChecks
         "find" => parsed => FindExpressionAnalyzer.AppearsReadOnly(parsed.All),
         "find-proof" => parsed => FindExpressionAnalyzer.IsProvenReadOnly(parsed.All),
         // Functions such as `load_str` print other files.
-        "yq-expression" => parsed => !parsed.Operands.Exists(o => YqLoaderRegex().IsMatch(o.Text)),
+        "yq-expression" => parsed => !parsed.Operands.Exists(o => YqLoaderRegex.IsMatch(o.Text)),
         "psql" or "mysql" or "sqlite3" => parsed =>
             SqlClientAnalyzer.FindByProgram(name)!.QuerySyntax.MatchArguments(parsed.All, out _) == ReadOnlyMatchResult.ReadOnly,
         "psql-proof" or "mysql-proof" or "sqlite3-proof" => parsed =>
@@ -207,6 +207,6 @@ internal static partial class ReadOnlyArgumentChecks
     private static bool HasSignaturePlaceholder(string format) =>
         format.Split('%').Skip(1).Any(rest => rest.TrimStart('+', '-', ' ').StartsWith('G'));
 
-    [GeneratedRegex(@"(load_?(str|xml|props|base64)?|eval|system)\s*\(", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, 1000)]
-    private static partial Regex YqLoaderRegex();
+    private static BoundedRegex YqLoaderRegex => field ??= new(
+        @"(load_?(str|xml|props|base64)?|eval|system)\s*\(", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase);
 }

@@ -116,7 +116,7 @@ internal static partial class EquivalentCommandCatalog
         var verb = command.Subcommand.Verb?.Text;
         if (command.Program == "helm" && verb is "del" or "un" or "delete" or "uninstall")
             return ["uninstall", "delete", .. texts.SelectMany(ListKubeWordSynonyms)];
-        var scalesToZero = verb is "patch" && texts.Any(ZeroReplicasRegex().IsMatch);
+        var scalesToZero = verb is "patch" && texts.Any(ZeroReplicasRegex.IsMatch);
         return texts.SelectMany(ListKubeWordSynonyms).Concat(scalesToZero ? ["--replicas=0"] : []);
     }
 
@@ -134,8 +134,7 @@ internal static partial class EquivalentCommandCatalog
 
     private static ShellWord[] ToWords(string text) => [.. text.Split(' ').Select(word => new ShellWord(word))];
 
-    [GeneratedRegex("""\breplicas"?\s*(,\s*"value"\s*)?:\s*0\b""", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ZeroReplicasRegex();
+    private static BoundedRegex ZeroReplicasRegex => field ??= new("""\breplicas"?\s*(,\s*"value"\s*)?:\s*0\b""", RegexOptions.ExplicitCapture);
 
     [GeneratedRegex(@"( --scale[ =]| scale( \S+)* )[\w.-]+=[-+]?0+( |$)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex ZeroScaleRegex();

@@ -3,11 +3,11 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.CommandAnalysis.Values;
 
 /// <summary>Splits the content of <c>${...}</c> into its variable, subscript, operator and operand.</summary>
-internal static partial class ShellParameterParser
+internal static class ShellParameterParser
 {
     public static ShellExpansion Parse(ShellWord content, bool isQuoted)
     {
-        var header = HeaderRegex().Match(content.Text);
+        var header = HeaderRegex.Match(content.Text);
         var operation = header.Groups["operator"].Value;
         if (!header.Success || (operation.Length == 0 && header.Length < content.Text.Length))
             return new ShellExpansion(0, isQuoted);
@@ -22,7 +22,7 @@ internal static partial class ShellParameterParser
         };
     }
 
-    [GeneratedRegex(@"\A!?(?<name>[A-Za-z_][A-Za-z0-9_]*|[0-9]+|[@*])(\[(?<subscript>[^\]]*)\])?(?<operator>:?[-=+?]|##?|%%?|//?|,,|\^\^|:)?",
-        RegexOptions.ExplicitCapture, 2_000)]
-    private static partial Regex HeaderRegex();
+    private static BoundedRegex HeaderRegex => field ??= new(
+        @"\A!?(?<name>[A-Za-z_][A-Za-z0-9_]*|[0-9]+|[@*])(\[(?<subscript>[^\]]*)\])?(?<operator>:?[-=+?]|##?|%%?|//?|,,|\^\^|:)?",
+        RegexOptions.ExplicitCapture, limitMs: 2000);
 }

@@ -18,7 +18,7 @@ public static partial class PhraseFallback
 
     /// <summary>Returns the owner of the service account that edited a source, or null if the audit entry names none.</summary>
     public static string? FindSourceEditorOwner(string auditDetail) =>
-        SourceEditorOwnerRegex().Match(auditDetail) is { Success: true } match ? match.Groups["owner"].Value : null;
+        SourceEditorOwnerRegex.Match(auditDetail) is { Success: true } match ? match.Groups["owner"].Value : null;
 
     /// <summary>Returns whether a preview from before format level 8 has a change that workers now describe differently.</summary>
     public static bool HasRewordedKubernetesChange(string preview) => RewordedChangeRegex().IsMatch(preview);
@@ -29,13 +29,13 @@ public static partial class PhraseFallback
     /// <summary>Returns whether the script that starts a command on a host failed to write the input files.</summary>
     public static bool IsInputFileFailure(string output) => Has(output, "input files cannot be written");
 
-    [GeneratedRegex(@"; changed: (?:nothing|every_seconds)\z", RegexOptions.CultureInvariant, MatchTimeoutMs)]
+    [GeneratedRegex(@"; changed: (?:nothing|every_seconds)\z", RegexOptions.CultureInvariant, Timeout.Infinite)]
     private static partial Regex HarmlessSourceChangeRegex();
 
-    [GeneratedRegex(@"^.*; owner: (?<owner>.+); changed: [a-z_, ]+\z", RegexOptions.CultureInvariant | RegexOptions.Singleline, MatchTimeoutMs)]
-    private static partial Regex SourceEditorOwnerRegex();
+    private static BoundedRegex SourceEditorOwnerRegex => field ??= new(
+        @"^.*; owner: (?<owner>.+); changed: [a-z_, ]+\z", RegexOptions.CultureInvariant | RegexOptions.Singleline);
 
     [GeneratedRegex(@"^(delete|evict|\w+ secrets\b)|generateName",
-        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex RewordedChangeRegex();
 }

@@ -53,7 +53,7 @@ public static partial class PhraseFallback
             return new(CauseKinds.MissingInputs) { Names = [.. errors.Keys.Select(field => field[InputPrefix.Length..])] };
         foreach (var (kind, _, pattern) in CausePatterns.Where(entry => IsAnyOf(code, entry.Codes)))
         {
-            var match = Regex.Match(message, pattern, RegexOptions.ExplicitCapture, TimeSpan.FromMilliseconds(MatchTimeoutMs));
+            var match = BoundedRegex.For(pattern, RegexOptions.ExplicitCapture).Match(message);
             if (match.Success)
                 return ReadCause(kind, match);
         }
@@ -100,6 +100,6 @@ public static partial class PhraseFallback
         };
     }
 
-    [GeneratedRegex(@"(?<=[.?]) (?=[A-Z])", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"(?<=[.?]) (?=[A-Z])", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex SentenceBreakRegex();
 }

@@ -21,7 +21,6 @@ public static partial class PhraseFallback
     public const string CheckStillFails = "still fails after the rollback";
 
     private const string ExitCode = "exit code ";
-    private const int MatchTimeoutMs = 1000;
 
     /// <summary>Returns the effect of a step in an approval request of any release.</summary>
     public static StepEffect GetEffect(ApprovalStep step) =>
@@ -52,7 +51,7 @@ public static partial class PhraseFallback
     {
         if (table is not { Title: { } title, Change: null, IsSummary: false })
             return table;
-        if (RowTitleRegex().Match(title) is not { Success: true, Groups: var parts })
+        if (RowTitleRegex.Match(title) is not { Success: true, Groups: var parts })
             return table with { IsSummary = title == "Changed rows" };
         var count = int.Parse(parts["count"].Value, CultureInfo.InvariantCulture);
         return table with { Change = new(parts["table"].Value, parts["action"].Value, count, parts["others"].Success) };
@@ -100,7 +99,7 @@ public static partial class PhraseFallback
     }
 
     /// <summary>Removes the count of failed hosts and the exit code from a step's detail.</summary>
-    public static string RemoveFailureCounts(string detail) => FailureCountsRegex().Replace(detail, "${host}").Trim();
+    public static string RemoveFailureCounts(string detail) => FailureCountsRegex.Replace(detail, "${host}").Trim();
 
     public static bool IsRollbackSummary(string runDetail) => runDetail.StartsWith("rolled back ", StringComparison.Ordinal);
 
@@ -110,15 +109,11 @@ public static partial class PhraseFallback
 
     private static bool Has(string text, string phrase) => text.Contains(phrase, StringComparison.Ordinal);
 
-    [GeneratedRegex(
+    private static BoundedRegex FailureCountsRegex => field ??= new(
         @"^(failed on \d+ of \d+ hosts \([^)]*\)[^.]*\. )?((?<host>[\w.-]+: )?exit code \d+, expected 0: |([\w.-]+: )?exit code \d+, expected 0\z)?",
-        RegexOptions.ExplicitCapture,
-        MatchTimeoutMs)]
-    private static partial Regex FailureCountsRegex();
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(
+    private static BoundedRegex RowTitleRegex => field ??= new(
         @"^(?<table>.*): (?<count>[0-9]{1,9}) (?<action>delete|update|insert)e?d(?<others> by others since)?\z",
-        RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        MatchTimeoutMs)]
-    private static partial Regex RowTitleRegex();
+        RegexOptions.Singleline | RegexOptions.ExplicitCapture);
 }

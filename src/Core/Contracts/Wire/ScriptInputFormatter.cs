@@ -62,9 +62,9 @@ public static partial class ScriptInputFormatter
 
     private static char[] NameCharacters { get; } = [.. "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"];
 
-    [GeneratedRegex(@"\Gcavra_input_(?<name>[A-Za-z0-9_]+)='(?<value>(?:[^'\n]|'\\'')*)'\n", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex Assignment { get; }
+    private static BoundedRegex Assignment => field ??= new(
+        @"\Gcavra_input_(?<name>[A-Za-z0-9_]+)='(?<value>(?:[^'\n]|'\\'')*)'\n", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"[\\""$`]", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"[\\""$`]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex DoubleQuoteSyntax { get; }
 }

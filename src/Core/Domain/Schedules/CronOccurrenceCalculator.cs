@@ -91,6 +91,7 @@ internal sealed partial class CronOccurrenceCalculator
     private static string TruncateForDisplay(string text) => text.Length <= 40 ? text : text[..40] + "...";
 
     // Matches Jenkins' standalone H token, but not the H in names such as THU or MARCH.
-    [GeneratedRegex(@"(^|[,\-])H($|[(/,\-])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"(^|[,\-])H($|[(/,\-])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex JenkinsHashRegex();
 }

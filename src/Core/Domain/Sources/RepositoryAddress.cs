@@ -5,7 +5,7 @@ namespace Cavra.Actors.Domain.Sources;
 /// <summary>The parsed URL of a Git repository.</summary>
 /// <param name="IsSsh">True for SSH, false for HTTPS.</param>
 /// <param name="Host">The server's name or IP address.</param>
-public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port)
+public sealed record RepositoryAddress(bool IsSsh, string Host, int Port)
 {
     private const int SshPort = 22;
     private const int HttpsPort = 443;
@@ -30,14 +30,14 @@ public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port
     /// <summary>Parses a repository URL, or returns null if it is invalid.</summary>
     public static RepositoryAddress? ParseUrl(string text)
     {
-        if (RepositoryUrlRegex().Match(text) is not { Success: true } match)
+        if (RepositoryUrlRegex.Match(text) is not { Success: true } match)
             return null;
         var isSsh = !match.Groups["https"].Success;
         var port = match.Groups["port"] is { Success: true } portGroup ? int.Parse(portGroup.ValueSpan, CultureInfo.InvariantCulture)
             : isSsh ? SshPort : HttpsPort;
         var (userGroup, path) = (match.Groups["user"], match.Groups["path"]);
         var user = userGroup.Success ? Uri.UnescapeDataString(userGroup.Value) : null;
-        if (port is 0 or > ushort.MaxValue || (!isSsh && user is not null && SecretUserRegex().IsMatch(user))) return null;
+        if (port is 0 or > ushort.MaxValue || (!isSsh && user is not null && SecretUserRegex.IsMatch(user))) return null;
         var prefix = text[..path.Index];
         return new(isSsh, match.Groups["host"].Value.Trim('[', ']'), port)
         {
@@ -77,7 +77,7 @@ public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port
     }
 
     /// <summary>Returns whether the text is a valid Git branch or tag name.</summary>
-    public static bool IsValidRefName(string text) => RefNameRegex().IsMatch(text) && !text.Contains("..", StringComparison.Ordinal)
+    public static bool IsValidRefName(string text) => RefNameRegex.IsMatch(text) && !text.Contains("..", StringComparison.Ordinal)
         && !text.Contains("//", StringComparison.Ordinal) && !text.Contains("@{", StringComparison.Ordinal)
         && !text.Split('/').Any(part => part.StartsWith('.') || part.EndsWith(".lock", StringComparison.Ordinal));
 
@@ -85,7 +85,8 @@ public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port
     public static bool IsValidFolderPath(string text) =>
         !text.StartsWith('/') && !text.Any(c => char.IsControl(c) || c == '\\') && !text.Split('/').Any(part => part is "." or ".." or ".git");
 
-    [GeneratedRegex("""
+    private static BoundedRegex RepositoryUrlRegex => field ??= new(
+        """
         \A(?:
             (?<https>https)://(?:(?<user>(?:[A-Za-z0-9._~+-]|%[0-9A-Fa-f]{2})+)@)?
                 (?<host>[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(?::(?<port>[0-9]{1,5}))?/(?![/-])(?<path>[^\s?\#\\]+)
@@ -93,14 +94,12 @@ public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port
                 (?<host>[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(?::(?<port>[0-9]{1,5}))?/(?!-)(?<path>[^\s\\]+)
           | (?<user>[A-Za-z0-9_][A-Za-z0-9._-]*)@(?<host>[A-Za-z0-9][A-Za-z0-9.-]*):(?!-)(?<path>[^\s\\:]+)
         )\z
-        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex RepositoryUrlRegex();
+        """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture);
 
     // Some servers accept a token in place of the user name. Matches an encoded password, known token prefixes and long random strings.
-    [GeneratedRegex(
-        @"[:\p{Cc}]|\A(?:gh[pousr]_|github_pat_|gl(?:pat|dt|cbt|oas)-|BBDC-)|(?=[A-Za-z]*[0-9])[A-Za-z0-9]{24}|.{65}", RegexOptions.None, 1000)]
-    private static partial Regex SecretUserRegex();
+    private static BoundedRegex SecretUserRegex => field ??= new(
+        @"[:\p{Cc}]|\A(?:gh[pousr]_|github_pat_|gl(?:pat|dt|cbt|oas)-|BBDC-)|(?=[A-Za-z]*[0-9])[A-Za-z0-9]{24}|.{65}");
 
-    [GeneratedRegex("""\A(?![-/])[^\s~^:?*\[\\\p{Cc}]{1,200}(?<![/.])\z""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex RefNameRegex();
+    private static BoundedRegex RefNameRegex => field ??= new("""\A(?![-/])[^\s~^:?*\[\\\p{Cc}]{1,200}(?<![/.])\z""");
 }

@@ -57,14 +57,13 @@ public static partial class InstalledSourceFinder
             return false;
         if (IsTemporary(target) && !IsTemporary(source))
             return false;
-        return !BackupRegex().IsMatch(target);
+        return !BackupRegex.IsMatch(target);
     }
 
     private static bool IsTemporary(string path) => path.Split('/') is ["", "tmp", ..] or ["", "var", "tmp", ..];
 
-    [GeneratedRegex(@"^/(?:proc|sys|dev)/|/logs?/|[._]log$|\.out$", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^/(?:proc|sys|dev)/|/logs?/|[._]log$|\.out$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex LiveFileRegex();
 
-    [GeneratedRegex(@"/backups?(?:/|$)|(?:[._-](?:bak|backup|old|orig|save)[-.0-9]*|~)$", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex BackupRegex();
+    private static BoundedRegex BackupRegex => field ??= new(@"/backups?(?:/|$)|(?:[._-](?:bak|backup|old|orig|save)[-.0-9]*|~)$");
 }

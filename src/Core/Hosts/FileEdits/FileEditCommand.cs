@@ -73,7 +73,7 @@ public sealed partial record FileEditCommand(FileEditAction Action, EditedKind K
 
     private static FileEditCommand? Decode(string text)
     {
-        if (TextRegex().Match(VisibleText.Unescape(text)) is not { Success: true, Groups: var parts })
+        if (TextRegex.Match(VisibleText.Unescape(text)) is not { Success: true, Groups: var parts })
             return null;
         var action = Enum.Parse<FileEditAction>(parts["action"].Value, ignoreCase: true);
         var kind = parts["kind"].Success ? Enum.Parse<EditedKind>(parts["kind"].Value, ignoreCase: true) : EditedKind.File;
@@ -135,7 +135,7 @@ public sealed partial record FileEditCommand(FileEditAction Action, EditedKind K
     {
         if (Kind == EditedKind.Crontab)
             return UserRegex().IsMatch(Path) || (Action, Path) is (FileEditAction.Open, "") ? null : "a crontab needs the name of a user";
-        if (Kind == EditedKind.Unit && !UnitPathRegex().IsMatch(Path))
+        if (Kind == EditedKind.Unit && !UnitPathRegex.IsMatch(Path))
             return $"the path must be that of a unit or drop-in in {UnitDirectory}";
         if (Path.Length > MaxPathLength || Path.Any(char.IsControl) || Path.EndsWith('/'))
             return $"the path must name a file, with at most {MaxPathLength} characters and no control characters";
@@ -144,16 +144,17 @@ public sealed partial record FileEditCommand(FileEditAction Action, EditedKind K
         return HostPaths.Normalize(Path) == Path ? null : "the path must be the one that opening the file reported";
     }
 
-    [GeneratedRegex("""
+    private static BoundedRegex TextRegex => field ??= new(
+        """
         ^\#!cavra\ (?<action>open|edit|revert) (\ (?<kind>unit|crontab))? (\ (?<path>.+))?
         ( \n\#\ version:\ (?<version>.+)\n (?<latin1>\#\ encoding:.+\n)? (\#\ starts\ as\ a\ copy\ of:\ (?<source>.+)\n)? (\#\ then:.+\n)?
           (?<patch>(?s:.+)) )?\z
-        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex TextRegex();
+        """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, limitMs: 5000);
 
-    [GeneratedRegex(@"^[A-Za-z0-9_][A-Za-z0-9_.@-]{0,63}\z", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"^[A-Za-z0-9_][A-Za-z0-9_.@-]{0,63}\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex UserRegex();
 
-    [GeneratedRegex("^" + UnitDirectory + @"/\w[\w:.@\\-]*(\.d/[\w.-]+\.conf)?\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex UnitPathRegex();
+    private static BoundedRegex UnitPathRegex => field ??= new(
+        "^" + UnitDirectory + @"/\w[\w:.@\\-]*(\.d/[\w.-]+\.conf)?\z", RegexOptions.ExplicitCapture);
 }

@@ -160,6 +160,6 @@ public sealed partial record FilePatch(ImmutableArray<PatchHunk> Hunks)
         return (numbers[0] - Math.Sign(numbers[1]), numbers[1]);
     }
 
-    [GeneratedRegex(@"^@@ -(?<old>[0-9]{1,7}(,[0-9]{1,7})?) \+(?<new>[0-9]{1,7}(,[0-9]{1,7})?) @@$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^@@ -(?<old>[0-9]{1,7}(,[0-9]{1,7})?) \+(?<new>[0-9]{1,7}(,[0-9]{1,7})?) @@$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex HeaderRegex();
 }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Hosts.FileEdits;
 public static class MaskedTextReplacer
 {
     private const string Mask = "***";
-    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(5);
+    private const int SearchLimitMs = 5000;
 
     /// <summary>Returns the new text, or null and what is wrong with the passage. An empty passage appends.</summary>
     public static string? Replace(string text, string passage, string replacement, out string problem)
@@ -39,8 +39,8 @@ public static class MaskedTextReplacer
         try
         {
             // The second alternative skips the placeholders, whose text the caller has not seen.
-            var matches = Regex.Matches(text, $"(?<found>{pattern})|{SecretPlaceholders.Pattern}", RegexOptions.ExplicitCapture, SearchTimeout);
-            return matches.Where(match => match.Groups["found"].Success).Take(2).ToList() is [var only] ? only : null;
+            var search = new BoundedRegex($"(?<found>{pattern})|{SecretPlaceholders.Pattern}", RegexOptions.ExplicitCapture, SearchLimitMs);
+            return search.Matches(text).Where(match => match.Groups["found"].Success).Take(2).ToList() is [var only] ? only : null;
         }
         catch (RegexMatchTimeoutException)
         {

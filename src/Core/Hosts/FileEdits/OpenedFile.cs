@@ -9,7 +9,7 @@ namespace Cavra.Actors.Hosts.FileEdits;
 /// </summary>
 /// <param name="Edit">The command that changes this version, still without a patch.</param>
 /// <param name="Text">The content, with <see cref="SecretPlaceholders"/>.</param>
-public sealed partial record OpenedFile(FileEditCommand Edit, string Text)
+public sealed record OpenedFile(FileEditCommand Edit, string Text)
 {
     /// <summary>Stands for a file's own asterisk where that could be taken for a part of a mask. Unicode reserves it for internal use.</summary>
     private const char LiteralAsterisk = '\uFDD0';
@@ -33,7 +33,7 @@ public sealed partial record OpenedFile(FileEditCommand Edit, string Text)
         var text = hideSecrets((isLatin1 ? Encoding.Latin1 : Encoding.UTF8).GetString(content));
         // Text that has a meaning in an edit is preserved like a secret.
         text = SecretPlaceholders.Pattern.Replace(text, "\0").Replace(LiteralAsterisk, '\0');
-        text = AmbiguousRegex().Replace(text, run => run.Value.Replace('*', LiteralAsterisk)).Replace("\0", "***", StringComparison.Ordinal);
+        text = AmbiguousRegex.Replace(text, run => run.Value.Replace('*', LiteralAsterisk)).Replace("\0", "***", StringComparison.Ordinal);
         var header = Encoding.UTF8.GetString(report[..start]);
         return FormattableString.Invariant($"# lines={text.AsSpan().Count('\n')} encoding={(isLatin1 ? "latin1" : "utf8")} {header}{text}");
     }
@@ -41,10 +41,10 @@ public sealed partial record OpenedFile(FileEditCommand Edit, string Text)
     /// <summary>Returns null if the output is incomplete, or if masking it again has joined lines.</summary>
     public static OpenedFile? Parse(string output)
     {
-        if (HeaderRegex().Match(output) is not { Success: true, Groups: var fields } header)
+        if (HeaderRegex.Match(output) is not { Success: true, Groups: var fields } header)
             return null;
         var count = 0;
-        var text = MaskRegex().Replace(output[header.Length..], _ => SecretPlaceholders.Format(++count)).Replace(LiteralAsterisk, '*');
+        var text = MaskRegex.Replace(output[header.Length..], _ => SecretPlaceholders.Format(++count)).Replace(LiteralAsterisk, '*');
         if (text.AsSpan().Count('\n') != int.Parse(fields["lines"].Value, CultureInfo.InvariantCulture))
             return null;
         var edit = new FileEditCommand(FileEditAction.Edit, Enum.Parse<EditedKind>(fields["kind"].Value, ignoreCase: true), fields["path"].Value)
@@ -78,15 +78,14 @@ public sealed partial record OpenedFile(FileEditCommand Edit, string Text)
         return returns == Text.AsSpan().Count('\n') ? withoutReturns.Replace("\n", "\r\n", StringComparison.Ordinal) : text;
     }
 
-    [GeneratedRegex(@"[*\0]{3,}|\*\0|\0\*", RegexOptions.None, 5000)]
-    private static partial Regex AmbiguousRegex();
+    private static BoundedRegex AmbiguousRegex => field ??= new(@"[*\0]{3,}|\*\0|\0\*", limitMs: 5000);
 
-    [GeneratedRegex(@"\*{3,}", RegexOptions.None, 5000)]
-    private static partial Regex MaskRegex();
+    private static BoundedRegex MaskRegex => field ??= new(@"\*{3,}", limitMs: 5000);
 
-    [GeneratedRegex("""
+    private static BoundedRegex HeaderRegex => field ??= new(
+        """
         ^\#\ lines=(?<lines>[0-9]{1,7})\ encoding=(utf8|(?<latin1>latin1))\ kind=(?<kind>file|unit|crontab)\ version=(?<version>\w+)
         \ writer=(-|(?<writer>\S+))\ undo=(copy|(?<patch>patch))\ public=(no|(?<public>yes))\ source=(-|(?<source>\S+))\ path=(?<path>.+)\n
-        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex HeaderRegex();
+        """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, limitMs: 5000);
 }

@@ -6,14 +6,13 @@ namespace Cavra.Actors.Hosts.FileEdits;
 public static partial class SecretPlaceholders
 {
     /// <summary>Matches a placeholder and captures its number, so that splitting a line gives texts and numbers in turn.</summary>
-    [GeneratedRegex("<cavra-hidden-(?<number>[1-9][0-9]{0,6})>", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("<cavra-hidden-(?<number>[1-9][0-9]{0,6})>", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     public static partial Regex Pattern { get; }
 
-    [GeneratedRegex(@"<\W?cavra.?hidden|cavra.?hidden.?[0-9]|<cavra[^<>\s]{0,32}[0-9]>", RegexOptions.IgnoreCase, 1000)]
+    [GeneratedRegex(@"<\W?cavra.?hidden|cavra.?hidden.?[0-9]|<cavra[^<>\s]{0,32}[0-9]>", RegexOptions.IgnoreCase, Timeout.Infinite)]
     private static partial Regex DamagedPattern { get; }
 
-    [GeneratedRegex(@"(?<word>[\w.-]+)\W*\z", RegexOptions.ExplicitCapture | RegexOptions.RightToLeft, 1000)]
-    private static partial Regex LastWordPattern { get; }
+    private static BoundedRegex LastWordPattern => field ??= new(@"(?<word>[\w.-]+)\W*\z", RegexOptions.ExplicitCapture | RegexOptions.RightToLeft);
 
     internal static string Format(int number) => FormattableString.Invariant($"<cavra-hidden-{number}>");
 

@@ -1,5 +1,4 @@
 using System.IO.Enumeration;
-using System.Text.RegularExpressions;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
@@ -7,7 +6,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Hosts.Guards;
 
 /// <summary>Recognizes the home directory of Cavra's login. sshd ignores its keys if the directory has the wrong owner or mode.</summary>
-public static partial class LoginHome
+public static class LoginHome
 {
     /// <summary>Returns whether an operation may change the owner or mode of the home, of its parents or of its keys.</summary>
     public static bool MayChange(IEnumerable<HostOperation> operations, ImmutableArray<PlannedHost> hosts) => operations
@@ -17,7 +16,7 @@ public static partial class LoginHome
     /// <param name="path">A path or pattern, as <see cref="PathPatternReader"/> defines them.</param>
     internal static bool MayMatch(string path, ImmutableArray<PlannedHost> hosts)
     {
-        var parts = BracketRegex().Replace(path, "?").TrimEnd('/').Split('/');
+        var parts = BracketRegex.Replace(path, "?").TrimEnd('/').Split('/');
         return hosts.Select(host => host.User).Distinct(StringComparer.Ordinal).Any(user => MayMatch(parts, user));
     }
 
@@ -34,6 +33,5 @@ public static partial class LoginHome
     private static bool MatchesName(string pattern, string name) => pattern == name
         || (pattern.StartsWith('.') == name.StartsWith('.') && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
-    [GeneratedRegex(@"\[[^\[\]/]+\]", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex BracketRegex();
+    private static BoundedRegex BracketRegex => field ??= new(@"\[[^\[\]/]+\]");
 }

@@ -40,7 +40,7 @@ public static partial class MirrorCallFinder
             var word = words[index];
             if (word is "--exclude" or "--include" && index + 1 < words.Count)
                 word = $"{word}={words[++index]}";
-            if (!OptionRegex().IsMatch(word) && !IsLocalPath(word, knowsDirectory))
+            if (!OptionRegex.IsMatch(word) && !IsLocalPath(word, knowsDirectory))
                 return null;
             if (RemoveOutputOptions(word) is { } kept)
                 arguments.Add(kept);
@@ -62,15 +62,16 @@ public static partial class MirrorCallFinder
         return kept == "-" ? null : kept;
     }
 
-    [GeneratedRegex(@"^--del(ete(-(before|during|delay|after|excluded))?)?\z", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^--del(ete(-(before|during|delay|after|excluded))?)?\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DeletionRegex();
 
-    [GeneratedRegex("""
+    private static BoundedRegex OptionRegex => field ??= new(
+        """
         ^( -[arlptgoDHAXSxzcuWOJEvqhPi]+
          | --( del | delete(-(before|during|delay|after|excluded))? | archive | recursive | links | perms | times | owner | group | update
              | checksum | compress | hard-links | acls | xattrs | sparse | one-file-system | numeric-ids | size-only | inplace | partial | force
              | no-(perms|owner|group|times) | delay-updates | verbose | quiet | progress | stats | human-readable | itemize-changes )
          | --(exclude|include|chown|chmod|bwlimit|info)=.+ )\z
-        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex OptionRegex();
+        """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture);
 }

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
@@ -9,7 +8,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Hosts.Inspections;
 
 /// <summary>Finds the scripts that a typed command runs or sources.</summary>
-public sealed partial class NamedScriptFinder
+public sealed class NamedScriptFinder
 {
     /// <summary>The doubt about a script whose present content can still be shown.</summary>
     public const string MayBeWritten = "an earlier command may change it";
@@ -76,7 +75,7 @@ public sealed partial class NamedScriptFinder
             return SelectScript(SkipWrapperArguments(arguments), input);
         if (program.Literal is "source" or ".")
             return arguments.FirstOrDefault();
-        if (!InterpreterRegex().IsMatch(name))
+        if (!InterpreterRegex.IsMatch(name))
             return IsOwnProgram(program) ? program : null;
         var options = arguments.TakeWhile(word => word.Literal is ['-', ..] or "pipefail").ToList();
         var inlineOptions = name.EndsWith("sh", StringComparison.Ordinal) ? "c" : "cemprE";
@@ -86,7 +85,7 @@ public sealed partial class NamedScriptFinder
 
     private static ImmutableArray<HostWord> SkipWrapperArguments(ImmutableArray<HostWord> words)
     {
-        while (words is [{ Literal: { } word }, .. var rest] && WrapperArgumentRegex().IsMatch(word))
+        while (words is [{ Literal: { } word }, .. var rest] && WrapperArgumentRegex.IsMatch(word))
             words = word is "-u" or "-iu" or "-g" or "-s" or "-C" or "-D" && rest is [_, _, ..] ? rest[1..] : rest;
         return words;
     }
@@ -117,7 +116,7 @@ public sealed partial class NamedScriptFinder
             else if (statement.Call is { Program: "cd" or "pushd" or "popd" } call)
             {
                 // A subshell or a branch can limit the effect of cd.
-                _directory = BranchRegex().IsMatch(parsed.Text) || call.Arguments is not [var target] ? null : Locate(target);
+                _directory = BranchRegex.IsMatch(parsed.Text) || call.Arguments is not [var target] ? null : Locate(target);
             }
             else if (statement is { Call: { } other, IsRead: false })
             {
@@ -163,12 +162,9 @@ public sealed partial class NamedScriptFinder
         return $"{_directory.TrimEnd('/')}/{(path.StartsWith("./", StringComparison.Ordinal) ? path[2..] : path)}";
     }
 
-    [GeneratedRegex(@"^(?:(?:ba|da|z|k)?sh|python[0-9.]*|perl|ruby|node|php)$", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex InterpreterRegex();
+    private static BoundedRegex InterpreterRegex => field ??= new(@"^(?:(?:ba|da|z|k)?sh|python[0-9.]*|perl|ruby|node|php)$");
 
-    [GeneratedRegex(@"^(?:-|[0-9]|\w+=)", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex WrapperArgumentRegex();
+    private static BoundedRegex WrapperArgumentRegex => field ??= new(@"^(?:-|[0-9]|\w+=)");
 
-    [GeneratedRegex(@"(?:^|[\s;&|])(?:\(|(?:if|case|for|while)\s)|\$\(\s*cd\s|\|\|\s*cd\s", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex BranchRegex();
+    private static BoundedRegex BranchRegex => field ??= new(@"(?:^|[\s;&|])(?:\(|(?:if|case|for|while)\s)|\$\(\s*cd\s|\|\|\s*cd\s");
 }

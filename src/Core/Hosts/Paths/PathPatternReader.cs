@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 
@@ -8,7 +7,7 @@ namespace Cavra.Actors.Hosts.Paths;
 /// Reads paths that only a host can complete. They start with <c>/</c>, <c>.</c> (where commands start), <c>~</c> (the login user's home) or
 /// <c>~USER</c>, and every wildcard character in them is a wildcard.
 /// </summary>
-internal static partial class PathPatternReader
+internal static class PathPatternReader
 {
     public const string StartDirectory = ".";
 
@@ -35,7 +34,7 @@ internal static partial class PathPatternReader
         }
 
         var pattern = text.ToString();
-        var hasOtherBrackets = PortableBracketRegex().Replace(pattern, "").Contains('[', StringComparison.Ordinal);
+        var hasOtherBrackets = PortableBracketRegex.Replace(pattern, "").Contains('[', StringComparison.Ordinal);
         return hasOtherBrackets ? null : pattern;
     }
 
@@ -74,6 +73,5 @@ internal static partial class PathPatternReader
     }
 
     // Shells and locales disagree about ^, classes and ranges of letters.
-    [GeneratedRegex(@"\[!?(?:[0-9]-[0-9]|[A-Za-z0-9._])+\]", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex PortableBracketRegex();
+    private static BoundedRegex PortableBracketRegex => field ??= new(@"\[!?(?:[0-9]-[0-9]|[A-Za-z0-9._])+\]");
 }

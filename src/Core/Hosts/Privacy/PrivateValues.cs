@@ -43,7 +43,7 @@ public static partial class PrivateValues
     /// <summary>Lists a value and the parts that a program may print alone, such as the fields of a row or the password in a URL.</summary>
     public static IEnumerable<string> ListParts(string value)
     {
-        var fields = FieldSeparatorRegex().Split(value).Prepend(value).Select(field => field.Trim()).ToList();
+        var fields = FieldSeparatorRegex.Split(value).Prepend(value).Select(field => field.Trim()).ToList();
         var words = fields.Skip(1).SelectMany(field => WordSeparatorRegex().Split(field)).Where(word => word.Length >= MinWordLength);
         return fields.Concat(words).Where(part => part.Length >= MinPartLength && !CommonValues.Contains(part)).Distinct(StringComparer.Ordinal);
     }
@@ -83,9 +83,9 @@ public static partial class PrivateValues
         return candidates.Exists(variable => block.MayRead(variable.Name) || (readsEverything && (variable.Exported || listsVariables)));
     }
 
-    [GeneratedRegex("""(^|\s)(export )?\w+=(?!=*$)|[\n\t|,"']""", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 5000)]
-    private static partial Regex FieldSeparatorRegex();
+    private static BoundedRegex FieldSeparatorRegex => field ??= new(
+        """(^|\s)(export )?\w+=(?!=*$)|[\n\t|,"']""", RegexOptions.ExplicitCapture | RegexOptions.Multiline, limitMs: 5000);
 
-    [GeneratedRegex(@"[\s:;=@/?&]", RegexOptions.None, 5000)]
+    [GeneratedRegex(@"[\s:;=@/?&]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex WordSeparatorRegex();
 }

@@ -85,7 +85,7 @@ public static partial class ValueReportScript
         ValueSiteKind.Substitution => [(site.Start, 0, "$({ cavra_capture; } 2>/dev/null; cavra_value="), (site.End, 0, ")")],
         ValueSiteKind.Read => [(site.Start, 0, "cavra_reading ")],
         ValueSiteKind.InnerScript => [(site.Start, site.End - site.Start, ShellQuoting.QuoteAlways(Rewrite(site.Text, site.Inner, numbers)))],
-        _ when CommandStartRegex().Match(script[..site.Start]) is { Success: true } prefix =>
+        _ when CommandStartRegex.Match(script[..site.Start]) is { Success: true } prefix =>
         [
             (prefix.Groups["assignments"].Index, 0, "{ { cavra_before && :; } 2>/dev/null; "),
             (site.End, 0, "; { cavra_after; } 2>/dev/null; }"),
@@ -110,11 +110,10 @@ public static partial class ValueReportScript
     }
 
     // A group can begin only where a command does.
-    [GeneratedRegex(
+    private static BoundedRegex CommandStartRegex => field ??= new(
         @"(\A|[;&|({!]|(?<!\$\([^\n;]*)\)|(?<!\\)\n|\b(if|elif|then|else|do|while|until|time)\b)([ \t]|\\\n)*(?<assignments>(\b\w+=[\w./-]* +)*)\z",
-        RegexOptions.ExplicitCapture | RegexOptions.RightToLeft, 5000)]
-    private static partial Regex CommandStartRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.RightToLeft, limitMs: 5000);
 
-    [GeneratedRegex("(?<number>[0-9])[<>]|[<>]&(?<number>[0-9])", RegexOptions.ExplicitCapture, 5000)]
+    [GeneratedRegex("(?<number>[0-9])[<>]|[<>]&(?<number>[0-9])", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DescriptorRegex();
 }

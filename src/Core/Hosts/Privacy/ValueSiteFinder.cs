@@ -44,7 +44,7 @@ internal sealed partial class ValueSiteFinder
         var end = start + substitution.Length;
         if (substitution[0] is '$' or '`')
             return new(ValueSiteKind.Substitution, start, end, substitution.TrimStart('$')[1..^1]);
-        var source = TrailingSourceRegex().Match(script[..start]);
+        var source = TrailingSourceRegex.Match(script[..start]);
         return source.Success ? new(ValueSiteKind.Source, source.Index, end, script[source.Index..end]) : null;
     }
 
@@ -61,14 +61,14 @@ internal sealed partial class ValueSiteFinder
         _ => false,
     };
 
-    [GeneratedRegex("""\A"?\w+\+?=""", RegexOptions.None, 1000)]
+    [GeneratedRegex("""\A"?\w+\+?=""", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex AssignmentRegex();
 
-    [GeneratedRegex(@"(?<![\w./-])(source|\.) +\z", RegexOptions.ExplicitCapture | RegexOptions.RightToLeft, 5000)]
-    private static partial Regex TrailingSourceRegex();
+    private static BoundedRegex TrailingSourceRegex => field ??= new(
+        @"(?<![\w./-])(source|\.) +\z", RegexOptions.ExplicitCapture | RegexOptions.RightToLeft, limitMs: 5000);
 
     // A plan can have thousands of steps, and most need no parsing.
-    [GeneratedRegex(@"\$\(|`|\.\s|source|eval|export|declare|read|mapfile", RegexOptions.None, 5000)]
+    [GeneratedRegex(@"\$\(|`|\.\s|source|eval|export|declare|read|mapfile", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex SiteHintRegex();
 
     private ImmutableArray<ValueSite> List(string script, bool isInner)

@@ -30,7 +30,7 @@ internal sealed partial class LineNeeds
         _block = ShellBlock.Analyze(script);
         _calls = [.. facts.Commands.Where(call => call.Origin != CommandOrigin.StepShell)];
         _expanded = [.. ExpansionRegex().Matches(text).Select(match => match.Groups["name"].Value)];
-        _readsBareNames = BareNameRegex().IsMatch(text);
+        _readsBareNames = BareNameRegex.IsMatch(text);
         ReadsEverything = _block.AssignsUnknownNames || text.Contains("${!", StringComparison.Ordinal)
             || facts.Opaque.Any(entry => entry.Kind == OpaqueCommandKinds.DynamicProgram) || _calls.Exists(ProgramEnvironments.ReadsEverything);
     }
@@ -106,10 +106,10 @@ internal sealed partial class LineNeeds
         _ => !option.Contains("glob", StringComparison.Ordinal) || _text.AsSpan().ContainsAny("*?[($"),
     };
 
-    [GeneratedRegex(@"\$\{?[#!]?(?<name>[A-Za-z_]\w*)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\$\{?[#!]?(?<name>[A-Za-z_]\w*)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ExpansionRegex();
 
     // Arithmetic, subscripts, appending and these builtins name variables without a dollar sign.
-    [GeneratedRegex(@"\(\(|\[\[|\$\[|\w\[|\$\{\w+:|\+=|\b(export|unset|let|declare|typeset|readonly)\s|(test|\[) -v ", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex BareNameRegex();
+    private static BoundedRegex BareNameRegex => field ??= new(
+        @"\(\(|\[\[|\$\[|\w\[|\$\{\w+:|\+=|\b(export|unset|let|declare|typeset|readonly)\s|(test|\[) -v ", RegexOptions.ExplicitCapture);
 }

@@ -34,9 +34,9 @@ public static partial class PromptScript
         new TypedLine(GetTypedText(command)).Calls.Where(call => call.Program == "unset").SelectMany(call => call.Arguments);
 
     /// <summary>Removes comments and the text in which the shell expands nothing.</summary>
-    public static string RemoveLiterals(string text) => LiteralRegex().Replace(text, match => match.Groups["kept"].Value);
+    public static string RemoveLiterals(string text) => LiteralRegex.Replace(text, match => match.Groups["kept"].Value);
 
-    internal static string RemoveQuoted(string text) => LiteralRegex().Replace(text, "");
+    internal static string RemoveQuoted(string text) => LiteralRegex.Replace(text, "");
 
     internal static string GetFirstCommand(string text) => RemoveLiterals(text).Split([";", "\n", "&&", "||", "& "], 2, StringSplitOptions.None)[0];
 
@@ -83,11 +83,10 @@ public static partial class PromptScript
         var name => $"{(variable.Exported ? "export " : "")}{name}=\"$cavra_hidden\"",
     };
 
-    [GeneratedRegex(@"\$\{?#?(?<name>[A-Za-z_]\w*)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\$\{?#?(?<name>[A-Za-z_]\w*)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex NameRegex();
 
-    [GeneratedRegex(
+    private static BoundedRegex LiteralRegex => field ??= new(
         """<<-? *['"\\](?<end>\w+)['"]?(?<kept>[^\n]*)\n(.*?\n)??\t*\k<end>(?=\n|\z)|(?<kept>"(\\.|[^"\\])*"|(?<!<)<<-? *\w.*)|'[^']*'|\\.|\s#[^\n]*""",
-        RegexOptions.ExplicitCapture | RegexOptions.Singleline, 5000)]
-    private static partial Regex LiteralRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.Singleline, limitMs: 5000);
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Hosts.Prompts;
 
 /// <summary>Represents each shell option that is in effect as a variable that is named after the command that sets it.</summary>
-public static partial class ShellOptions
+public static class ShellOptions
 {
     public const string StopOnError = "(set -o errexit)";
     internal const string AllowUnset = "(set +o nounset)";
@@ -20,7 +20,7 @@ public static partial class ShellOptions
         ['x'] = "xtrace",
     };
 
-    public static bool IsOption(string name) => OptionRegex().IsMatch(name);
+    public static bool IsOption(string name) => OptionRegex.IsMatch(name);
 
     /// <summary>Predicts the changes of a <c>set</c> or <c>shopt</c> with these words.</summary>
     internal static IEnumerable<ShellVariable> ReadChanges(string[] words)
@@ -37,9 +37,8 @@ public static partial class ShellOptions
     private static ShellVariable Create(string name, bool isOn) => new(name) { Value = isOn ? "on" : null };
 
     // Other options affect only editing, history, jobs and debugging.
-    [GeneratedRegex(
+    private static BoundedRegex OptionRegex => field ??= new(
         @"\A\((set \+o nounset|set -o (allexport|errexit|keyword|noclobber|noglob|physical|pipefail|xtrace)"
         + @"|shopt -s (dotglob|extglob|failglob|globstar|inherit_errexit|nocaseglob|nocasematch|nullglob|xpg_echo))\)\z",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex OptionRegex();
+        RegexOptions.ExplicitCapture);
 }

@@ -47,6 +47,6 @@ internal static partial class UnkeptStateFinder
         _ => null,
     };
 
-    [GeneratedRegex(@"\$(!|_\b|\{[!_]\})|(?<=\$\{?)(PIPESTATUS|BASH_REMATCH|SECONDS)\b", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\$(!|_\b|\{[!_]\})|(?<=\$\{?)(PIPESTATUS|BASH_REMATCH|SECONDS)\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex EarlierValueRegex();
 }

@@ -28,9 +28,9 @@ public static partial class TypedSudoScript
             """);
     }
 
-    [GeneratedRegex(@"(?<![\w./-])sudo(?:\s|$)", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"(?<![\w./-])sudo(?:\s|$)", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex SudoRegex();
 
-    [GeneratedRegex(@"(?<![&<>|])&(?![&>/])|\bsetsid\b", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"(?<![&<>|])&(?![&>/])|\bsetsid\b", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex BackgroundRegex();
 }

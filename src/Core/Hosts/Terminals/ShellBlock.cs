@@ -78,16 +78,16 @@ internal sealed partial class ShellBlock
     {
         _values = parsed.AssignedValues.ToLookup(a => a.Name, a => a.Value, StringComparer.Ordinal);
         _mentions.UnionWith(IdentifierRegex().Matches(script).Select(m => m.Value));
-        Expanded.UnionWith(ExpansionRegex().Matches(script).Select(m => m.Groups["name"].Value).Where(name => name.Length > 0));
+        Expanded.UnionWith(ExpansionRegex.Matches(script).Select(m => m.Groups["name"].Value).Where(name => name.Length > 0));
         _readsAll = script.Contains("${!", StringComparison.Ordinal);
         if (script.Contains("~-", StringComparison.Ordinal))
             _mentions.Add(ShellVariableRules.PreviousDirectory);
-        StartsWithAbsoluteDirectory = LeadingDirectoryRegex().IsMatch(script);
+        StartsWithAbsoluteDirectory = LeadingDirectoryRegex.IsMatch(script);
         AssignsUnknownNames = RunsHiddenCode = parsed.Error is not null;
         Definitions.UnionWith(parsed.Functions);
         foreach (var command in parsed.Commands)
             ReadCommand(command);
-        foreach (Match match in ImplicitAssignmentRegex().Matches(script))
+        foreach (Match match in ImplicitAssignmentRegex.Matches(script))
             Assign(match.Groups["name"].Value, null);
         foreach (Match expression in ArithmeticRegex().Matches(script))
             AssignArithmeticTargets(expression.Value);
@@ -198,7 +198,7 @@ internal sealed partial class ShellBlock
 
     private void AssignArithmeticTargets(string expression)
     {
-        foreach (Match match in ArithmeticTargetRegex().Matches(expression))
+        foreach (Match match in ArithmeticTargetRegex.Matches(expression))
             Assign(match.Groups["name"].Value, null);
     }
 
@@ -213,23 +213,23 @@ internal sealed partial class ShellBlock
     private static string? GetConstant(string name, ShellWord assignment) =>
         !assignment.Dynamic && assignment.Text.StartsWith(name + "=", StringComparison.Ordinal) ? assignment.Text[(name.Length + 1)..] : null;
 
-    [GeneratedRegex("[A-Za-z_][A-Za-z0-9_]*", RegexOptions.None, 1000)]
+    [GeneratedRegex("[A-Za-z_][A-Za-z0-9_]*", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex IdentifierRegex();
 
     // Skips single-quoted text, unless the quote is inside double quotes.
-    [GeneratedRegex("""(?<!"[^"\n]{0,200})'[^']*'|(?<!\\)\$\{?#?(?<name>[A-Za-z_][A-Za-z0-9_]*)""", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ExpansionRegex();
+    private static BoundedRegex ExpansionRegex => field ??= new(
+        """(?<!"[^"\n]{0,200})'[^']*'|(?<!\\)\$\{?#?(?<name>[A-Za-z_][A-Za-z0-9_]*)""", RegexOptions.ExplicitCapture);
 
     // Matches loop variables and `${NAME:=default}`.
-    [GeneratedRegex(@"\b(for|select)\s+(?<name>\w+)\s+in\b|\$\{(?<name>\w+):?=", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ImplicitAssignmentRegex();
+    private static BoundedRegex ImplicitAssignmentRegex => field ??= new(
+        @"\b(for|select)\s+(?<name>\w+)\s+in\b|\$\{(?<name>\w+):?=", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\(\(.*", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\(\(.*", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex ArithmeticRegex();
 
-    [GeneratedRegex(@"\b(?<name>\w+)(\[[^\]]{0,64}\])?\s*(([-+*/%&|^]|<<|>>)?=(?!=)|\+\+|--)|(\+\+|--)(?<name>\w+)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ArithmeticTargetRegex();
+    private static BoundedRegex ArithmeticTargetRegex => field ??= new(
+        @"\b(?<name>\w+)(\[[^\]]{0,64}\])?\s*(([-+*/%&|^]|<<|>>)?=(?!=)|\+\+|--)|(\+\+|--)(?<name>\w+)", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\A(#!.*\n)?set -eu\n(#.*\n)*cd +/[\w./-]* *(\n|\z)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex LeadingDirectoryRegex();
+    private static BoundedRegex LeadingDirectoryRegex => field ??= new(
+        @"\A(#!.*\n)?set -eu\n(#.*\n)*cd +/[\w./-]* *(\n|\z)", RegexOptions.ExplicitCapture);
 }

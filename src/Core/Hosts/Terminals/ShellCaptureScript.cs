@@ -60,6 +60,6 @@ public static partial class ShellCaptureScript
         return ShellRestoreScript.InsertAfterShebang(mayReplaceTrap ? script + Epilogue : script, prologue + "\n");
     }
 
-    [GeneratedRegex(@"(?<number>[0-9])[<>]|[<>]&(?<number>[0-9])", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<number>[0-9])[<>]|[<>]&(?<number>[0-9])", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DescriptorRegex();
 }

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Hosts.Terminals;
 
 /// <summary>Classifies shell variables by name: which can be carried, which affect every command, and which hold secrets.</summary>
-public static partial class ShellVariableRules
+public static class ShellVariableRules
 {
     /// <summary>The variable that <c>cd -</c> reads.</summary>
     internal const string PreviousDirectory = "OLDPWD";
@@ -21,7 +21,7 @@ public static partial class ShellVariableRules
 
     /// <summary>Returns whether the name is valid in shell state. Names are inserted into scripts, so nothing else is accepted.</summary>
     public static bool CanCarry(string name) => name is ShellVariable.Umask or "BASH_ENV" || IsPromptSetting(name)
-        || (NameRegex().IsMatch(name) && !ShellManagedNames.Contains(name)
+        || (NameRegex.IsMatch(name) && !ShellManagedNames.Contains(name)
             && !name.StartsWith("BASH", StringComparison.Ordinal) && !name.StartsWith("cavra_", StringComparison.Ordinal));
 
     /// <summary>Returns whether the name refers to state that only the lines of a shell carry.</summary>
@@ -33,31 +33,27 @@ public static partial class ShellVariableRules
         || name.StartsWith("LC_", StringComparison.Ordinal) || name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Returns whether the name suggests a secret. Matches <c>ADMIN_PW</c> and <c>apiToken</c>, but not <c>TOKEN_FILE</c>.</summary>
-    public static bool IsSecretName(string name) => name is not (ShellVariable.Directory or PreviousDirectory) && SecretNameRegex().IsMatch(name);
+    public static bool IsSecretName(string name) => name is not (ShellVariable.Directory or PreviousDirectory) && SecretNameRegex.IsMatch(name);
 
     /// <summary>Returns whether the script assigns the variable from a command that reads or generates a secret.</summary>
     public static bool IsAssignedFromSecretSource(string script, string name) =>
         script.Replace("\\\n", " ", StringComparison.Ordinal).Replace("|\n", "| ", StringComparison.Ordinal)
-            .Replace("(\n", "( ", StringComparison.Ordinal).Split('\n').Where(line => SecretSourceRegex().IsMatch(line))
-            .Any(line => SubstitutionAssignmentRegex().Matches(line).Any(match => match.Groups["name"].Value == name));
+            .Replace("(\n", "( ", StringComparison.Ordinal).Split('\n').Where(line => SecretSourceRegex.IsMatch(line))
+            .Any(line => SubstitutionAssignmentRegex.Matches(line).Any(match => match.Groups["name"].Value == name));
 
     private static FrozenSet<string> CreateSet(string words) => words.Split(' ').ToFrozenSet(StringComparer.Ordinal);
 
-    [GeneratedRegex(@"\A[A-Za-z_][A-Za-z0-9_]{0,127}\z", RegexOptions.None, 1000)]
-    private static partial Regex NameRegex();
+    private static BoundedRegex NameRegex => field ??= new(@"\A[A-Za-z_][A-Za-z0-9_]{0,127}\z");
 
-    [GeneratedRegex(
+    private static BoundedRegex SecretNameRegex => field ??= new(
         "(password|passwd|passphrase|passcode|secret|token|credentials?|cookie|jwt|(api|access|private|secret|auth|encryption|unseal)_?key"
             + "|(^|_)(pass|pw|pwd|pin|otp|auth|creds?)|(db|pg|root|admin)(pass|pw|pwd))(_?([0-9]+|b64|base64|old|new|value))?$",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex SecretNameRegex();
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(
+    private static BoundedRegex SecretSourceRegex => field ??= new(
         @"\b(get\s+secrets?|vault\s+(read|kv|login|token)|credhub\s+get|(go)?pass\s+show|get-secret-value|secrets\s+versions\s+access|with-decryption"
             + @"|(get|access|identity|create|auth)[- ]token|get-login-password|openssl\s+rand|pwgen|sops)\b|/dev/u?random|/run/cavra/credentials/",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex SecretSourceRegex();
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("""\b(?<name>\w+)="?(\$\(|`)""", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex SubstitutionAssignmentRegex();
+    private static BoundedRegex SubstitutionAssignmentRegex => field ??= new("""\b(?<name>\w+)="?(\$\(|`)""", RegexOptions.ExplicitCapture);
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Splits and quotes the words of a command line that may contain templates such as <c>{{ x }}</c>.</summary>
-internal static partial class AnsibleCommandTokenizer
+internal static class AnsibleCommandTokenizer
 {
     /// <summary>Splits text into words as a shell would and removes the quotes. Returns null if a quote is not closed.</summary>
     internal static string[]? Tokenize(string text)
@@ -15,7 +15,7 @@ internal static partial class AnsibleCommandTokenizer
         for (var i = 0; i < text.Length; i++)
         {
             var c = text[i];
-            if (TemplateRegex().Match(text, i) is { Success: true } template)
+            if (TemplateRegex.Match(text, i) is { Success: true } template)
             {
                 word.Append(template.Value);
                 i += template.Length - 1;
@@ -54,11 +54,11 @@ internal static partial class AnsibleCommandTokenizer
     /// <summary>Quotes text as a single shell word, leaving its templates intact.</summary>
     internal static string QuoteWord(string text)
     {
-        if (SafeWordRegex().IsMatch(text)) return text;
+        if (SafeWordRegex.IsMatch(text)) return text;
         var quoted = new StringBuilder("'");
         for (var i = 0; i < text.Length; i++)
         {
-            if (TemplateRegex().Match(text, i) is { Success: true } template)
+            if (TemplateRegex.Match(text, i) is { Success: true } template)
             {
                 quoted.Append(template.Value);
                 i += template.Length - 1;
@@ -72,9 +72,9 @@ internal static partial class AnsibleCommandTokenizer
         return quoted.Append('\'').ToString();
     }
 
-    [GeneratedRegex(@"\G(\{\{.*?\}\}|\{%.*?%\})", RegexOptions.ExplicitCapture | RegexOptions.Singleline, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex TemplateRegex();
+    private static BoundedRegex TemplateRegex => field ??= new(
+        @"\G(\{\{.*?\}\}|\{%.*?%\})", RegexOptions.ExplicitCapture | RegexOptions.Singleline, limitMs: 30_000);
 
-    [GeneratedRegex(@"\A([A-Za-z0-9_@%+=:,./-]|\{\{[^{}]*\}\})+\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex SafeWordRegex();
+    private static BoundedRegex SafeWordRegex => field ??= new(
+        @"\A([A-Za-z0-9_@%+=:,./-]|\{\{[^{}]*\}\})+\z", RegexOptions.ExplicitCapture, limitMs: 30_000);
 }

@@ -44,7 +44,7 @@ internal static partial class AnsibleHostPatternConverter
             return null;
         }
 
-        if (AnsibleVariableResolver.SimpleReferenceRegex().Match(pattern.Trim()) is { Success: true } variable)
+        if (AnsibleVariableResolver.SimpleReferenceRegex.Match(pattern.Trim()) is { Success: true } variable)
         {
             var defaultSelector = variable.Groups["default"] is { Success: true, Value: var value } ? ToSelector(value) : null;
             if (variables.GetOrAddHostsInput(variable.Groups["name"].Value, defaultSelector, line) is { } input)
@@ -64,6 +64,6 @@ internal static partial class AnsibleHostPatternConverter
     private static bool LooksLikeHost(string word) =>
         word.Contains('.', StringComparison.Ordinal) || char.IsAsciiDigit(word[^1]) || word.EndsWith('*');
 
-    [GeneratedRegex(@"\A([A-Za-z0-9_][A-Za-z0-9_.-]*\*?|\*)\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
+    [GeneratedRegex(@"\A([A-Za-z0-9_][A-Za-z0-9_.-]*\*?|\*)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex HostOrGroupNameRegex();
 }

@@ -144,7 +144,7 @@ internal sealed class AnsibleTaskImporter(AnsibleVariableResolver variables, Run
             problem = new(
                 $"become: {becomeUser}", "steps on the worker cannot run as another user, so add the command as a step and set 'hosts' on it");
         else if (script is not null)
-            problem = StepScriptConverter.SetStepCommand(step, script, AnsibleVariableResolver.JinjaTemplateRegex(), variables.ResolveReference);
+            problem = StepScriptConverter.SetStepCommand(step, script, AnsibleVariableResolver.JinjaTemplateRegex, variables.ResolveReference);
         if (problem is null)
             draft.Steps.Add(step);
         else

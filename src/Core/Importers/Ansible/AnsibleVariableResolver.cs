@@ -5,7 +5,7 @@ using Cavra.Actors.Runbooks.Reading;
 namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Converts playbook variables to runbook inputs with defaults, and secret variables to credentials.</summary>
-internal sealed partial class AnsibleVariableResolver(RunbookDraft draft)
+internal sealed class AnsibleVariableResolver(RunbookDraft draft)
 {
     private static readonly HashSet<string> MagicVariables = new(StringComparer.Ordinal)
     {
@@ -71,20 +71,17 @@ internal sealed partial class AnsibleVariableResolver(RunbookDraft draft)
     }
 
     /// <summary>Matches any Jinja expression or statement.</summary>
-    [GeneratedRegex(@"\{\{.*?\}\}|\{%.*?%\}", RegexOptions.ExplicitCapture | RegexOptions.Singleline, matchTimeoutMilliseconds: 30_000)]
-    internal static partial Regex JinjaTemplateRegex();
+    internal static BoundedRegex JinjaTemplateRegex => field ??= new(
+        @"\{\{.*?\}\}|\{%.*?%\}", RegexOptions.ExplicitCapture | RegexOptions.Singleline, limitMs: 30_000);
 
     /// <summary>Matches a bare variable reference, optionally with a constant <c>default</c> filter.</summary>
-    [GeneratedRegex(
+    internal static BoundedRegex SimpleReferenceRegex => field ??= new(
         """\A\{\{\s*(?<name>[A-Za-z_]\w*)\s*(\|\s*default\(\s*('(?<default>[^'\\]*)'|"(?<default>[^"\\]*)"|(?<default>\d+))\s*\)\s*)?\}\}\z""",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 30_000
-    )]
-    internal static partial Regex SimpleReferenceRegex();
+        RegexOptions.ExplicitCapture, limitMs: 30_000);
 
     private ScriptReference GetOrAddReference(Match match)
     {
-        if (SimpleReferenceRegex().Match(match.Value) is not { Success: true } simple)
+        if (SimpleReferenceRegex.Match(match.Value) is not { Success: true } simple)
             return new UnknownReference(match.Value, "use a literal value, or compute it in the command");
         var name = simple.Groups["name"].Value;
         if (_references.TryGetValue(name, out var known))

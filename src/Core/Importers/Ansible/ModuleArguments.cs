@@ -7,7 +7,7 @@ namespace Cavra.Actors.Importers.Ansible;
 /// The arguments of an Ansible module call. Reading an argument consumes it. Any argument left over is unsupported, so the task is not
 /// imported.
 /// </summary>
-internal sealed partial class ModuleArguments
+internal sealed class ModuleArguments
 {
     private readonly Dictionary<string, RawNode> _values = new(StringComparer.Ordinal);
 
@@ -22,9 +22,9 @@ internal sealed partial class ModuleArguments
             return;
         if (isCommand)
         {
-            foreach (Match option in CommandOptionRegex().Matches(text))
+            foreach (Match option in CommandOptionRegex.Matches(text))
                 _values.TryAdd(option.Groups["name"].Value, new RawScalar(value.Line, option.Groups["value"].Value));
-            FreeForm = CommandOptionRegex().Replace(text, "").Trim();
+            FreeForm = CommandOptionRegex.Replace(text, "").Trim();
             return;
         }
 
@@ -84,7 +84,7 @@ internal sealed partial class ModuleArguments
 
     private static IEnumerable<RawField> GetFields(RawNode? node) => node is RawMap map ? map.Fields : [];
 
-    [GeneratedRegex("""(?<=^|\s)(?<name>chdir|creates|removes|executable|warn|stdin)=("(?<value>[^"]*)"|'(?<value>[^']*)'|(?<value>\S+))(\s+|$)""",
-        RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex CommandOptionRegex();
+    private static BoundedRegex CommandOptionRegex => field ??= new(
+        """(?<=^|\s)(?<name>chdir|creates|removes|executable|warn|stdin)=("(?<value>[^"]*)"|'(?<value>[^']*)'|(?<value>\S+))(\s+|$)""",
+        RegexOptions.ExplicitCapture, limitMs: 30_000);
 }

@@ -163,7 +163,8 @@ internal sealed partial class AwxExportImporter
         return uniqueId;
     }
 
-    [GeneratedRegex(@"^(job_templates|workflow_job_templates|inventory|projects|credentials|organizations|schedules):",
-        RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
+    [GeneratedRegex(
+        @"^(job_templates|workflow_job_templates|inventory|projects|credentials|organizations|schedules):",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex TopLevelKeyRegex();
 }

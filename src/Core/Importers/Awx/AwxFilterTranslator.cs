@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>Translates the filter of an AWX smart inventory to a host selector that matches the same hosts.</summary>
-internal static partial class AwxFilterTranslator
+internal static class AwxFilterTranslator
 {
     /// <summary>Returns the host selector for a filter, or null if there is no exact equivalent.</summary>
     /// <param name="filter">Conditions such as <c>groups__name=web and name__startswith=eu-</c>.</param>
@@ -11,13 +11,13 @@ internal static partial class AwxFilterTranslator
     internal static string? ToSelector(string? filter, IReadOnlyList<AwxInventory> inventories)
     {
         if (string.IsNullOrWhiteSpace(filter)) return null;
-        var conditions = AndSeparatorRegex().Split(filter.Trim()).Select(c => TranslateCondition(c, inventories)).ToList();
+        var conditions = AndSeparatorRegex.Split(filter.Trim()).Select(c => TranslateCondition(c, inventories)).ToList();
         return conditions.Contains(null) ? null : string.Join(", ", conditions);
     }
 
     private static string? TranslateCondition(string condition, IReadOnlyList<AwxInventory> inventories)
     {
-        if (ConditionRegex().Match(condition) is not { Success: true } match)
+        if (ConditionRegex.Match(condition) is not { Success: true } match)
             return null;
         var (field, lookup, values) = (match.Groups["field"].Value, match.Groups["how"].Value, match.Groups["value"].Value.Split(','));
         if (lookup != "in" && values.Length > 1) return null;
@@ -45,11 +45,11 @@ internal static partial class AwxFilterTranslator
         return matches.Count > 0 && matches.TrueForAll(g => g.Children.Count == 0);
     }
 
-    [GeneratedRegex(@"\s+and\s+", RegexOptions.IgnoreCase, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex AndSeparatorRegex();
+    private static BoundedRegex AndSeparatorRegex => field ??= new(@"\s+and\s+", RegexOptions.IgnoreCase, limitMs: 30_000);
 
-    [GeneratedRegex("""
+    private static BoundedRegex ConditionRegex => field ??= new(
+        """
         \A(?<field>name|groups__name|inventory__name)(__(?<how>exact|in|startswith))?="?(?<value>[A-Za-z0-9_.,-]+)"?\z
-        """, RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex ConditionRegex();
+        """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, limitMs: 30_000);
 }

@@ -66,6 +66,6 @@ internal sealed partial class AwxPlaybookCommandBuilder(RunbookDraft draft)
     /// <summary>Returns the name of the credential that stores a secret variable.</summary>
     internal static string GetCredentialName(string name) => "cred-" + ImportedRunbook.CreateIdFromTitle(name)["rb-".Length..];
 
-    [GeneratedRegex(@"\A[A-Za-z_][A-Za-z0-9_]*\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"\A[A-Za-z_][A-Za-z0-9_]*\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex VariableNameRegex();
 }

@@ -7,14 +7,14 @@ namespace Cavra.Actors.Importers.Awx;
 /// <summary>
 /// Detects secrets in an AWX export. AWX masks credentials and some survey answers, but not secrets in variables, URLs or descriptions.
 /// </summary>
-internal static partial class AwxSecretDetector
+internal static class AwxSecretDetector
 {
     private const string EncryptedMarker = "$encrypted$";
 
     /// <summary>Returns whether a variable's name or value suggests that it holds a secret.</summary>
     internal static bool IsLikelySecret(string name, string value) =>
         SecretFieldDetector.IsLikelySecret(name, value) || value.Contains(EncryptedMarker, StringComparison.Ordinal)
-            || EmbeddedSecretRegex().IsMatch(value);
+            || EmbeddedSecretRegex.IsMatch(value);
 
     /// <summary>Returns whether a value or any value nested in it may hold a secret.</summary>
     internal static bool IsLikelySecret(string name, RawNode value) => value switch
@@ -30,7 +30,7 @@ internal static partial class AwxSecretDetector
     /// <summary>Returns the free text unchanged, or null if it may contain a secret.</summary>
     internal static string? OmitIfSecret(string? text) =>
         text is null || text.Contains(EncryptedMarker, StringComparison.Ordinal) || SecretFieldDetector.IsLikelySecret("", text)
-            || EmbeddedSecretRegex().IsMatch(text) ? null : text;
+            || EmbeddedSecretRegex.IsMatch(text) ? null : text;
 
     /// <summary>Removes any password or token from a repository URL. An SSH username is not secret and is kept.</summary>
     internal static string RemoveUrlCredentials(string url)
@@ -45,11 +45,12 @@ internal static partial class AwxSecretDetector
         return isPlainUsername ? url : url[..start] + url[(atSignIndex + 1)..];
     }
 
-    [GeneratedRegex("""
+    private static BoundedRegex EmbeddedSecretRegex => field ??= new(
+        """
         ://[^/\s@]*:[^/\s@]+@                                                                  # a password in an address
         | (pass(word|wd|phrase)?|pwd|secret|token|api[_-]?key)["']?\s*(=|:)\s*\S               # what somebody wrote down
         | -----BEGIN | \$ANSIBLE_VAULT
         | \b(gh[pousr]_|github_pat_|glpat-|xox[abpr]-|sk-|AKIA|eyJ)[A-Za-z0-9_-]{12,}           # tokens by their form
-        """, RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex EmbeddedSecretRegex();
+        """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace, limitMs: 30_000);
 }

@@ -96,26 +96,26 @@ internal static partial class AwxVariableParser
         { Text: "" or "~" or "null" or "Null" or "NULL" } => "null",
         { Text: var word } when TrueRegex().IsMatch(word) => "true",
         { Text: var word } when FalseRegex().IsMatch(word) => "false",
-        { Text: var number } when NumberRegex().IsMatch(number) => number.TrimStart('+'),
-        { Text: var ambiguous } when AmbiguousScalarRegex().IsMatch(ambiguous) => null,
+        { Text: var number } when NumberRegex.IsMatch(number) => number.TrimStart('+'),
+        { Text: var ambiguous } when AmbiguousScalarRegex.IsMatch(ambiguous) => null,
         _ => ToJsonString(text.Text),
     };
 
-    [GeneratedRegex(@"\A(yes|Yes|YES|true|True|TRUE|on|On|ON)\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
+    [GeneratedRegex(@"\A(yes|Yes|YES|true|True|TRUE|on|On|ON)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex TrueRegex();
 
-    [GeneratedRegex(@"\A(no|No|NO|false|False|FALSE|off|Off|OFF)\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
+    [GeneratedRegex(@"\A(no|No|NO|false|False|FALSE|off|Off|OFF)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex FalseRegex();
 
-    [GeneratedRegex(@"\A[-+]?(0|[1-9][0-9]*)(\.[0-9]+)?\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex NumberRegex();
+    private static BoundedRegex NumberRegex => field ??= new(@"\A[-+]?(0|[1-9][0-9]*)(\.[0-9]+)?\z", RegexOptions.ExplicitCapture, limitMs: 30_000);
 
     // Matches octal and hexadecimal numbers, numbers with underscores, exponents or colons, dates and infinity.
-    [GeneratedRegex("""
+    private static BoundedRegex AmbiguousScalarRegex => field ??= new(
+        """
         \A(
             [-+]?[0-9][0-9_]*(\.[0-9_]*)?([eE][-+]?[0-9]+)? | [-+]?0x[0-9a-fA-F_]+ | [-+]?0b[01_]+ | [-+]?\.[0-9][0-9_]*([eE][-+]?[0-9]+)?
           | [-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)? | [0-9]{4}-[0-9][0-9]?-[0-9][0-9]?([Tt\s].*)? | [-+]?\.(inf|Inf|INF) | \.(nan|NaN|NAN) | <<|=
         )\z
-        """, RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex AmbiguousScalarRegex();
+        """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, limitMs: 30_000);
 }

@@ -50,6 +50,7 @@ internal sealed partial record RecurrenceRule(string Cron, string Zone, bool Req
         return RRuleCronConverter.FromRule(rule, start) is { } fields ? new(fields.Expression, zone, fields.RequiresBothDayFields) : null;
     }
 
-    [GeneratedRegex(@"\ADTSTART(;TZID=(?<zone>[A-Za-z0-9_/+-]+):(?<at>\d{8}T\d{6})|:(?<at>\d{8}T\d{6})Z)\z", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"\ADTSTART(;TZID=(?<zone>[A-Za-z0-9_/+-]+):(?<at>\d{8}T\d{6})|:(?<at>\d{8}T\d{6})Z)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DtStartRegex();
 }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Importers.Inventories;
 /// unchanged.
 /// </summary>
 /// <param name="getVariable">Returns the value of one of the host's variables.</param>
-internal sealed partial class AnsibleTemplateExpander(string hostName, Func<string, string?> getVariable)
+internal sealed class AnsibleTemplateExpander(string hostName, Func<string, string?> getVariable)
 {
     private const int MaxExpansions = 100, MaxLength = 4096;
     private int _expansionCount;
@@ -27,7 +27,7 @@ internal sealed partial class AnsibleTemplateExpander(string hostName, Func<stri
         // Bound the recursion: a value may reference other variables, including itself.
         if (text.Length > MaxLength || _expansionCount > MaxExpansions) return null;
         var isComplete = true;
-        var expanded = VariableReferenceRegex().Replace(text, match =>
+        var expanded = VariableReferenceRegex.Replace(text, match =>
         {
             var value = ++_expansionCount > MaxExpansions
                 ? null
@@ -45,6 +45,6 @@ internal sealed partial class AnsibleTemplateExpander(string hostName, Func<stri
         _ => getVariable(variable),
     };
 
-    [GeneratedRegex(@"\{\{\s*(?<name>[A-Za-z_]\w*)\s*\}\}", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex VariableReferenceRegex();
+    private static BoundedRegex VariableReferenceRegex => field ??= new(
+        @"\{\{\s*(?<name>[A-Za-z_]\w*)\s*\}\}", RegexOptions.ExplicitCapture, limitMs: 30_000);
 }

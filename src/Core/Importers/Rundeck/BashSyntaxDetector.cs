@@ -3,16 +3,15 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>Distinguishes scripts that require bash from scripts that any <c>/bin/sh</c> can run.</summary>
-internal static partial class BashSyntaxDetector
+internal static class BashSyntaxDetector
 {
     /// <summary>Returns whether a script uses bash-only syntax, ignoring comments and single-quoted strings.</summary>
     internal static bool RequiresBash(string script) =>
-        BashOnlySyntaxRegex().IsMatch(CommentOrLiteralRegex().Replace(script, m => m.Value is ['#', ..] ? "" : "''"));
+        BashOnlySyntaxRegex.IsMatch(CommentOrLiteralRegex.Replace(script, m => m.Value is ['#', ..] ? "" : "''"));
 
-    [GeneratedRegex(@"'[^']*'|(?<=^|\s)#[^\n]*", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex CommentOrLiteralRegex();
+    private static BoundedRegex CommentOrLiteralRegex => field ??= new(@"'[^']*'|(?<=^|\s)#[^\n]*", RegexOptions.ExplicitCapture, limitMs: 30_000);
 
-    [GeneratedRegex(
+    private static BoundedRegex BashOnlySyntaxRegex => field ??= new(
         """
         (^|[\s;&|(!])(
             \[\[\s | \(\( | \w+\+?=\( | \w+\+= | \w+\[[^]\s]+\]\+?=                          # [[ ]], (( )), arrays
@@ -24,8 +23,5 @@ internal static partial class BashSyntaxDetector
         | \$\{[!#]?\w+\[ | \$\{!\w | \$\{\w+([/^,@] | :\s*[\d$(] | :\s+-)                                     # ${a[0]}, ${a/b/c}, ${a:0:1}
         | \$\{?(RANDOM|SECONDS|BASH\w*|PIPESTATUS|FUNCNAME|HOSTNAME|HOSTTYPE|MACHTYPE|OSTYPE|UID|EUID|GROUPS|SHELLOPTS|EPOCHSECONDS|EPOCHREALTIME)\b
         """,
-        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace | RegexOptions.Multiline,
-        matchTimeoutMilliseconds: 30_000
-    )]
-    private static partial Regex BashOnlySyntaxRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace | RegexOptions.Multiline, limitMs: 30_000);
 }

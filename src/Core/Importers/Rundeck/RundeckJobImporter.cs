@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Reading;
 namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>Converts a Rundeck job to a runbook draft.</summary>
-internal static partial class RundeckJobImporter
+internal static class RundeckJobImporter
 {
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromHours(24);
 
@@ -124,7 +124,7 @@ internal static partial class RundeckJobImporter
     private static void ApplyJobTimeout(string text, int line, RunbookDraft draft)
     {
         var total = TimeSpan.Zero;
-        foreach (Match part in DurationPartRegex().Matches(text))
+        foreach (Match part in DurationPartRegex.Matches(text))
         {
             if (!int.TryParse(part.Groups["amount"].ValueSpan, NumberStyles.None, CultureInfo.InvariantCulture, out var amount))
                 continue;
@@ -152,6 +152,6 @@ internal static partial class RundeckJobImporter
             draft.ReportMissing(line, $"timeout: {text} for {usedRunbookId}", "set 'timeout' on the steps of that runbook");
     }
 
-    [GeneratedRegex(@"(?<amount>\d+)\s*(?<unit>[smhd])?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex DurationPartRegex();
+    private static BoundedRegex DurationPartRegex => field ??= new(
+        @"(?<amount>\d+)\s*(?<unit>[smhd])?", RegexOptions.ExplicitCapture, limitMs: 30_000);
 }

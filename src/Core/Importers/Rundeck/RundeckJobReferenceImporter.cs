@@ -45,7 +45,7 @@ internal static partial class RundeckJobReferenceImporter
     private static string? TranslateArgumentValue(string text, RundeckOptionImporter options, out UnknownReference? unknown)
     {
         UnknownReference? firstUnknown = null;
-        var translated = RundeckOptionImporter.ReferenceRegex().Replace(text, match =>
+        var translated = RundeckOptionImporter.ReferenceRegex.Replace(text, match =>
         {
             var reference = options.ResolveReference(match);
             if (reference is InputReference input)
@@ -62,7 +62,7 @@ internal static partial class RundeckJobReferenceImporter
     private static List<string> SplitArguments(string line)
     {
         var words = new List<string>();
-        foreach (Match word in ShellWordRegex().Matches(line))
+        foreach (Match word in ShellWordRegex.Matches(line))
         {
             var text = new StringBuilder();
             foreach (Capture part in word.Groups["part"].Captures)
@@ -73,9 +73,9 @@ internal static partial class RundeckJobReferenceImporter
         return words;
     }
 
-    [GeneratedRegex("(?<part>\"[^\"]*\"|'[^']*'|[^\\s\"']+|[\"'])+", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex ShellWordRegex();
+    private static BoundedRegex ShellWordRegex => field ??= new(
+        "(?<part>\"[^\"]*\"|'[^']*'|[^\\s\"']+|[\"'])+", RegexOptions.ExplicitCapture, limitMs: 30_000);
 
-    [GeneratedRegex(@"\A-(?<name>[A-Za-z_][\w.-]*)\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
+    [GeneratedRegex(@"\A-(?<name>[A-Za-z_][\w.-]*)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex OptionNameRegex();
 }

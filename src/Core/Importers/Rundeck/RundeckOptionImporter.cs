@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Reading;
 namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>Converts the options of a Rundeck job to runbook inputs, and secure options to credentials.</summary>
-internal sealed partial class RundeckOptionImporter
+internal sealed class RundeckOptionImporter
 {
     private static readonly HashSet<string> KnownFields = new(StringComparer.Ordinal)
     {
@@ -63,10 +63,9 @@ internal sealed partial class RundeckOptionImporter
     }
 
     /// <summary>Matches every reference that Rundeck expands before it runs a script.</summary>
-    [GeneratedRegex(
+    internal static BoundedRegex ReferenceRegex => field ??= new(
         @"\$\{option\.(?<option>[^}\s]+)\}|@option\.(?<option>[^@\s]+)@|\$\{(unquotedoption|node|job|data|export|globals|execution)\.[^}]*\}|@(node|job|data|export|globals|execution)\.[^@\s]+@|\$\{RD_OPTION_(?<variable>\w+)\}|\$RD_OPTION_(?<variable>\w+)|\$\{?RD_\w+",
-        RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    internal static partial Regex ReferenceRegex();
+        RegexOptions.ExplicitCapture, limitMs: 30_000);
 
     private static string ToEnvironmentVariableName(string name) =>
         string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToUpperInvariant(c) : '_'));

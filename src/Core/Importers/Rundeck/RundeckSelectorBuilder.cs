@@ -45,7 +45,7 @@ internal sealed partial class RundeckSelectorBuilder(RundeckOptionImporter optio
         var (positive, negated) = (new List<(string Key, string Value)>(), new List<(string Key, string Value)>());
         var text = filter.Trim();
         var end = 0;
-        foreach (Match term in FilterTermRegex().Matches(text))
+        foreach (Match term in FilterTermRegex.Matches(text))
         {
             if (term.Index != end) return null;
             end = term.Index + term.Length;
@@ -82,7 +82,7 @@ internal sealed partial class RundeckSelectorBuilder(RundeckOptionImporter optio
         {
             if (value is ['/', .. var pattern, '/']) value = pattern;
             // Rundeck supports patterns inside a list only for tags.
-            if (!ValueListRegex().IsMatch(value) || (key != "tags" && value.Contains(',') && value.Contains(".*", StringComparison.Ordinal)))
+            if (!ValueListRegex.IsMatch(value) || (key != "tags" && value.Contains(',') && value.Contains(".*", StringComparison.Ordinal)))
                 return false;
         }
 
@@ -101,21 +101,15 @@ internal sealed partial class RundeckSelectorBuilder(RundeckOptionImporter optio
         return true;
     }
 
-    [GeneratedRegex(
+    private static BoundedRegex FilterTermRegex => field ??= new(
         """\G\s*(?<not>!)?((?<key>[A-Za-z][A-Za-z0-9_.-]*):\s*)?(?<value>"[^"]*"|'[^']*'|[^\s:!]+)(?=\s|\z)""",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 30_000
-    )]
-    private static partial Regex FilterTermRegex();
+        RegexOptions.ExplicitCapture, limitMs: 30_000);
 
-    [GeneratedRegex(@"\A\$\{option\.(?<option>[^}\s]+)\}\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
+    [GeneratedRegex(@"\A\$\{option\.(?<option>[^}\s]+)\}\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex OptionReferenceRegex();
 
     /// <summary>Matches a comma-separated list of plain names, each optionally ending in <c>.*</c>.</summary>
-    [GeneratedRegex(
+    private static BoundedRegex ValueListRegex => field ??= new(
         @"\A[A-Za-z0-9_.+-]*[A-Za-z0-9_-](\.\*)?(,[A-Za-z0-9_.+-]*[A-Za-z0-9_-](\.\*)?)*\z|\A\.\*\z",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 30_000
-    )]
-    private static partial Regex ValueListRegex();
+        RegexOptions.ExplicitCapture, limitMs: 30_000);
 }

@@ -82,7 +82,7 @@ internal static partial class RundeckStepImporter
         if (script is not null && !script.StartsWith("#!", StringComparison.Ordinal) && BashSyntaxDetector.RequiresBash(script))
             script = "#!/bin/bash\n" + script;
         if (script is not null)
-            problem = StepScriptConverter.SetStepCommand(step, script, RundeckOptionImporter.ReferenceRegex(), options.ResolveReference);
+            problem = StepScriptConverter.SetStepCommand(step, script, RundeckOptionImporter.ReferenceRegex, options.ResolveReference);
         if (problem is not null)
         {
             draft.AddPlaceholderStep(command.Line, name, $"the step '{name}': {problem.Description}", problem.Workaround);
@@ -140,7 +140,7 @@ internal static partial class RundeckStepImporter
             if (command["scriptInterpreter"] is { } interpreter && (interpreter as RawScalar)?.Text is not "")
             {
                 var program = interpreter is RawMap map ? map.GetText("value") : (interpreter as RawScalar)?.Text;
-                if (InterpreterRegex().Match(program?.Trim() ?? "") is not { Success: true } match)
+                if (InterpreterRegex.Match(program?.Trim() ?? "") is not { Success: true } match)
                 {
                     problem = new($"the interpreter {program}", "include the interpreter in the command, such as [python3, -c, ...]");
                     return null;
@@ -187,7 +187,7 @@ internal static partial class RundeckStepImporter
             hasNoCommand
             || script.StartsWith("#!", StringComparison.Ordinal)
             || handlerScript.StartsWith("#!", StringComparison.Ordinal)
-            || SetErrexitRegex().IsMatch(script)
+            || SetErrexitRegex.IsMatch(script)
         )
         {
             draft.AddOpenPoint(
@@ -203,16 +203,13 @@ internal static partial class RundeckStepImporter
     private static string IndentIfSingleLine(string script) =>
         script.Contains('\n', StringComparison.Ordinal) ? script.TrimEnd() + "\n" : $"  {script}\n";
 
-    [GeneratedRegex(
+    private static BoundedRegex InterpreterRegex => field ??= new(
         @"\A(?<path>(/[\w./-]*/)?(sh|bash|dash|ksh|zsh|python[0-9.]*|perl|ruby|node|php))(\s+\$\{scriptfile\})?\z",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 30_000
-    )]
-    private static partial Regex InterpreterRegex();
+        RegexOptions.ExplicitCapture, limitMs: 30_000);
 
-    [GeneratedRegex(@"\A#![^\n]*\b(ba|da|k|z|a)?sh\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
+    [GeneratedRegex(@"\A#![^\n]*\b(ba|da|k|z|a)?sh\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ShellShebangRegex();
 
-    [GeneratedRegex(@"^\s*set\s+-[a-z]*e", RegexOptions.ExplicitCapture | RegexOptions.Multiline, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex SetErrexitRegex();
+    private static BoundedRegex SetErrexitRegex => field ??= new(
+        @"^\s*set\s+-[a-z]*e", RegexOptions.ExplicitCapture | RegexOptions.Multiline, limitMs: 30_000);
 }

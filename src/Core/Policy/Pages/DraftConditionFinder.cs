@@ -8,7 +8,7 @@ namespace Cavra.Actors.Policy.Pages;
 /// Finds the conditions that a document states for a command. A command that applied to one incident may not apply to the next, so the
 /// draft must ask. This also covers the commands that a runbook would ignore, such as inline code.
 /// </summary>
-internal sealed partial class DraftConditionFinder(string page)
+internal sealed class DraftConditionFinder(string page)
 {
     private const int MaxConditionLength = 1000;
 
@@ -27,7 +27,7 @@ internal sealed partial class DraftConditionFinder(string page)
         var ofListItems = block.Conditions.Where(c => c.Question.IsFromParagraph).Select(c => c.Question.Text);
         var conditions = block.Section.GetPath().Select(DescribeSection).OfType<string>().Concat(ofListItems.Concat(texts).Where(StatesCondition))
             .Concat(ListLaterConditions(block, _blocks.ElementAtOrDefault(before.Count)))
-            .Select(text => MarkdownText.Truncate(ListMarkerRegex().Replace(text, "").Trim(), MaxConditionLength));
+            .Select(text => MarkdownText.Truncate(ListMarkerRegex.Replace(text, "").Trim(), MaxConditionLength));
         return [.. conditions.Distinct(StringComparer.Ordinal)];
     }
 
@@ -37,39 +37,36 @@ internal sealed partial class DraftConditionFinder(string page)
         if (block.CodeBlockLine is null)
             return [];
         var comments = block.Text.Split('\n').Select(line => line.Trim()).TakeWhile(line => line is "" or ['#', ..])
-            .Select(line => line.TrimStart('#', ' ')).Where(text => CommentConditionRegex().IsMatch(text));
+            .Select(line => line.TrimStart('#', ' ')).Where(text => CommentConditionRegex.IsMatch(text));
         return next is { CodeBlockLine: null, Kind: not MarkdownBlockKind.Heading } && !next.Text.TrimEnd().EndsWith(':')
-            && BackReferenceRegex().IsMatch(MarkdownText.Truncate(next.Text, MaxConditionLength)) ? comments.Append(next.Text) : comments;
+            && BackReferenceRegex.IsMatch(MarkdownText.Truncate(next.Text, MaxConditionLength)) ? comments.Append(next.Text) : comments;
     }
 
     private static string? DescribeSection(MarkdownSection section) => section.Condition is { Question: { Answers.IsEmpty: false } question }
         ? $"{question.Text} {section.Name}"
-        : section.Level > 0 && (MarkdownSectionClassifier.StatesCondition(section) || ConditionRegex().IsMatch(section.Name)) ? section.Name : null;
+        : section.Level > 0 && (MarkdownSectionClassifier.StatesCondition(section) || ConditionRegex.IsMatch(section.Name)) ? section.Name : null;
 
-    private static bool StatesCondition(string text) => CodeRegex().Replace(MarkdownText.Truncate(text, 4 * MaxConditionLength), "code") is var prose
-        && (MarkdownRunbookHeuristics.StatesCondition(prose) || ConditionRegex().IsMatch(prose));
+    private static bool StatesCondition(string text) => CodeRegex.Replace(MarkdownText.Truncate(text, 4 * MaxConditionLength), "code") is var prose
+        && (MarkdownRunbookHeuristics.StatesCondition(prose) || ConditionRegex.IsMatch(prose));
 
     // "Check if it is running" describes the command. It is not a condition.
-    [GeneratedRegex(
+    private static BoundedRegex ConditionRegex => field ??= new(
         @"(?<!\b(check|checks|checking|see|verify|test|determine|confirm|know|out|show|shows|even|as)\s+)\bif\b"
             + @"|\b(unless|otherwise|in case|last resort|optional(ly)?|alternative(ly)?|only (when|after|on|for)|failing that|(when|as) (needed|necessary|required))\b"
             + @"|\b(in the event|provided that|as long as|assuming|depending on)\b|\bonly\W*$|\?\s+then\b"
-            + @"|(^|[.!]\s)\W*(should (the|it|this|that|you|there)|still)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ConditionRegex();
+            + @"|(^|[.!]\s)\W*(should (the|it|this|that|you|there)|still)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 
     // A root prompt looks like a comment, so a bare "if" does not count when it starts a shell statement.
-    [GeneratedRegex(@"^if\s+(?!.*;\s*then\b)[a-z]|\b(only (if|when)|unless|last resort|optional(ly)?|if (needed|necessary|required))\b",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex CommentConditionRegex();
+    private static BoundedRegex CommentConditionRegex => field ??= new(
+        @"^if\s+(?!.*;\s*then\b)[a-z]|\b(only (if|when)|unless|last resort|optional(ly)?|if (needed|necessary|required))\b",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\b(only (do|run|use) (this|that|it)|(do|run|use) (this|that|it)( \w+)? only|(skip|do not run|don't run) (this|that|it)"
+    private static BoundedRegex BackReferenceRegex => field ??= new(
+        @"\b(only (do|run|use) (this|that|it)|(do|run|use) (this|that|it)( \w+)? only|(skip|do not run|don't run) (this|that|it)"
         + @"|(this|that)( \w+)? is (only (needed|necessary|required)|a last resort|optional))\b",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex BackReferenceRegex();
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("`[^`]*`", RegexOptions.None, 1000)]
-    private static partial Regex CodeRegex();
+    private static BoundedRegex CodeRegex => field ??= new("`[^`]*`");
 
-    [GeneratedRegex(@"\A\s*(\d+[.)]|[-*+>])\s+", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ListMarkerRegex();
+    private static BoundedRegex ListMarkerRegex => field ??= new(@"\A\s*(\d+[.)]|[-*+>])\s+", RegexOptions.ExplicitCapture);
 }

@@ -10,7 +10,7 @@ namespace Cavra.Actors.Policy.Pages;
 internal sealed partial class DraftDirectoryTracker(IEnumerable<DraftCommand> commands)
 {
     // These commands need the directories that earlier steps have visited.
-    private readonly bool _usesHistory = commands.Any(command => HistoryRegex().IsMatch(command.Text ?? ""));
+    private readonly bool _usesHistory = commands.Any(command => HistoryRegex.IsMatch(command.Text ?? ""));
 
     // A null value means that the next run may be somewhere else.
     private readonly Dictionary<string, string?> _directories = new(StringComparer.Ordinal);
@@ -23,7 +23,7 @@ internal sealed partial class DraftDirectoryTracker(IEnumerable<DraftCommand> co
             return null;
 
         var hasMoved = _directories.TryGetValue(scope, out var start);
-        var operands = CdRegex().Matches(script).Select(match => match.Groups["operand"].Value.Trim()).ToList();
+        var operands = CdRegex.Matches(script).Select(match => match.Groups["operand"].Value.Trim()).ToList();
         if (operands.Count > 0)
         {
             var isAnchored = !hasMoved || start is not null || operands[0].StartsWith('/');
@@ -41,12 +41,11 @@ internal sealed partial class DraftDirectoryTracker(IEnumerable<DraftCommand> co
 
     private static bool IsWritable(string? directory) => directory is ['/', ..] && ConstantRegex().IsMatch(directory);
 
-    [GeneratedRegex(@"(^|[\s;&|({])cd(?<operand>[ \t][^;&|\n]*|$)", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex CdRegex();
+    private static BoundedRegex CdRegex => field ??= new(
+        @"(^|[\s;&|({])cd(?<operand>[ \t][^;&|\n]*|$)", RegexOptions.ExplicitCapture | RegexOptions.Multiline);
 
-    [GeneratedRegex(@"\bcd[ \t]+-(?![\w-])|\b(OLDPWD|pushd|popd)\b", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex HistoryRegex();
+    private static BoundedRegex HistoryRegex => field ??= new(@"\bcd[ \t]+-(?![\w-])|\b(OLDPWD|pushd|popd)\b", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("""\A[\w./~@%+=:,'" -]*\z""", RegexOptions.None, 1000)]
+    [GeneratedRegex("""\A[\w./~@%+=:,'" -]*\z""", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex ConstantRegex();
 }

@@ -11,7 +11,7 @@ namespace Cavra.Actors.Policy.Pages;
 /// alert, appeared in command output before anyone typed it, or was entered for a placeholder in the Markdown runbook.
 /// </summary>
 /// <param name="alertValues">The alert's values, by name.</param>
-internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<string, string> alertValues)
+internal sealed class DraftPlaceholderExtractor(IReadOnlyDictionary<string, string> alertValues)
 {
     private const int MaxPrintedWords = 20_000;
 
@@ -47,8 +47,8 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
     /// <summary>Records the words in a command's text and output.</summary>
     public void RecordCommand(DraftCommand command)
     {
-        _typedWords.UnionWith(WordRegex().Matches(command.Text ?? "").Select(m => m.Value));
-        foreach (var word in WordRegex().Matches(command.Output).Select(m => m.Value))
+        _typedWords.UnionWith(WordRegex.Matches(command.Text ?? "").Select(m => m.Value));
+        foreach (var word in WordRegex.Matches(command.Output).Select(m => m.Value))
         {
             if (_printedWords.Count < MaxPrintedWords && !_typedWords.Contains(word))
                 _printedWords.Add(word);
@@ -69,7 +69,7 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
         foreach (var (value, name) in savedNames)
             _namesByValue[value] = name;
         // Mark the words as typed so that the command's rollback, which is processed next, also keeps them literal.
-        _typedWords.UnionWith(WordRegex().Matches(text).Select(m => m.Value));
+        _typedWords.UnionWith(WordRegex.Matches(text).Select(m => m.Value));
         return text;
     }
 
@@ -85,7 +85,7 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
     private string InsertPlaceholders(string text)
     {
         var isFirst = true;
-        return WordRegex().Replace(text, word =>
+        return WordRegex.Replace(text, word =>
         {
             // Never replace the program name or quoted text.
             var isProgram = isFirst || IsAfterCommandSeparator(text, word.Index);
@@ -162,6 +162,5 @@ internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<stri
     private static bool IsQuoted(string text, int index) =>
         text[..index].Count(c => c == '\'') % 2 == 1 || text[..index].Count(c => c == '"') % 2 == 1;
 
-    [GeneratedRegex(@"(?<![\w./:@%+=-])[\w./:@%+-]+(?![\w./:@%+=-])", RegexOptions.None, 1000)]
-    private static partial Regex WordRegex();
+    private static BoundedRegex WordRegex => field ??= new(@"(?<![\w./:@%+=-])[\w./:@%+-]+(?![\w./:@%+=-])");
 }

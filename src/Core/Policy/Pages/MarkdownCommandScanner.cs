@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
@@ -11,7 +10,7 @@ namespace Cavra.Actors.Policy.Pages;
 /// Reports what each code block and numbered item of a Markdown document becomes. <see cref="MarkdownPageReader"/> decides that. This class
 /// adds whether a command is read-only, and advice for the author.
 /// </summary>
-public static partial class MarkdownCommandScanner
+public static class MarkdownCommandScanner
 {
     private const string RollbackNote = "rollback of the previous step";
 
@@ -111,10 +110,10 @@ public static partial class MarkdownCommandScanner
             if (MarkdownValueResolver.FindUnsetVariable(script, knownVariables) is { } unsetVariable)
                 return $"${unsetVariable} is not set in an earlier block; set it before this block, "
                     + $"or replace it with the placeholder <{unsetVariable.ToLowerInvariant()}> to make it an input";
-            if (MarkdownRunbookHeuristics.SudoRegex().Match(script) is not { Success: true } sudo)
+            if (MarkdownRunbookHeuristics.SudoRegex.Match(script) is not { Success: true } sudo)
                 return null;
             var account = sudo.Groups["account"] is { Success: true } accountGroup ? accountGroup.Value : "root";
-            return MarkdownRunbookHeuristics.RemoteSudoRegex().IsMatch(script)
+            return MarkdownRunbookHeuristics.RemoteSudoRegex.IsMatch(script)
                 ? "this command connects to another host; move it to its own block and add `# hosts:` and `# become:` at the top"
                 : $"replace sudo with `# become: {account}` at the top of the block";
         }
@@ -123,16 +122,15 @@ public static partial class MarkdownCommandScanner
 
         // Finds a token that also appears in sample output, such as an ID or a device name from the author's machine.
         private string? FindExampleValue(string script) =>
-            TokenRegex().Matches(script).Select(m => m.Value)
+            TokenRegex.Matches(script).Select(m => m.Value)
                 .FirstOrDefault(t => t.Any(char.IsAsciiDigit) && t.Length > 4 && _sampleOutputTokens.Contains(t));
 
         private void RecordSampleOutput(IEnumerable<string> output)
         {
             foreach (var line in output)
-                _sampleOutputTokens.UnionWith(TokenRegex().Matches(line).Select(m => m.Value));
+                _sampleOutputTokens.UnionWith(TokenRegex.Matches(line).Select(m => m.Value));
         }
     }
 
-    [GeneratedRegex(@"[A-Za-z0-9_./:-]{3,}", RegexOptions.None, 1000)]
-    private static partial Regex TokenRegex();
+    private static BoundedRegex TokenRegex => field ??= new(@"[A-Za-z0-9_./:-]{3,}");
 }

@@ -88,7 +88,7 @@ public static partial class MarkdownPlanReviewer
 
     // An unset variable in upper case is an error. One in lower case may belong to another language, such as awk or jq.
     private static string? FindUnsetVariable(RawMap fields, List<MarkdownBlock> code, MarkdownBlock block) =>
-        LowerCaseVariableRegex().Matches(block.Command!).Select(m => m.Groups["name"].Value).Where(name => name.Length > 0).Distinct()
+        LowerCaseVariableRegex.Matches(block.Command!).Select(m => m.Groups["name"].Value).Where(name => name.Length > 0).Distinct()
             .Take(MaxCheckedVariables)
             .Except(MarkdownValueResolver.GetCredentialVariables(fields, block.Code))
             .FirstOrDefault(name => !code.Exists(b => b.Line <= block.Line && b.Kind == MarkdownBlockKind.Command
@@ -110,7 +110,7 @@ public static partial class MarkdownPlanReviewer
             { Kind: MarkdownBlockKind.Ignored, Command: { } command } => GetFirstLine(command),
             { Kind: MarkdownBlockKind.Ignored, CodeBlockLine: not null, IsInManualItem: false } when !IsIllustration(block) =>
                 GetFirstLine(block.Text),
-            { Kind: MarkdownBlockKind.Text } => InlineCodeRegex().Matches(MarkdownText.Truncate(block.Text, MaxTextLength))
+            { Kind: MarkdownBlockKind.Text } => InlineCodeRegex.Matches(MarkdownText.Truncate(block.Text, MaxTextLength))
                 .Select(m => m.Groups["code"].Value).FirstOrDefault(IsInlineCommand),
             _ => null,
         };
@@ -142,17 +142,18 @@ public static partial class MarkdownPlanReviewer
     /// <param name="Describe">Returns what to quote from a block, or null if the assumption does not apply to the block.</param>
     private sealed record Assumption(IEnumerable<MarkdownBlock> Blocks, Func<MarkdownBlock, string?> Describe, string Summary, string Fix);
 
-    [GeneratedRegex(@"\b(replac(e|ing)|substitut(e|ing)|adjust(ing)?|adapt|fill in|as appropriate|accordingly|assum(e|es|ing)|(in|for) (this|the following) example)\b",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"\b(replac(e|ing)|substitut(e|ing)|adjust(ing)?|adapt|fill in|as appropriate|accordingly|assum(e|es|ing)|(in|for) (this|the following) example)\b",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex EditInstructionRegex();
 
-    [GeneratedRegex(@"\b(outputs?|response|errors?|(should|will) see|messages?|logs?)\b[^.]{0,40}$",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"\b(outputs?|response|errors?|(should|will) see|messages?|logs?)\b[^.]{0,40}$",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex OutputIntroductionRegex();
 
-    [GeneratedRegex(@"'[^']*'|(?<!\\)\$\{?(?<name>[a-z]\w*)(?![\w:+-])", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex LowerCaseVariableRegex();
+    private static BoundedRegex LowerCaseVariableRegex => field ??= new(
+        @"'[^']*'|(?<!\\)\$\{?(?<name>[a-z]\w*)(?![\w:+-])", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("(?<!`)`(?<code>[^`]{1,500})`(?!`)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex InlineCodeRegex();
+    private static BoundedRegex InlineCodeRegex => field ??= new("(?<!`)`(?<code>[^`]{1,500})`(?!`)", RegexOptions.ExplicitCapture);
 }

@@ -15,12 +15,12 @@ internal static partial class ProcessIdFinder
     /// <summary>Replaces each process ID, except 0 and 1, whose meaning never changes.</summary>
     public static string ReplaceIds(string text, Func<string, string> replace)
     {
-        var variables = VariableRegex().Matches(text).Where(use => IdPlaceRegex().IsMatch(GetContext(text, use)))
+        var variables = VariableRegex.Matches(text).Where(use => IdPlaceRegex.IsMatch(GetContext(text, use)))
             .Select(use => use.Groups["name"].Value).ToHashSet(StringComparer.Ordinal);
         return NumberRegex().Replace(text, number =>
         {
             var context = GetContext(text, number);
-            var isId = IdPlaceRegex().IsMatch(context) || variables.Contains(AssignmentRegex().Match(context).Groups["name"].Value);
+            var isId = IdPlaceRegex.IsMatch(context) || variables.Contains(AssignmentRegex.Match(context).Groups["name"].Value);
             return isId && number.Value is not ("0" or "1") ? replace(number.Value) : number.Value;
         });
     }
@@ -33,20 +33,19 @@ internal static partial class ProcessIdFinder
         return QuotingRegex().Replace($"{before}\0{after}", "").Replace('\t', ' ');
     }
 
-    [GeneratedRegex("""\\\n|['"\\]""", RegexOptions.None, 5000)]
+    [GeneratedRegex("""\\\n|['"\\]""", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex QuotingRegex();
 
     // A single digit before > is a file descriptor.
-    [GeneratedRegex(@"(?<![\d.])(?!\d>)\d{1,10}(?![\w.])", RegexOptions.None, 5000)]
+    [GeneratedRegex(@"(?<![\d.])(?!\d>)\d{1,10}(?![\w.])", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex NumberRegex();
 
-    [GeneratedRegex(@"\$\{?(?<name>\w+)\}?", RegexOptions.None, 5000)]
-    private static partial Regex VariableRegex();
+    private static BoundedRegex VariableRegex => field ??= new(@"\$\{?(?<name>\w+)\}?", limitMs: 5000);
 
-    [GeneratedRegex(@"\b(?<name>\w+)(=\(?|[ ]+in[ ]+)" + Id, RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex AssignmentRegex();
+    private static BoundedRegex AssignmentRegex => field ??= new(
+        @"\b(?<name>\w+)(=\(?|[ ]+in[ ]+)" + Id, RegexOptions.ExplicitCapture, limitMs: 5000);
 
-    [GeneratedRegex(
+    private static BoundedRegex IdPlaceRegex => field ??= new(
         $$"""
           /proc/([^/ ]+/task/)?{{Id}}
         | \b(?<!(docker|podman|systemctl)[ ])kill[ ]+(({{Signal}})+(-\d+[ ]+)*-?)?{{Id}}
@@ -60,6 +59,5 @@ internal static partial class ProcessIdFinder
         | (?i:(\b|_)(p|main)?pids?([ ]*=[ ]*|[ ]+in[ ]*\() | --p?pid[ ]+ | \bkill[ ]+(query|connection)[ ]+){{Id}}
         | (\bKILL[ ]+(?<=(^|;|-e)[ ]*KILL[ ]+) | (?i:\b(pg_(terminate|cancel)_backend|pg_blocking_pids|rds_kill|kill))[ ]*\([ ]*)\x00
         """,
-        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace | RegexOptions.Multiline, 5000)]
-    private static partial Regex IdPlaceRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace | RegexOptions.Multiline, limitMs: 5000);
 }

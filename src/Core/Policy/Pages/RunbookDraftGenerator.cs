@@ -295,7 +295,7 @@ public static partial class RunbookDraftGenerator
 
     /// <summary>Returns whether a search decides a command's exit code. It found a match during the incident, but may not next time.</summary>
     private static bool FailsWithoutMatch(string script) =>
-        MarkdownRunbookHeuristics.GetCommandLines(script).Any(line => FinalSearchRegex().IsMatch(QuotedTextRegex().Replace(line, "x")));
+        MarkdownRunbookHeuristics.GetCommandLines(script).Any(line => FinalSearchRegex.IsMatch(QuotedTextRegex.Replace(line, "x")));
 
     /// <summary>Appends a rollback block, which is left empty if the rollback refers to a value that was replaced by a placeholder.</summary>
     /// <param name="replacedWords">The words of the command that were replaced by placeholders.</param>
@@ -338,20 +338,19 @@ public static partial class RunbookDraftGenerator
 
     // In sh, echo decodes backslashes, time is a program that may be missing, [^a] may not negate, and kill knows no SIG prefix.
     [GeneratedRegex(@"\becho\b.*\\|(^|[;&|(\n])\s*time\s|\[\^|\b(kill|trap)\b.*SIG",
-        RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
+        RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex ShellDependentCallRegex();
 
     // Matches grep at the end of a pipeline, unless a condition or `||` handles its exit code.
-    [GeneratedRegex(@"(^|;)(?!\s*(if|elif|while|until|!)\s)([^;]*[|&(`])?\s*(sudo\s+)?(\S*/)?([zefp]?grep|rg)\s([^|;&]|>&|&>)*(;|$)",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex FinalSearchRegex();
+    private static BoundedRegex FinalSearchRegex => field ??= new(
+        @"(^|;)(?!\s*(if|elif|while|until|!)\s)([^;]*[|&(`])?\s*(sudo\s+)?(\S*/)?([zefp]?grep|rg)\s([^|;&]|>&|&>)*(;|$)",
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("""'[^']*'|"(?!\$\()[^"]*"|\\.""", RegexOptions.None, 1000)]
-    private static partial Regex QuotedTextRegex();
+    private static BoundedRegex QuotedTextRegex => field ??= new("""'[^']*'|"(?!\$\()[^"]*"|\\.""");
 
-    [GeneratedRegex("[^a-z0-9]+", RegexOptions.None, 1000)]
+    [GeneratedRegex("[^a-z0-9]+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex InvalidIdCharactersRegex();
 
-    [GeneratedRegex("`+", RegexOptions.None, 1000)]
+    [GeneratedRegex("`+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex BackticksRegex();
 }

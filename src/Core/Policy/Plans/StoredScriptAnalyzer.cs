@@ -79,7 +79,7 @@ public sealed partial class StoredScriptAnalyzer(PolicyData policy, EnvironmentP
         var texts = new Queue<(string Text, string Directory)>(arguments.Select(text => (text, directory)));
         while (texts.TryDequeue(out var source))
         {
-            var words = WordRegex().Matches(source.Text.Replace(StepFolder.CopyPath, "", StringComparison.Ordinal)).Select(match => match.Value);
+            var words = WordRegex.Matches(source.Text.Replace(StepFolder.CopyPath, "", StringComparison.Ordinal)).Select(match => match.Value);
             foreach (var path in words.SelectMany(word => new[] { $"{directory}/{word}", $"{source.Directory}/{word}", word }).Select(Normalize))
             {
                 if (paths.Contains(path) || files.GetValueOrDefault(path) is not { } file)
@@ -122,13 +122,12 @@ public sealed partial class StoredScriptAnalyzer(PolicyData policy, EnvironmentP
                select $"As a command, this script would {consequence}: {rule.Reason} [{rule.Id}]";
     }
 
-    [GeneratedRegex(@"[\w.+@/-]{1,255}", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
-    private static partial Regex WordRegex();
+    private static BoundedRegex WordRegex => field ??= new(@"[\w.+@/-]{1,255}", limitMs: 5000);
 
-    [GeneratedRegex(@"\.(?:sh|bash|py|pl|rb|js|php|sql)$", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"\.(?:sh|bash|py|pl|rb|js|php|sql)$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex ScriptNameRegex();
 
-    [GeneratedRegex(@"^(?:- |  )(?:hosts|(?:ansible\.builtin\.)?import_playbook):", RegexOptions.Multiline, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^(?:- |  )(?:hosts|(?:ansible\.builtin\.)?import_playbook):", RegexOptions.Multiline, Timeout.Infinite)]
     private static partial Regex PlaybookRegex();
 
     private sealed record FolderFile(ReadOnlyMemory<byte> Content, bool IsProgram);

@@ -58,7 +58,7 @@ internal sealed partial class PrivateSiteSelector(CompileRequest request, Policy
         return files.Count == 0 || !files.TrueForAll(file => LogFileRegex().IsMatch(file.Text));
     }
 
-    [GeneratedRegex(@"\A/var/log/|\.log\z", RegexOptions.ExplicitCapture, 5000)]
+    [GeneratedRegex(@"\A/var/log/|\.log\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex LogFileRegex();
 
     private static bool IsPublic(AnalyzedCommand command) => PublicPrograms.Contains(command.Program)
@@ -70,14 +70,14 @@ internal sealed partial class PrivateSiteSelector(CompileRequest request, Policy
         !PipeRegex().IsMatch(script.Remove(inner.Start, inner.End - inner.Start))
         && !sites.Any(outer => outer.Start < inner.Start && inner.Start < outer.End);
 
-    [GeneratedRegex(@"(?<!\|)\|(?!\|)|[<>]\(|/dev/(tcp|udp)/", RegexOptions.ExplicitCapture, 5000)]
+    [GeneratedRegex(@"(?<!\|)\|(?!\|)|[<>]\(|/dev/(tcp|udp)/", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex PipeRegex();
 
-    [GeneratedRegex(@"((?<!<)<\s*|\A(source|\.)\s+)(?<file>[^\s<>&|;()]+)", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex InputFileRegex();
+    private static BoundedRegex InputFileRegex => field ??= new(
+        @"((?<!<)<\s*|\A(source|\.)\s+)(?<file>[^\s<>&|;()]+)", RegexOptions.ExplicitCapture, limitMs: 5000);
 
-    [GeneratedRegex(@"(source|\.) +/(etc|usr/lib)/(os|lsb)-release\b", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex ReleaseFileRegex();
+    private static BoundedRegex ReleaseFileRegex => field ??= new(
+        @"(source|\.) +/(etc|usr/lib)/(os|lsb)-release\b", RegexOptions.ExplicitCapture, limitMs: 5000);
 
     private void AddSites(string script, ImmutableArray<ValueSite> sites, bool isPrivileged)
     {
@@ -92,7 +92,7 @@ internal sealed partial class PrivateSiteSelector(CompileRequest request, Policy
             {
                 ValueSiteKind.InnerScript => _selected.Count > count,
                 ValueSiteKind.Read => readsPrivateInput.Value,
-                ValueSiteKind.Source when _isAdHoc => !ReleaseFileRegex().IsMatch(site.Text),
+                ValueSiteKind.Source when _isAdHoc => !ReleaseFileRegex.IsMatch(site.Text),
                 _ => IsPrivate(site.Text, isPrivileged, countsChanges: true),
             };
             if (!isPrivate)
@@ -109,8 +109,8 @@ internal sealed partial class PrivateSiteSelector(CompileRequest request, Policy
     {
         if (PromptScript.ListExpandedNames(code).Any(IsPrivateName))
             return true;
-        code = ReleaseFileRegex().Replace(code, ":");
-        var inputs = string.Concat(InputFileRegex().Matches(code).Select(match => "\ncat " + match.Groups["file"].Value));
+        code = ReleaseFileRegex.Replace(code, ":");
+        var inputs = string.Concat(InputFileRegex.Matches(code).Select(match => "\ncat " + match.Groups["file"].Value));
         var commands = CommandAnalyzer.Analyze(PromptScript.ToScript(code + inputs), question.IsOnHosts).Commands
             .Where(command => command.Origin != CommandOrigin.StepShell && !IsPublic(command)).ToList();
         if (_isAdHoc && commands.Exists(command => command.Program is "source" or "."))

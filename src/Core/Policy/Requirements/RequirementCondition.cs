@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Schema;
 
@@ -7,7 +6,7 @@ namespace Cavra.Actors.Policy.Requirements;
 /// <summary>
 /// A requirement's condition. It uses the same expression language as a step's <c>when</c>, over the facts in <see cref="ChangeFactsBuilder"/>.
 /// </summary>
-internal sealed partial class RequirementCondition
+internal sealed class RequirementCondition
 {
     private readonly CelExpression _expression;
 
@@ -106,7 +105,7 @@ internal sealed partial class RequirementCondition
         {
             var word = tokens[i].Text;
             var isCall = i + 1 < tokens.Length && tokens[i + 1].Text == "(";
-            if (!IdentifierRegex().IsMatch(word) || word is "true" or "false" or "null" or "in" || isCall || variables.Contains(word)
+            if (!IdentifierRegex.IsMatch(word) || word is "true" or "false" or "null" or "in" || isCall || variables.Contains(word)
                 || IsMemberAccess(i))
                 continue;
             var hasMember = i + 2 < tokens.Length && tokens[i + 1].Text == "." && !(i + 3 < tokens.Length && tokens[i + 3].Text == "(");
@@ -117,9 +116,8 @@ internal sealed partial class RequirementCondition
     }
 
     private static IEnumerable<string> ListMemberNames(CelExpression expression) =>
-        expression.Tokens.Skip(1).Zip(expression.Tokens).Where(p => p.Second.Text == "." && IdentifierRegex().IsMatch(p.First.Text))
+        expression.Tokens.Skip(1).Zip(expression.Tokens).Where(p => p.Second.Text == "." && IdentifierRegex.IsMatch(p.First.Text))
             .Select(p => p.First.Text);
 
-    [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]*$", RegexOptions.None, 1000)]
-    private static partial Regex IdentifierRegex();
+    private static BoundedRegex IdentifierRegex => field ??= new("^[A-Za-z_][A-Za-z0-9_]*$");
 }

@@ -10,7 +10,7 @@ namespace Cavra.Actors.Policy.Rules;
 /// Recognizes the commands that are known to destroy data or to replace a password. It chooses labels and what an undo selects, and never
 /// decides what needs approval. An unknown program can do both.
 /// </summary>
-internal static partial class DataLossAnalyzer
+internal static class DataLossAnalyzer
 {
     private static readonly FrozenSet<string> Erasers = WordSet.FromText(
         "shred wipe srm truncate dropdb pg_dropcluster mke2fs wipefs blkdiscard lvremove vgremove pvremove");
@@ -25,19 +25,19 @@ internal static partial class DataLossAnalyzer
 
     public static bool DestroysData(StepCommand command, CommandAnalysisResult analysis) =>
         analysis.Commands.Any(call => !call.AppearsReadOnly && (DeletesRows(call) || DeletesFiles(call)))
-        || (command.Shell && EmptyingRegex().IsMatch(command.Argv[0]));
+        || (command.Shell && EmptyingRegex.IsMatch(command.Argv[0]));
 
     public static bool ReplacesPassword(CommandAnalysisResult analysis) => analysis.Commands.Any(call => call.Program switch
     {
         _ when call.AppearsReadOnly => false,
         "passwd" or "chpasswd" or "htpasswd" or "smbpasswd" => true,
         "usermod" => HasAny(call, "-p", "--password"),
-        _ => PasswordRegex().IsMatch(string.Join(' ', call.Arguments.Select(word => word.Text))),
+        _ => PasswordRegex.IsMatch(string.Join(' ', call.Arguments.Select(word => word.Text))),
     });
 
     private static bool DeletesRows(AnalyzedCommand call)
     {
-        if (call.Sql.Contains(SqlStatementClassifier.Drop) && call.Arguments.Any(word => DropRegex().IsMatch(word.Text)))
+        if (call.Sql.Contains(SqlStatementClassifier.Drop) && call.Arguments.Any(word => DropRegex.IsMatch(word.Text)))
             return true;
         return call.Sql.Overlaps(
             [SqlStatementClassifier.DropDatabase, SqlStatementClassifier.Truncate, SqlStatementClassifier.Delete, SqlStatementClassifier.UpdateAll]);
@@ -80,16 +80,15 @@ internal static partial class DataLossAnalyzer
         call.Arguments.Any(word => word.Text is ['-', not '-', ..] && word.Text.Contains(letter, StringComparison.Ordinal));
 
     /// <summary>Matches a redirection without output, such as <c>: &gt; FILE</c>.</summary>
-    [GeneratedRegex("""((^|[;\n]|&&|\|\|)\s*|(^|[;\n'"]|&&|\|\|)\s*(:|true|cat /dev/null)\s*)>\s*(?!/dev/)[^&>\s]""", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex EmptyingRegex();
+    private static BoundedRegex EmptyingRegex => field ??= new(
+        """((^|[;\n]|&&|\|\|)\s*|(^|[;\n'"]|&&|\|\|)\s*(:|true|cat /dev/null)\s*)>\s*(?!/dev/)[^&>\s]""",
+        RegexOptions.ExplicitCapture, limitMs: 5000);
 
-    [GeneratedRegex(
+    private static BoundedRegex DropRegex => field ??= new(
         @"\bdrop\s+(?!(index|constraint|not|default|trigger|view|function|procedure|policy|rule|role|user|identity|foreign|primary|key|check)\b)",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex DropRegex();
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, limitMs: 5000);
 
-    [GeneratedRegex(
+    private static BoundedRegex PasswordRegex => field ??= new(
         @"\balter\s+(user|role)\b[^;]{0,200}?\b(password|identified)\b|\bset\s+(password|requirepass)\b|\bchange_password\b",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex PasswordRegex();
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, limitMs: 5000);
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.CommandAnalysis;
 namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Treats two commands that hide no more than an unknown program like one, under <c>source_and_socat: one_approval</c>.</summary>
-internal static partial class SourceAndSocatRule
+internal static class SourceAndSocatRule
 {
     public static CommandAnalysisResult RemoveNamedSources(CommandAnalysisResult facts, PolicyQuestion question, PolicyData? data)
     {
@@ -33,18 +33,16 @@ internal static partial class SourceAndSocatRule
     {
         if (command.Program != "socat" || command.Arguments.Any(word => word.Dynamic))
             return false;
-        var match = SocketClientRegex().Match(string.Join('\n', command.Arguments.Select(word => word.Text)));
-        return match.Success && !EngineSocketRegex().IsMatch(match.Value);
+        var match = SocketClientRegex.Match(string.Join('\n', command.Arguments.Select(word => word.Text)));
+        return match.Success && !EngineSocketRegex.IsMatch(match.Value);
     }
 
-    [GeneratedRegex(
+    private static BoundedRegex SocketClientRegex => field ??= new(
         @"\A(-t\n?[0-9.]+\n)*((-|stdio)\n(unix(-connect|-client)?:)?/[\w./@-]+|(unix(-connect|-client)?:)?/[\w./@-]+\n(-|stdio))\z",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex SocketClientRegex();
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture);
 
     // Without a type, socat also opens devices and files, so such a path must be where sockets are.
-    [GeneratedRegex(
+    private static BoundedRegex EngineSocketRegex => field ??= new(
         @"docker|podman|containerd|crio|cri-o|lxd|incus|buildkit|k3s|libvirt|\.\.|/proc/|(\A|\n)/(?!(var/)?run/|var/lib/haproxy/|[^\n]*\.sock(et)?(\n|\z))",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex EngineSocketRegex();
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture);
 }

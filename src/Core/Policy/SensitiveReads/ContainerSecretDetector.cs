@@ -6,7 +6,7 @@ using Cavra.Actors.Policy.Rules;
 namespace Cavra.Actors.Policy.SensitiveReads;
 
 /// <summary>Finds commands that print the credentials that containers receive: their environment variables, or Kubernetes Secrets.</summary>
-internal static partial class ContainerSecretDetector
+internal static class ContainerSecretDetector
 {
     private static readonly string[] ComposeValueOptions =
         ["-f", "--file", "-p", "--project-name", "--project-directory", "--env-file", "--profile", "--ansi", "--progress", "--parallel"];
@@ -39,7 +39,7 @@ internal static partial class ContainerSecretDetector
 
     /// <summary>A format without an action, such as <c>json</c>, prints everything.</summary>
     public static bool SelectsEnvironment(string? format) =>
-        format?.Contains("{{", StringComparison.Ordinal) != true || EnvironmentFieldRegex().IsMatch(format);
+        format?.Contains("{{", StringComparison.Ordinal) != true || EnvironmentFieldRegex.IsMatch(format);
 
     public static string[] SkipGlobalOptions(string[] words)
     {
@@ -55,14 +55,14 @@ internal static partial class ContainerSecretDetector
         var words = options.SelectMany(word => word is ['-', 'f', not '=', ..] ? ["-f", word[2..]] : word.Split('=', 2)).ToList();
         return words.Zip(words.Skip(1)).Any(pair => pair switch
         {
-            ("-f" or "--file", var path) => path == "-" || ForeignProjectRegex().IsMatch(path),
+            ("-f" or "--file", var path) => path == "-" || ForeignProjectRegex.IsMatch(path),
             ("--env-file", var path) => !Path.GetFileName(path).Split('.').Contains("env"),
             _ => false,
         });
     }
 
-    [GeneratedRegex(@":|^github\.com/|(^|/)(stdin|environ|cmdline|[0-9]+)$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ForeignProjectRegex();
+    private static BoundedRegex ForeignProjectRegex => field ??= new(
+        @":|^github\.com/|(^|/)(stdin|environ|cmdline|[0-9]+)$", RegexOptions.ExplicitCapture);
 
     private static bool IsEnvironmentPrinter(AnalyzedCommand inner, AnalyzedCommand client) =>
         inner.Program is "env" or "printenv" && client.Arguments.Any(word => word.Text == inner.Path);
@@ -85,8 +85,7 @@ internal static partial class ContainerSecretDetector
     };
 
     /// <summary>Matches the environment, an object that contains it, and the whole document, which is <c>.</c> or <c>$</c>.</summary>
-    [GeneratedRegex(
+    private static BoundedRegex EnvironmentFieldRegex => field ??= new(
         @"Env|History|CreatedBy|CreateCommand|\.((Container)?Config|\w*Spec|TaskTemplate)\b(?!\.\w)|(?<!\w)\.(?!\w)|\$(?![\w.])",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex EnvironmentFieldRegex();
+        RegexOptions.ExplicitCapture);
 }

@@ -28,7 +28,7 @@ internal static partial class PacketCaptureReader
         if (letters.AsSpan().ContainsAny('q', 'D') || words.Contains("--list-interfaces"))
             return false;
         // Like ARP packets, those that open or reset a connection carry no data.
-        var tokens = new Queue<string>(TokenRegex().Matches(HandshakeRegex().Replace(filter, "arp")).Select(match => match.Value));
+        var tokens = new Queue<string>(TokenRegex().Matches(HandshakeRegex.Replace(filter, "arp")).Select(match => match.Value));
         return tokens.Count > MaxFilterTokens || !SelectsOnlyHeaders(tokens, letters.Contains('v', StringComparison.Ordinal), isPort: false);
     }
 
@@ -93,11 +93,12 @@ internal static partial class PacketCaptureReader
         return isHeaderOnly && !isNegated;
     }
 
-    [GeneratedRegex(@"&&|\|\||[()!&|]|[^\s()!&|]+", RegexOptions.None, 5000)]
+    [GeneratedRegex(@"&&|\|\||[()!&|]|[^\s()!&|]+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex TokenRegex();
 
-    [GeneratedRegex("""
+    private static BoundedRegex HandshakeRegex => field ??= new(
+        """
         tcp\[(tcpflags|13)\]\ ?( ==?\ ?tcp-(syn|rst)\b(?!\ ?[|+]) | &\ ?(tcp-(syn|rst)|[246]|\((tcp-(syn|rst|fin)[\ |]{0,3}){1,3}\))\ ?!=\ ?0\b )
-        """, RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, 5000)]
-    private static partial Regex HandshakeRegex();
+        """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, limitMs: 5000);
 }

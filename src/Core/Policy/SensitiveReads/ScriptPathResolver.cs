@@ -9,7 +9,7 @@ namespace Cavra.Actors.Policy.SensitiveReads;
 /// Converts the words of a command to the paths that they can name. The order of commands is ignored, so a relative path is resolved in
 /// every directory that the script changes to.
 /// </summary>
-internal sealed partial class ScriptPathResolver
+internal sealed class ScriptPathResolver
 {
     /// <summary>Stands for text that is known only at run time.</summary>
     private const char Unknown = '\0';
@@ -72,7 +72,7 @@ internal sealed partial class ScriptPathResolver
     public IEnumerable<PathPattern> Resolve(ShellWord word) => ListTexts(word).SelectMany(Resolve);
 
     /// <summary>Returns the paths within an argument, as in <c>--file=PATH</c>, <c>-fPATH</c>, <c>@PATH</c> or <c>HEAD:PATH</c>.</summary>
-    public IEnumerable<PathPattern> ResolveEmbedded(ShellWord word) => ListTexts(word).Where(text => !UrlRegex().IsMatch(text))
+    public IEnumerable<PathPattern> ResolveEmbedded(ShellWord word) => ListTexts(word).Where(text => !UrlRegex.IsMatch(text))
         .SelectMany(FindEmbeddedPaths).Where(text => text.Length > 0).SelectMany(Resolve);
 
     private static string[] FindEmbeddedPaths(string text) => text is ['-', not '-', _, ..]
@@ -83,9 +83,9 @@ internal sealed partial class ScriptPathResolver
     {
         if (text.Length > MaxPathLength)
             throw new UnsupportedShellException("a very long argument");
-        if (UrlRegex().IsMatch(text))
+        if (UrlRegex.IsMatch(text))
             return [];
-        return ExpandBraces(BracketRegex().Replace(text, "?")).SelectMany(path =>
+        return ExpandBraces(BracketRegex.Replace(text, "?")).SelectMany(path =>
         {
             var rest = path.Replace(Unknown, '*');
             var afterFirstName = rest.IndexOf('/', StringComparison.Ordinal) is var slash and >= 0 ? rest[slash..] : "";
@@ -142,8 +142,8 @@ internal sealed partial class ScriptPathResolver
             ? [.. texts.SelectMany(text => values.Select(value => text + value))]
             : throw new UnsupportedShellException("too many combinations of values"));
 
-    private static List<string> ExpandBraces(string text) => BraceRegex().IsMatch(text)
-        ? CombineParts(BraceRegex().Split(text).Select((part, index) => index % 2 == 0 ? [part] : part.Split(',')))
+    private static List<string> ExpandBraces(string text) => BraceRegex.IsMatch(text)
+        ? CombineParts(BraceRegex.Split(text).Select((part, index) => index % 2 == 0 ? [part] : part.Split(',')))
         : [text];
 
     private static IEnumerable<ShellWord> FindDirectoryArguments(AnalyzedCommand command) => command.Program switch
@@ -169,12 +169,9 @@ internal sealed partial class ScriptPathResolver
         }
     }
 
-    [GeneratedRegex(@"^(?!file:)[a-z]+://", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
-    private static partial Regex UrlRegex();
+    private static BoundedRegex UrlRegex => field ??= new(@"^(?!file:)[a-z]+://", limitMs: 5000);
 
-    [GeneratedRegex(@"\[[^\[\]/]+\]", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
-    private static partial Regex BracketRegex();
+    private static BoundedRegex BracketRegex => field ??= new(@"\[[^\[\]/]+\]", limitMs: 5000);
 
-    [GeneratedRegex(@"\{(?<choices>[^{},]*,[^{}]*)\}", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 5000)]
-    private static partial Regex BraceRegex();
+    private static BoundedRegex BraceRegex => field ??= new(@"\{(?<choices>[^{},]*,[^{}]*)\}", RegexOptions.ExplicitCapture, limitMs: 5000);
 }

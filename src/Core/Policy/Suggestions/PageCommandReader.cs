@@ -14,7 +14,7 @@ public static partial class PageCommandReader
     /// <param name="target">Supplies the hosts, cluster and user of the blocks that name none.</param>
     public static ImmutableArray<AdHocCommand> ReadCommands(string text, IReadOnlyDictionary<string, string> values, AdHocCommand target)
     {
-        if (MarkdownRunbookParser.IsRunbook(text) || (StepsFieldRegex().IsMatch(text) && !CodeFenceRegex().IsMatch(text))) return [];
+        if (MarkdownRunbookParser.IsRunbook(text) || (StepsFieldRegex.IsMatch(text) && !CodeFenceRegex().IsMatch(text))) return [];
         var progress = new NotebookProgress
         {
             Values = [.. values.SelectMany(v => new SavedValue[] { new(v.Key, v.Value, null), new("$" + v.Key, v.Value, null) })
@@ -39,9 +39,9 @@ public static partial class PageCommandReader
         ];
     }
 
-    [GeneratedRegex("""^(steps|runbook_id):|"steps"\s*:""", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex StepsFieldRegex();
+    private static BoundedRegex StepsFieldRegex => field ??= new(
+        """^(steps|runbook_id):|"steps"\s*:""", RegexOptions.Multiline | RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("^ {0,3}(```|~~~)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("^ {0,3}(```|~~~)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex CodeFenceRegex();
 }

@@ -4,7 +4,7 @@ namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>The argument of a backslash command, such as <c>sales.order*</c>. It has no character that could end a SQL string.</summary>
 /// <param name="Text">The argument as written.</param>
-internal sealed partial record SqlNamePattern(string Text, string? Schema, string Name)
+internal sealed record SqlNamePattern(string Text, string? Schema, string Name)
 {
     public bool HasWildcards => $"{Schema}{Name}".AsSpan().ContainsAny('*', '?');
 
@@ -13,7 +13,7 @@ internal sealed partial record SqlNamePattern(string Text, string? Schema, strin
     {
         if (text.Length == 0)
             return new(text, null, "*");
-        if (PatternRegex().Match(isPostgres ? text : text.Replace('`', '"')) is not { Success: true } match)
+        if (PatternRegex.Match(isPostgres ? text : text.Replace('`', '"')) is not { Success: true } match)
             return null;
         var parts = match.Groups["part"].Captures.Select(part => part.Value)
             .Select(part => isPostgres && !part.StartsWith('"') ? part.ToLowerInvariant() : part.Trim('"')).ToList();
@@ -34,6 +34,6 @@ internal sealed partial record SqlNamePattern(string Text, string? Schema, strin
     private static string FormatLike(string column, string pattern) =>
         $"{column} LIKE '{pattern.Replace("_", "!_", StringComparison.Ordinal).Replace('*', '%').Replace('?', '_')}' ESCAPE '!'";
 
-    [GeneratedRegex("""\A((?<part>[\w*?-]+|"[\w -]+")\.)?(?<part>[\w*?-]+|"[\w -]+")\z""", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex PatternRegex();
+    private static BoundedRegex PatternRegex => field ??= new(
+        """\A((?<part>[\w*?-]+|"[\w -]+")\.)?(?<part>[\w*?-]+|"[\w -]+")\z""", RegexOptions.ExplicitCapture);
 }

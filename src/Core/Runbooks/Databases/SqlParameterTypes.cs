@@ -22,7 +22,7 @@ public static partial class SqlParameterTypes
     };
 
     /// <summary>Removes the types from a statement, for display only.</summary>
-    public static string HideMarkers(string text) => DisplayedMarkerRegex().Replace(text, "");
+    public static string HideMarkers(string text) => DisplayedMarkerRegex.Replace(text, "");
 
     /// <summary>Casts each typed parameter to the type that PostgreSQL would give its value as a literal.</summary>
     public static SqlStatement AddPostgresCasts(SqlStatement statement)
@@ -71,7 +71,7 @@ public static partial class SqlParameterTypes
             var after = sql.AsSpan(input.Index + input.Length);
             var isQuoted = before.EndsWith('\'') && after.StartsWith('\'');
             // PostgreSQL takes the type from the column in `id = $1`, so such a step runs correctly on a worker without the capability.
-            var isInferred = isPostgres && type != InputType.Number && ComparisonRegex().IsMatch(before) && OperandEndRegex().IsMatch(after);
+            var isInferred = isPostgres && type != InputType.Number && ComparisonRegex.IsMatch(before) && OperandEndRegex().IsMatch(after);
             if (!isQuoted && !isInferred)
                 marked.Insert(input.Index + input.Length, Markers.GetValueOrDefault(type));
         }
@@ -124,12 +124,12 @@ public static partial class SqlParameterTypes
             .Select(pair => pair.Second.End.Value);
     }
 
-    [GeneratedRegex("""[\w"]\s*([<>!]?=|<>?|>)\s*\z""", RegexOptions.ExplicitCapture | RegexOptions.RightToLeft, 1000)]
-    private static partial Regex ComparisonRegex();
+    private static BoundedRegex ComparisonRegex => field ??= new(
+        """[\w"]\s*([<>!]?=|<>?|>)\s*\z""", RegexOptions.ExplicitCapture | RegexOptions.RightToLeft);
 
-    [GeneratedRegex(@"\A\s*([\w,;)]|\z)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\A\s*([\w,;)]|\z)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex OperandEndRegex();
 
-    [GeneratedRegex(@"(?<=\$[0-9]+|\?)/\*:(integer|number|boolean)\*/(?=[\s,;)]|$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex DisplayedMarkerRegex();
+    private static BoundedRegex DisplayedMarkerRegex => field ??= new(
+        @"(?<=\$[0-9]+|\?)/\*:(integer|number|boolean)\*/(?=[\s,;)]|$)", RegexOptions.ExplicitCapture);
 }

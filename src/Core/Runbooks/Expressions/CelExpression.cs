@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks.Expressions;
 /// <summary>
 /// A parsed condition in the Common Expression Language (CEL). Evaluation always terminates, has no side effects and cannot read the clock.
 /// </summary>
-internal sealed partial class CelExpression
+internal sealed class CelExpression
 {
     /// <summary>The maximum length of a condition, in characters.</summary>
     public const int MaxLength = 1000;
@@ -61,7 +61,7 @@ internal sealed partial class CelExpression
         }
         catch (CelException error)
         {
-            var positionMatch = ErrorPositionRegex().Match(error.Message);
+            var positionMatch = ErrorPositionRegex.Match(error.Message);
             column = positionMatch.Success ? int.Parse(positionMatch.Groups["column"].ValueSpan) + 1 : 1;
             problem = $"Invalid condition: {(positionMatch.Success ? positionMatch.Groups["rest"].Value : error.Message)}";
             return null;
@@ -164,6 +164,5 @@ internal sealed partial class CelExpression
         return index < text.Length ? index : null;
     }
 
-    [GeneratedRegex(@"^Line \d+:(?<column>\d+) (?<rest>[^\n]*)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ErrorPositionRegex();
+    private static BoundedRegex ErrorPositionRegex => field ??= new(@"^Line \d+:(?<column>\d+) (?<rest>[^\n]*)", RegexOptions.ExplicitCapture);
 }

@@ -84,7 +84,7 @@ internal static class CelSyntax
     /// Implements the CEL <c>matches</c> function with a linear-time regex, so that step output cannot cause catastrophic backtracking.
     /// </summary>
     public static bool MatchPattern(string text, string pattern) =>
-        Regex.IsMatch(text, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
+        BoundedRegex.For(pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant).IsMatch(text);
 
     private static CelEnvironment CreateEnvironment()
     {

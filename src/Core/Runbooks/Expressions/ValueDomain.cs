@@ -25,7 +25,7 @@ internal sealed partial class ValueDomain
         "a time from '00:00' to '23:59', with two digits for the hour", v => MatchesDateTimeFormat(v, "HH:mm"))
     {
         Values = [.. Enumerable.Range(0, 24 * 60).Select(m => string.Create(CultureInfo.InvariantCulture, $"{m / 60:00}:{m % 60:00}"))],
-        IsValidBound = value => value is string text && TimeBoundRegex().IsMatch(text),
+        IsValidBound = value => value is string text && TimeBoundRegex.IsMatch(text),
     };
 
     /// <summary>A date such as <c>2026-12-24</c>, compared as a string.</summary>
@@ -117,9 +117,9 @@ internal sealed partial class ValueDomain
     private static bool MatchesDateTimeFormat(object value, string format) =>
         value is string text && DateTime.TryParseExact(text, format, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
 
-    [GeneratedRegex(@"\A(([01][0-9]|2[0-3])(:[0-5][0-9]){0,2}|24(:00){0,2})\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex TimeBoundRegex();
+    private static BoundedRegex TimeBoundRegex => field ??= new(
+        @"\A(([01][0-9]|2[0-3])(:[0-5][0-9]){0,2}|24(:00){0,2})\z", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\A[0-9]{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12][0-9]|3[01]))?)?\z", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\A[0-9]{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12][0-9]|3[01]))?)?\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DateBoundRegex();
 }

@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Recognizes the changes on hosts whose command or diff may have lines of a file.</summary>
-internal static partial class HostContentDetector
+internal static class HostContentDetector
 {
     public static bool MayShowContent(PlannedStep step)
     {
@@ -18,7 +18,7 @@ internal static partial class HostContentDetector
 
         var effects = HostCommandAnalyzer.AnalyzeSaved(step, step.Command);
         if (effects.Operations.Any(operation => operation.Kind is HostOperationKind.Write or HostOperationKind.Edit)) return true;
-        if (effects.Problem is not null && WriteRegex().IsMatch(step.Command.ToString())) return true;
+        if (effects.Problem is not null && WriteRegex.IsMatch(step.Command.ToString())) return true;
 
         var hasDiff = step is { Preview: not null, HostChange.Probe: null } or { Inspection.Items.IsDefaultOrEmpty: false };
         return hasDiff && effects.Operations.Any(ReplacesContent);
@@ -28,7 +28,6 @@ internal static partial class HostContentDetector
         operation.Kind is HostOperationKind.Copy or HostOperationKind.Install or HostOperationKind.Move or HostOperationKind.HardLink;
 
     /// <summary>Matches a redirection, tee or an in-place edit in a command whose files are unknown.</summary>
-    [GeneratedRegex(
-        @">(?![>&]|\s*/dev/null)|\btee\b|\b(sed|perl)\b[^\n|]{0,1000}?\s-(\w{0,8}i|-in-place)", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex WriteRegex();
+    private static BoundedRegex WriteRegex => field ??= new(
+        @">(?![>&]|\s*/dev/null)|\btee\b|\b(sed|perl)\b[^\n|]{0,1000}?\s-(\w{0,8}i|-in-place)", RegexOptions.ExplicitCapture, limitMs: 5000);
 }

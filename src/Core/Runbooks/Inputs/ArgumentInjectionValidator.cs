@@ -13,10 +13,10 @@ namespace Cavra.Actors.Runbooks.Inputs;
 /// written instead of read, or a path that escapes the author's directory. Options are allowed for programs that are neither read-only nor
 /// known to modify the files in their operands.
 /// </summary>
-internal static partial class ArgumentInjectionValidator
+internal static class ArgumentInjectionValidator
 {
     private const int MaxDisplayLength = 40;
-    private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(2);
+    private const int SearchLimitMs = 2000;
 
     // Baseline values to compare against: a typical name, and `+1` for programs that do not accept a name in that position.
     private static readonly string[] BaselineValues = ["x", "+1"];
@@ -57,20 +57,20 @@ internal static partial class ArgumentInjectionValidator
     /// </summary>
     private static string InlineTemplateVariables(string script)
     {
-        foreach (Match assignment in TemplateAssignmentRegex().Matches(script))
+        foreach (Match assignment in TemplateAssignmentRegex.Matches(script))
         {
             var name = assignment.Groups["name"].Value;
-            if (Regex.Count(script, $@"\b{name}=", RegexOptions.None, RegexTimeout) == 1)
-                script = Regex.Replace(
-                    script, $@"\$(?:{name}\b|\{{{name}\}})", _ => assignment.Groups["value"].Value, RegexOptions.None, RegexTimeout);
+            if (BoundedRegex.For($@"\b{name}=", limitMs: SearchLimitMs).Count(script) == 1)
+                script = BoundedRegex.For($@"\$(?:{name}\b|\{{{name}\}})", limitMs: SearchLimitMs)
+                    .Replace(script, _ => assignment.Groups["value"].Value);
         }
 
         return script;
     }
 
-    [GeneratedRegex("""(?:^|[\s;&|(])(?<name>[A-Za-z_][A-Za-z0-9_]*)="?(?<value>\{\{[^{}]+\}\})"?(?=[\s;&|)]|$)""",
-        RegexOptions.ExplicitCapture, 2_000)]
-    private static partial Regex TemplateAssignmentRegex();
+    private static BoundedRegex TemplateAssignmentRegex => field ??= new(
+        """(?:^|[\s;&|(])(?<name>[A-Za-z_][A-Za-z0-9_]*)="?(?<value>\{\{[^{}]+\}\})"?(?=[\s;&|)]|$)""",
+        RegexOptions.ExplicitCapture, limitMs: 2000);
 
     /// <summary>
     /// Describes how the named values change the command while all other inputs have baseline values. Returns null if there is no harmful

@@ -29,7 +29,7 @@ internal static partial class HereDocumentTemplates
     {
         if (!script.Contains("<<", StringComparison.Ordinal))
             return script;
-        var documents = QuotedDocumentRegex().Matches(script).Where(m => InputTemplateParser.HasTemplate(m.Groups["body"].Value));
+        var documents = QuotedDocumentRegex.Matches(script).Where(m => InputTemplateParser.HasTemplate(m.Groups["body"].Value));
         foreach (var match in documents.Take(MaxRewrittenDocuments).Reverse())
         {
             var (word, body) = (match.Groups["word"], match.Groups["body"]);
@@ -57,10 +57,10 @@ internal static partial class HereDocumentTemplates
 
     private static bool HasTemplates(StepCommand? command) => command is { Shell: true } && CountTemplates(command.Argv[0]) > 0;
 
-    [GeneratedRegex(@"(?<!<)<<-?[ \t]*(?<word>'(?<end>\w+)'|""(?<end>\w+)""|\\(?<end>\w+))(?=[\s|;&<>)])[^\n]*\n(?<body>(?s:.*?))^\t*\k<end>$",
-        RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex QuotedDocumentRegex();
+    private static BoundedRegex QuotedDocumentRegex => field ??= new(
+        @"(?<!<)<<-?[ \t]*(?<word>'(?<end>\w+)'|""(?<end>\w+)""|\\(?<end>\w+))(?=[\s|;&<>)])[^\n]*\n(?<body>(?s:.*?))^\t*\k<end>$",
+        RegexOptions.ExplicitCapture | RegexOptions.Multiline);
 
-    [GeneratedRegex(@"[\\$`]", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"[\\$`]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex SpecialCharacterRegex();
 }

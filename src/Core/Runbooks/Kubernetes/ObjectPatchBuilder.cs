@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks.Kubernetes;
 /// Turns the edit of an object into a JSON patch that tests each old value first. It fails if somebody has changed the same field, but not
 /// after a status update.
 /// </summary>
-public static partial class ObjectPatchBuilder
+public static class ObjectPatchBuilder
 {
     private const int MaxDepth = 100;
     private const int MaxNodes = 500_000;
@@ -133,9 +133,8 @@ public static partial class ObjectPatchBuilder
         "true" or "True" or "TRUE" or "yes" or "Yes" or "YES" or "on" or "On" or "ON" or "y" or "Y" => true,
         "false" or "False" or "FALSE" or "no" or "No" or "NO" or "off" or "Off" or "OFF" or "n" or "N" => false,
         ['0', _, ..] when text.Length < 12 && !text.AsSpan().ContainsAnyExceptInRange('0', '7') => Convert.ToInt64(text, 8),
-        _ => NumberRegex().IsMatch(text) ? JsonNode.Parse(text) : JsonValue.Create(text),
+        _ => NumberRegex.IsMatch(text) ? JsonNode.Parse(text) : JsonValue.Create(text),
     };
 
-    [GeneratedRegex(@"\A-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]{1,2})?\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex NumberRegex();
+    private static BoundedRegex NumberRegex => field ??= new(@"\A-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]{1,2})?\z", RegexOptions.ExplicitCapture);
 }

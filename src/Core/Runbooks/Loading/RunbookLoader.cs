@@ -45,7 +45,7 @@ public sealed record RunbookLoadResult(Runbook? Runbook, IReadOnlyList<RunbookPr
 /// Parses and validates runbooks. A document is limited to 256 KiB, 20 nesting levels, 200 steps and 20,000 values, with each alias counted
 /// as a copy. Invalid input is reported in the result and never throws.
 /// </summary>
-public static partial class RunbookLoader
+public static class RunbookLoader
 {
     /// <summary>The maximum document size, in UTF-8 bytes.</summary>
     public const int MaxBytes = RunbookDocumentLimits.MaxBytes;
@@ -150,8 +150,8 @@ public static partial class RunbookLoader
     public static bool IsRunbook(string text, RunbookFormat format) => format switch
     {
         RunbookFormat.Json => text.Contains("\"runbook_id\"", StringComparison.Ordinal),
-        RunbookFormat.Yaml => RunbookIdKeyRegex().IsMatch(text),
-        _ => MarkdownRunbookParser.IsMarkdownDocument(text.TrimStart('\uFEFF')) && MarkdownRunbookRegex().IsMatch(text),
+        RunbookFormat.Yaml => RunbookIdKeyRegex.IsMatch(text),
+        _ => MarkdownRunbookParser.IsMarkdownDocument(text.TrimStart('\uFEFF')) && MarkdownRunbookRegex.IsMatch(text),
     };
 
     /// <summary>Returns the IDs of the runbooks that a document uses directly. Best effort if the document is invalid.</summary>
@@ -296,12 +296,10 @@ public static partial class RunbookLoader
         };
     }
 
-    [GeneratedRegex("""^\uFEFF?["']?runbook_id["']?[ \t]*:""", RegexOptions.Multiline, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex RunbookIdKeyRegex();
+    private static BoundedRegex RunbookIdKeyRegex => field ??= new("""^\uFEFF?["']?runbook_id["']?[ \t]*:""", RegexOptions.Multiline);
 
     // Matches a `runbook:` key in the front matter at the start of a Markdown document.
-    [GeneratedRegex("""\A\uFEFF?---[ \t]*\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex MarkdownRunbookRegex();
+    private static BoundedRegex MarkdownRunbookRegex => field ??= new("""\A\uFEFF?---[ \t]*\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""");
 
     private static RunbookProblem CreateTooLargeProblem(int size) => new(1, 1, "", $"The document has {size} bytes; the maximum is {MaxBytes}.");
 }

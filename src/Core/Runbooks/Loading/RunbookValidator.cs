@@ -286,7 +286,7 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
     private RawNode? FindNode(string path)
     {
         RawNode? node = root;
-        foreach (Match part in PathSegmentRegex().Matches(path))
+        foreach (Match part in PathSegmentRegex.Matches(path))
         {
             node = node switch
             {
@@ -300,6 +300,6 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
         return node;
     }
 
-    [GeneratedRegex(@"(?<name>[A-Za-z_][A-Za-z0-9_]*)|\[(?<index>\d{1,9})\]", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex PathSegmentRegex();
+    private static BoundedRegex PathSegmentRegex => field ??= new(
+        @"(?<name>[A-Za-z_][A-Za-z0-9_]*)|\[(?<index>\d{1,9})\]", RegexOptions.ExplicitCapture);
 }

@@ -17,8 +17,6 @@ public static partial class SecretInputDetector
     // Keep this pattern in sync with the copy in `src/Console/src/executions/Inputs.tsx`.
     [GeneratedRegex(
         "(password|passwd|passphrase|passcode|secret|token|(^|[_-])(pass|pwd)|(api|access|private|secret|auth|encryption)[_-]?key)$",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000
-    )]
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex SecretNameRegex();
 }

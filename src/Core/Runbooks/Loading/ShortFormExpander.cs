@@ -10,7 +10,7 @@ namespace Cavra.Actors.Runbooks.Loading;
 /// Adds the fields that an author can omit: the ID and its prefix, the title, step names and <c>shell</c>. It runs before validation, so a
 /// short runbook has the same canonical JSON as its long form, and earlier releases can read it. Malformed values are left for validation.
 /// </summary>
-internal static partial class ShortFormExpander
+internal static class ShortFormExpander
 {
     private const int MaxNameLength = 80;
     private const string TimestampTemplate = "{{" + StepOutputSubstitution.Timestamp + "}}";
@@ -53,15 +53,14 @@ internal static partial class ShortFormExpander
     {
         RawScalar scalar when scalar.Text.Contains("{{", StringComparison.Ordinal) => scalar with
         {
-            Text = ProvidedValueRegex().Replace(scalar.Text, match => match.Groups["item"].Success ? item ?? match.Value : timestamp),
+            Text = ProvidedValueRegex.Replace(scalar.Text, match => match.Groups["item"].Success ? item ?? match.Value : timestamp),
         },
         RawList list => list with { Items = [.. list.Items.Select(each => ReplaceValues(each, timestamp, item))] },
         RawMap map => Rewrite(map, field => ReplaceValues(field.Value, timestamp, item)),
         _ => node,
     };
 
-    [GeneratedRegex(@"\{\{ *((?<item>item)|run\.timestamp) *\}\}", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ProvidedValueRegex();
+    private static BoundedRegex ProvidedValueRegex => field ??= new(@"\{\{ *((?<item>item)|run\.timestamp) *\}\}", RegexOptions.ExplicitCapture);
 
     private static RawMap AddShell(RawMap map) =>
         map["command"] is RawScalar command && map["shell"] is null && map["ask"] is null && map["use"] is null && map[StepWave.Field] is null

@@ -53,7 +53,7 @@ public sealed class RunbookBehavior(Runbook runbook)
     };
 
     private static bool Mentions(string text, string input) =>
-        Regex.IsMatch(text, $@"inputs\.{Regex.Escape(input)}\b", RegexOptions.None, TimeSpan.FromSeconds(5));
+        Regex.IsMatch(text, $@"inputs\.{Regex.Escape(input)}\b", RegexOptions.None, Regex.InfiniteMatchTimeout);
 
     private List<string> ListSqlOnlyInputs()
     {

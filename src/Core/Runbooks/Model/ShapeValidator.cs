@@ -177,7 +177,7 @@ internal sealed class ShapeValidator(RunbookProblemCollector problems)
 
     // Backtracking is safe here: the patterns come from the schema, not from users, and each scans the text only once.
     private static Regex CompilePattern(string pattern) =>
-        new(pattern.Replace("$", "\\z", StringComparison.Ordinal), RegexOptions.CultureInvariant, TimeSpan.FromSeconds(10));
+        new(pattern.Replace("$", "\\z", StringComparison.Ordinal), RegexOptions.CultureInvariant, Regex.InfiniteMatchTimeout);
 
     internal static string? GetTextError(string text, TextShape shape)
     {

@@ -23,9 +23,9 @@ internal static partial class BlockCommandExtractor
     {
         var words = (info ?? "").ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var source = info is null && block.Text.TrimStart().StartsWith('<') && PreElementRegex().Match(block.Text) is { Success: true } element
-            ? WebUtility.HtmlDecode(CodeTagRegex().Replace(element.Groups["code"].Value, "")).Trim('\n')
+            ? WebUtility.HtmlDecode(CodeTagRegex.Replace(element.Groups["code"].Value, "")).Trim('\n')
             : block.Text;
-        var normalized = words.Contains("run") ? source : HostRangePromptRegex().Replace(source, "$$ ");
+        var normalized = words.Contains("run") ? source : HostRangePromptRegex.Replace(source, "$$ ");
         if (words.Contains("ignore") || ExtractFromSource(block, normalized, words, label) is not var (command, note))
             return null;
         return RemoveStrayBacktick(command) is { } repaired ? (source, repaired, BacktickNote) : (source, command, note);
@@ -44,7 +44,7 @@ internal static partial class BlockCommandExtractor
 
         var code = source == block.Text && block.Code is { } parsed ? parsed : MarkdownCommandBlock.Parse(lines, block.Line);
         var language = words.FirstOrDefault() ?? "";
-        var isShell = code.IsMarkedShell || block.Shell is not null || ShellLanguageRegex().IsMatch(language);
+        var isShell = code.IsMarkedShell || block.Shell is not null || ShellLanguageRegex.IsMatch(language);
         if (!isShell && language.Length > 0 && !PlainLanguageRegex().IsMatch(language) && !IsMislabeledCommand(lines))
             return null;
         if (code.IsMarkedRun || code.Script.StartsWith("#!", StringComparison.Ordinal))
@@ -94,7 +94,7 @@ internal static partial class BlockCommandExtractor
         foreach (var line in lines)
         {
             if (statement.Count > 0 || ShellLineClassifier.Classify(line) is not (ShellLineKind.Output or ShellLineKind.Sentence))
-                shell.ReadLine(FunctionKeywordRegex().Replace(line, "f() {"));
+                shell.ReadLine(FunctionKeywordRegex.Replace(line, "f() {"));
             statement.Add(line);
             if (shell.IsIncomplete)
                 continue;
@@ -111,13 +111,13 @@ internal static partial class BlockCommandExtractor
         && ShellLineClassifier.StartsWithKnownProgram(first) && ShellLineClassifier.Classify(first) == ShellLineKind.Command
         && !StartsWithKeyword(first);
 
-    public static bool StartsWithKeyword(string line) => KeywordRegex().IsMatch(line);
+    public static bool StartsWithKeyword(string line) => KeywordRegex.IsMatch(line);
 
-    public static bool IsProse(string line) => ProseRegex().IsMatch(line);
+    public static bool IsProse(string line) => ProseRegex.IsMatch(line);
 
     /// <summary>Removes a closing backtick that is left over from inline code. Returns null if the command has none, or is valid with it.</summary>
     private static string? RemoveStrayBacktick(string command) =>
-        command.Count(c => c == '`') == 1 && StrayBacktickRegex().Replace(command, "") is var repaired && repaired != command
+        command.Count(c => c == '`') == 1 && StrayBacktickRegex.Replace(command, "") is var repaired && repaired != command
         && !command.StartsWith("#!", StringComparison.Ordinal) && HasSyntaxError(command) && !HasSyntaxError(repaired) ? repaired : null;
 
     private static bool HasSyntaxError(string script) =>
@@ -127,14 +127,14 @@ internal static partial class BlockCommandExtractor
 
     // A line of output can start with a word that could be the name of a program.
     private static bool IsProbablyOutput(string statement, bool mayFollowCommand) =>
-        (mayFollowCommand && (!statement.Trim().Contains(' ', StringComparison.Ordinal) || ProseRegex().IsMatch(statement)))
+        (mayFollowCommand && (!statement.Trim().Contains(' ', StringComparison.Ordinal) || ProseRegex.IsMatch(statement)))
         || HasSyntaxError(statement);
 
     /// <summary>Removes sample output and SQL from a block without prompts, and returns whether the rest is recognizably a command.</summary>
     /// <param name="isScript">Whether the block is marked as a script. Other blocks are more likely to contain output.</param>
     private static (string Command, bool IsCertain, bool HasSql) RemoveOutput(string script, bool isShell, bool isScript)
     {
-        if (JsonStartRegex().IsMatch(script))
+        if (JsonStartRegex.IsMatch(script))
             return ("", false, false);
         var (kept, isInOutput, isCertain, isAfterBreak) = (new List<string>(), false, false, true);
         var (hasSql, isInYamlText) = (false, false);
@@ -150,8 +150,8 @@ internal static partial class BlockCommandExtractor
                 ? ShellLineKind.Command
                 : ShellLineClassifier.Classify(line);
             var isProgram = kind == ShellLineKind.Command && (StartsWithProgram(line) || ShellLineClassifier.HasOption(line));
-            isInOutput = kind is ShellLineKind.Output or ShellLineKind.Sentence || (!isScript && LogLineRegex().IsMatch(line))
-                || isSql || isInYamlText || ListingTotalRegex().IsMatch(line)
+            isInOutput = kind is ShellLineKind.Output or ShellLineKind.Sentence || (!isScript && LogLineRegex.IsMatch(line))
+                || isSql || isInYamlText || ListingTotalRegex.IsMatch(line)
                 || (kind == ShellLineKind.UnknownProgram && IsProbablyOutput(statement, mayFollowCommand: isCertain && !isScript))
                 || (isInOutput && !(isAfterBreak && isProgram) && !(StartsWithProgram(line) && ShellLineClassifier.HasOption(line)));
             // Output that mentions a command is not a command block, and neither is a list of single words.
@@ -168,49 +168,46 @@ internal static partial class BlockCommandExtractor
         return (string.Join('\n', kept).TrimEnd(), isCertain, hasSql);
     }
 
-    [GeneratedRegex(@"^\W*(k?sh|bash|zsh|shell|console|terminal|cli|command|cmd|linux|unix)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ShellLanguageRegex();
+    private static BoundedRegex ShellLanguageRegex => field ??= new(
+        @"^\W*(k?sh|bash|zsh|shell|console|terminal|cli|command|cmd|linux|unix)", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^(text|txt|plain|plaintext|none|code|raw|nohighlight)\b", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^(text|txt|plain|plaintext|none|code|raw|nohighlight)\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex PlainLanguageRegex();
 
-    [GeneratedRegex(@"^([.:{!\[]+|alias|case|declare|false|for|function|if|local|set|source|test|time|true|type|until|while|host|hostname|id)(\s|;|$)|^\S+\s+[{=]",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex KeywordRegex();
+    private static BoundedRegex KeywordRegex => field ??= new(
+        @"^([.:{!\[]+|alias|case|declare|false|for|function|if|local|set|source|test|time|true|type|until|while|host|hostname|id)(\s|;|$)|^\S+\s+[{=]",
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\A\s*(\{\s*(""[^""$]*""\s*:|[\w-]+(:|\s+=)\s)|\[\s*(\{|""[^""$]*""\s*,))", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex JsonStartRegex();
+    private static BoundedRegex JsonStartRegex => field ??= new(
+        @"\A\s*(\{\s*(""[^""$]*""\s*:|[\w-]+(:|\s+=)\s)|\[\s*(\{|""[^""$]*""\s*,))", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\b(outputs?|responses?|results?|errors?|messages?|logs?|looks? like|you (should|will) see)\b[^.]{0,40}$",
-        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, 1000)]
+    [GeneratedRegex(
+        @"\b(outputs?|responses?|results?|errors?|messages?|logs?|looks? like|you (should|will) see)\b[^.]{0,40}$",
+        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, Timeout.Infinite)]
     private static partial Regex OutputLabelRegex();
 
     // Matches unquoted words that are common in sentences and rare in commands.
-    [GeneratedRegex(@"^[^'""#]*\s(the|an|is|are|was|has|not|your|this|that|of|it|will|be|from|for|and)(\s|$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ProseRegex();
+    private static BoundedRegex ProseRegex => field ??= new(
+        @"^[^'""#]*\s(the|an|is|are|was|has|not|your|this|that|of|it|will|be|from|for|and)(\s|$)", RegexOptions.ExplicitCapture);
 
     // Matches a line that starts with a capitalized word, or with a field of a structured log.
-    [GeneratedRegex(@"^\s*([A-Z][a-z]+\s|(time|ts|level|msg|err|error)=)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex LogLineRegex();
+    private static BoundedRegex LogLineRegex => field ??= new(@"^\s*([A-Z][a-z]+\s|(time|ts|level|msg|err|error)=)", RegexOptions.ExplicitCapture);
 
     // Matches a prompt that stands for several hosts, such as `db-0[123]# `.
-    [GeneratedRegex(@"^[a-z][\w.-]{0,100}\[[\d,-]{1,20}\][$#] +", RegexOptions.Multiline, 1000)]
-    private static partial Regex HostRangePromptRegex();
+    private static BoundedRegex HostRangePromptRegex => field ??= new(@"^[a-z][\w.-]{0,100}\[[\d,-]{1,20}\][$#] +", RegexOptions.Multiline);
 
     // Matches the first line that `ls -l` prints.
-    [GeneratedRegex(@"^\s*total [\d.]+[KMGT]?\s*$", RegexOptions.None, 1000)]
-    private static partial Regex ListingTotalRegex();
+    private static BoundedRegex ListingTotalRegex => field ??= new(@"^\s*total [\d.]+[KMGT]?\s*$");
 
     // Matches a backtick at the end of a word, and any remark in parentheses after it.
-    [GeneratedRegex(@"(?<=[^\s=\\])`( \([A-Za-z]+ [^()\n]*\)$|(?=[ \t]*$| [|>]))", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex StrayBacktickRegex();
+    private static BoundedRegex StrayBacktickRegex => field ??= new(
+        @"(?<=[^\s=\\])`( \([A-Za-z]+ [^()\n]*\)$|(?=[ \t]*$| [|>]))", RegexOptions.ExplicitCapture | RegexOptions.Multiline);
 
-    [GeneratedRegex(@"^\s*function\s+[\w-]+\s*\{", RegexOptions.None, 1000)]
-    private static partial Regex FunctionKeywordRegex();
+    private static BoundedRegex FunctionKeywordRegex => field ??= new(@"^\s*function\s+[\w-]+\s*\{");
 
     [GeneratedRegex("<pre[^<>]*>(?<code>.*?)</pre>", RegexOptions.IgnoreCase | RegexOptions.Singleline | RegexOptions.NonBacktracking)]
     private static partial Regex PreElementRegex();
 
-    [GeneratedRegex(@"</?(code|b|i|em|strong|span)(\s[^<>]*)?>", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex CodeTagRegex();
+    private static BoundedRegex CodeTagRegex => field ??= new(
+        @"</?(code|b|i|em|strong|span)(\s[^<>]*)?>", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Runbooks.Notebooks;
 /// Converts a transcript of a Redis, MySQL or PostgreSQL client into a pipeline. Blocks have no terminal, so the client receives the lines
 /// that follow its prompts on standard input.
 /// </summary>
-internal static partial class ClientDialogConverter
+internal static class ClientDialogConverter
 {
     /// <summary>Returns the block's lines with each dialog replaced by one command, or null if the block has no dialog.</summary>
     public static List<string>? Convert(List<string> lines)
@@ -34,17 +34,17 @@ internal static partial class ClientDialogConverter
         return isConverted ? result : null;
     }
 
-    private static Regex? GetPrompt(string command) =>
-        ClientRegex().Match(NotebookPlaceholders.Replace(command, _ => "value")).Groups["client"].Value switch
+    private static BoundedRegex? GetPrompt(string command) =>
+        ClientRegex.Match(NotebookPlaceholders.Replace(command, _ => "value")).Groups["client"].Value switch
         {
-            "redis-cli" => RedisPromptRegex(),
-            "mysql" or "mariadb" => MySqlPromptRegex(),
-            "psql" => PostgresPromptRegex(),
+            "redis-cli" => RedisPromptRegex,
+            "mysql" or "mariadb" => MySqlPromptRegex,
+            "psql" => PostgresPromptRegex,
             _ => null,
         };
 
     /// <summary>Returns the lines typed at the client's prompts, and the index of the first line after the dialog.</summary>
-    private static (List<string> Input, int End) ReadInput(List<string> lines, int start, Regex prompt)
+    private static (List<string> Input, int End) ReadInput(List<string> lines, int start, BoundedRegex prompt)
     {
         var (input, index) = (new List<string>(), start);
         for (; index < lines.Count; index++)
@@ -52,7 +52,7 @@ internal static partial class ClientDialogConverter
             if (prompt.Match(lines[index]) is { Success: true } match)
             {
                 // MySQL's continuation prompt also starts the lines of a query plan.
-                var isOutput = match.Value.Trim() == "->" && (input is [] || CompleteStatementRegex().IsMatch(input[^1]));
+                var isOutput = match.Value.Trim() == "->" && (input is [] || CompleteStatementRegex.IsMatch(input[^1]));
                 if (!isOutput && lines[index][match.Length..].TrimEnd() is { Length: > 0 } text)
                     input.Add(text);
             }
@@ -60,30 +60,28 @@ internal static partial class ClientDialogConverter
             {
                 break;
             }
-            else if (prompt != RedisPromptRegex() && input is [.., var last] && !CompleteStatementRegex().IsMatch(last))
+            else if (prompt != RedisPromptRegex && input is [.., var last] && !CompleteStatementRegex.IsMatch(last))
             {
                 // The statement continues without a prompt. Its first lines alone could affect more rows, as in `DELETE FROM jobs`.
                 return ([], index);
             }
         }
 
-        return prompt == RedisPromptRegex() || input is [] || CompleteStatementRegex().IsMatch(input[^1]) ? (input, index) : ([], index);
+        return prompt == RedisPromptRegex || input is [] || CompleteStatementRegex.IsMatch(input[^1]) ? (input, index) : ([], index);
     }
 
     // Matches a simple command that starts a client. In a list or pipeline, the input would reach another program.
-    [GeneratedRegex(@"^\s*(sudo (-i?u \S+ )?)?([\w./-]*/)?(?<client>redis-cli|mysql|mariadb|psql)( [^;&|<\\]*)?$",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ClientRegex();
+    private static BoundedRegex ClientRegex => field ??= new(
+        @"^\s*(sudo (-i?u \S+ )?)?([\w./-]*/)?(?<client>redis-cli|mysql|mariadb|psql)( [^;&|<\\]*)?$",
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^\s*(redis|(redis )?\S+:(\d+|<\w+>))(\[\d+\])?(\(TX\))?>( |$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex RedisPromptRegex();
+    private static BoundedRegex RedisPromptRegex => field ??= new(
+        @"^\s*(redis|(redis )?\S+:(\d+|<\w+>))(\[\d+\])?(\(TX\))?>( |$)", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^\s*(mysql|(MariaDB|MySQL) \[[\w()-]+\]|-)>( |$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex MySqlPromptRegex();
+    private static BoundedRegex MySqlPromptRegex => field ??= new(@"^\s*(mysql|(MariaDB|MySQL) \[[\w()-]+\]|-)>( |$)", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^\s*[\w-]+[=(-]\*?[#>]( |$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex PostgresPromptRegex();
+    private static BoundedRegex PostgresPromptRegex => field ??= new(@"^\s*[\w-]+[=(-]\*?[#>]( |$)", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"(;|\\[gG])$|^\s*(\\|(exit|quit|use \S+)$)", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, 1000)]
-    private static partial Regex CompleteStatementRegex();
+    private static BoundedRegex CompleteStatementRegex => field ??= new(
+        @"(;|\\[gG])$|^\s*(\\|(exit|quit|use \S+)$)", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase);
 }

@@ -15,7 +15,7 @@ internal static partial class DirectiveUnwrapper
         var open = new Stack<(string Fence, bool IsDirective)>();
         for (var index = 0; index < lines.Length; index++)
         {
-            if (FenceRegex().Match(lines[index]) is not { Success: true } match)
+            if (FenceRegex.Match(lines[index]) is not { Success: true } match)
                 continue;
             var (fence, info) = (match.Groups["fence"].Value, match.Groups["info"].Value.Trim());
             var isNested = open.TryPeek(out var innermost);
@@ -42,11 +42,10 @@ internal static partial class DirectiveUnwrapper
         var (name, title) => $"**{char.ToUpperInvariant(name[0])}{name[1..]}:** {title}",
     };
 
-    [GeneratedRegex(@"^\s*(?<fence>```+|~~~+)(?<info>(\{[\w-]+\}.*|[^`]*))$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex FenceRegex();
+    private static BoundedRegex FenceRegex => field ??= new(@"^\s*(?<fence>```+|~~~+)(?<info>(\{[\w-]+\}.*|[^`]*))$", RegexOptions.ExplicitCapture);
 
     [GeneratedRegex(
         @"^\{(?<name>tab-set|tab-item|admonition|dropdown|note|tip|hint|important|warning|caution|attention|danger|error|seealso)\}(?<title>.*)",
-        RegexOptions.ExplicitCapture, 1000)]
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DirectiveRegex();
 }

@@ -6,7 +6,7 @@ using Markdig.Syntax.Inlines;
 namespace Cavra.Actors.Runbooks.Notebooks;
 
 /// <summary>Finds commands that a document gives as inline code, as in "1. Run <c>systemctl status web</c>".</summary>
-internal static partial class InlineCommandFinder
+internal static class InlineCommandFinder
 {
     /// <summary>Returns the commands, each positioned after its paragraph.</summary>
     public static IEnumerable<FoundCommand> FindCommands(string text, MarkdownDocument document)
@@ -25,29 +25,28 @@ internal static partial class InlineCommandFinder
 
     private static bool IsCommand(string command, CodeInline code, ParagraphBlock paragraph)
     {
-        var isIntroduced = code.PreviousSibling is LiteralInline before && InstructionRegex().IsMatch(before.Content.ToString());
+        var isIntroduced = code.PreviousSibling is LiteralInline before && InstructionRegex.IsMatch(before.Content.ToString());
         var isAlone = paragraph.Inline!.FirstChild == code && code.NextSibling is null;
         var hasArguments = command.Contains(' ', StringComparison.Ordinal);
         if (BlockCommandExtractor.StartsWithProgram(command))
-            return hasArguments ? isIntroduced || isAlone || !MentionRegex().IsMatch(command) : isIntroduced && paragraph.Parent is ListItemBlock;
+            return hasArguments ? isIntroduced || isAlone || !MentionRegex.IsMatch(command) : isIntroduced && paragraph.Parent is ListItemBlock;
         return ShellLineClassifier.Classify(command) switch
         {
             ShellLineKind.Command => hasArguments
                 ? isIntroduced || isAlone || (char.IsAsciiLetterLower(command[0]) && ShellLineClassifier.HasOption(command))
-                : isIntroduced && ScriptPathRegex().IsMatch(command),
+                : isIntroduced && ScriptPathRegex.IsMatch(command),
             ShellLineKind.UnknownProgram => hasArguments && (isIntroduced || (isAlone && paragraph.Parent is ListItemBlock)),
             _ => false,
         };
     }
 
-    [GeneratedRegex(@"\b(run|running|execute|executing|type|command):?\s*$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex InstructionRegex();
+    private static BoundedRegex InstructionRegex => field ??= new(
+        @"\b(run|running|execute|executing|type|command):?\s*$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 
     // Matches text that only names a subcommand or an option, as in "use `kubectl exec` to open a shell".
-    [GeneratedRegex(@"^(kubectl|oc|docker|podman|helm|git|systemctl) (?!(status|pull|ps|version|list|ls|diff|log|images|cluster-info|daemon-reload)$)[\w-]+$|^(kill|rm) -\w+$",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex MentionRegex();
+    private static BoundedRegex MentionRegex => field ??= new(
+        @"^(kubectl|oc|docker|podman|helm|git|systemctl) (?!(status|pull|ps|version|list|ls|diff|log|images|cluster-info|daemon-reload)$)[\w-]+$|^(kill|rm) -\w+$",
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^[.~]?/[\w./-]+$", RegexOptions.None, 1000)]
-    private static partial Regex ScriptPathRegex();
+    private static BoundedRegex ScriptPathRegex => field ??= new(@"^[.~]?/[\w./-]+$");
 }

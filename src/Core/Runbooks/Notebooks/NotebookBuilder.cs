@@ -49,8 +49,7 @@ public sealed partial class NotebookBuilder
         var plain = block.Placeholders.Where(p => p is { IsSecret: false, Value.Length: > 0 }).ToList();
         foreach (var placeholder in plain.Where(p => p.Name[0] != '$' && command != block.Command).OrderByDescending(p => p.Value!.Length))
         {
-            command = Regex.Replace(command, $@"(?<![\w<.-]){Regex.Escape(placeholder.Value!)}(?![\w>.-])", $"<{placeholder.Name}>", RegexOptions.None,
-                TimeSpan.FromSeconds(1));
+            command = new BoundedRegex($@"(?<![\w<.-]){Regex.Escape(placeholder.Value!)}(?![\w>.-])").Replace(command, $"<{placeholder.Name}>");
         }
 
         if (command == block.Command)
@@ -114,8 +113,8 @@ public sealed partial class NotebookBuilder
     {
         var analysis = ShellDefinitionCollector.Analyze(block.Template);
         var known = _states.Where(s => isOnHosts || s.Hosts.IsEmpty).SelectMany(s => s.Variables).Select(v => v.Name)
-            .Concat(OptionalOrLocalRegex().Matches(block.Template).Select(m => m.Groups["name"].Value)).Concat(analysis.Assigned.Keys);
-        var code = CommentOrLiteralTextRegex().Replace(block.Template, "");
+            .Concat(OptionalOrLocalRegex.Matches(block.Template).Select(m => m.Groups["name"].Value)).Concat(analysis.Assigned.Keys);
+        var code = CommentOrLiteralTextRegex.Replace(block.Template, "");
         var expanded = (code == block.Template ? analysis : ShellDefinitionCollector.Analyze(code)).Expanded;
         var unset = expanded.Except(known, StringComparer.Ordinal)
             .Where(name => !analysis.AssignsUnknownNames && !ShellVariableRules.IsMachineSetting(name) && !ProvidedVariableRegex().IsMatch(name))
@@ -128,13 +127,15 @@ public sealed partial class NotebookBuilder
     }
 
     // Matches a variable that has a default, as in `${NAME:-x}`, or that the command assigns only for its own use.
-    [GeneratedRegex(@"\$\{(?<name>\w+):?[-+]|\blocal\s+(-\w+\s+)?(?<name>\w+)|\b(?<name>\w+)=(?![""']?\$\{?\k<name>\b)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex OptionalOrLocalRegex();
+    private static BoundedRegex OptionalOrLocalRegex => field ??= new(
+        @"\$\{(?<name>\w+):?[-+]|\blocal\s+(-\w+\s+)?(?<name>\w+)|\b(?<name>\w+)=(?![""']?\$\{?\k<name>\b)", RegexOptions.ExplicitCapture);
 
     // Matches a comment line, or a here-document with a quoted delimiter. The shell expands nothing in either.
-    [GeneratedRegex(@"^[ \t]*#(?!!).*|<<-?[ \t]*['""\\](?<end>\w+)['""]?(?s:.*?)^\t*\k<end>$", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex CommentOrLiteralTextRegex();
+    private static BoundedRegex CommentOrLiteralTextRegex => field ??= new(
+        @"^[ \t]*#(?!!).*|<<-?[ \t]*['""\\](?<end>\w+)['""]?(?s:.*?)^\t*\k<end>$", RegexOptions.ExplicitCapture | RegexOptions.Multiline);
 
-    [GeneratedRegex("^(OLDPWD|HOSTNAME|HOSTTYPE|OSTYPE|MACHTYPE|OPTARG|OPTIND|REPLY|COLUMNS|LINES|EDITOR|PAGER)$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        "^(OLDPWD|HOSTNAME|HOSTTYPE|OSTYPE|MACHTYPE|OPTARG|OPTIND|REPLY|COLUMNS|LINES|EDITOR|PAGER)$",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ProvidedVariableRegex();
 }

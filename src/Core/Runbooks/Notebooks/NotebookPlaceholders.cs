@@ -8,10 +8,10 @@ using Cavra.Actors.Runbooks.Pages;
 namespace Cavra.Actors.Runbooks.Notebooks;
 
 /// <summary>Finds the placeholders in a notebook's commands and fills them in as a person would, by typing the value in their place.</summary>
-public static partial class NotebookPlaceholders
+public static class NotebookPlaceholders
 {
     /// <summary>Returns whether text can be the name of a placeholder.</summary>
-    public static bool IsValidName(string name) => NameRegex().IsMatch(name) && ShellVariableRules.CanCarry(GetVariableName(name));
+    public static bool IsValidName(string name) => NameRegex.IsMatch(name) && ShellVariableRules.CanCarry(GetVariableName(name));
 
     /// <summary>Returns whether a placeholder's name suggests that its value is a secret.</summary>
     public static bool IsSecretName(string name) => name.StartsWith("masked_", StringComparison.Ordinal) || ShellVariableRules.IsSecretName(name);
@@ -31,7 +31,7 @@ public static partial class NotebookPlaceholders
     internal static List<MarkdownPlaceholder> Find(string command)
     {
         var found = new List<MarkdownPlaceholder>();
-        var others = TemplateOrMaskRegex().Matches(command).Where(m => m.Groups["text"].Success).Select(m => CreatePlaceholder(command, m));
+        var others = TemplateOrMaskRegex.Matches(command).Where(m => m.Groups["text"].Success).Select(m => CreatePlaceholder(command, m));
         foreach (var placeholder in others.Concat(MarkdownPlaceholderParser.FindAll(command)).OrderBy(p => p.Index))
         {
             if (found is not [.., var last] || last.Index + last.Text.Length <= placeholder.Index)
@@ -121,21 +121,18 @@ public static partial class NotebookPlaceholders
         if (match.Groups["name"].Success)
             return new(string.Concat(match.Groups["name"].Value.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_')), match.Index, match.Value);
         // Masked values look alike, so each is named after the word before it.
-        var key = LastWordRegex().Match(command[Math.Max(0, match.Index - 100)..match.Index]).Value;
+        var key = LastWordRegex.Match(command[Math.Max(0, match.Index - 100)..match.Index]).Value;
         return new("masked_" + (key.Length == 0 ? "value" : key), match.Index, match.Value);
     }
 
-    [GeneratedRegex(@"\A\$?\w{1,100}\z", RegexOptions.ECMAScript, 1000)]
-    private static partial Regex NameRegex();
+    private static BoundedRegex NameRegex => field ??= new(@"\A\$?\w{1,100}\z", RegexOptions.ECMAScript);
 
-    [GeneratedRegex("[A-Za-z0-9_]{1,40}", RegexOptions.RightToLeft, 1000)]
-    private static partial Regex LastWordRegex();
+    private static BoundedRegex LastWordRegex => field ??= new("[A-Za-z0-9_]{1,40}", RegexOptions.RightToLeft);
 
     // Matches an alert template such as `{{ $labels.pod }}`, a plain `{{ name }}` that is not a Go template keyword, a masked secret,
     // `</path/to/file>`, `[SERVICE_NAME]` and `[the process ID]`.
-    [GeneratedRegex(
+    private static BoundedRegex TemplateOrMaskRegex => field ??= new(
         @"^[ \t]*#.*|(?<text>\{\{ ?(\$labels\.|\.Labels\.)?(?!(end|else|break|continue|print|printf|println|if|range|with|json|len|index)\b)(?<name>[A-Za-z][A-Za-z0-9_-]{0,40}( [a-z]{1,15}){0,3}) ?\}\}|(?<=[=:'"" p])\*\*\*(?![* ]*\*| [A-Za-z]+.*\*\*\*)"
             + @"|(?<=[ =])(</(?<name>[\w.-]{1,20}(/[\w.-]{1,20}){1,3})>|\[(?<name>[A-Z]{2,20}([_-][A-Z]{2,20}){1,3}|[a-z]{2,12}( [A-Za-z]{1,10}){1,7})\](?!\S)))",
-        RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex TemplateOrMaskRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.Multiline);
 }

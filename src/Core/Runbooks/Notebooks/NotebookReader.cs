@@ -10,7 +10,7 @@ namespace Cavra.Actors.Runbooks.Notebooks;
 /// Divides any Markdown document into text and command blocks. A person decides whether each block runs, so this also offers the blocks
 /// that a runbook would ignore or reject as ambiguous.
 /// </summary>
-internal static partial class NotebookReader
+internal static class NotebookReader
 {
     /// <summary>Returns the cells in document order, or null if the document has too many blocks or is nested too deeply.</summary>
     public static ImmutableArray<NotebookCell>? Read(string text)
@@ -120,7 +120,7 @@ internal static partial class NotebookReader
     private static (string? Info, int LastLine) FindExtent(MarkdownBlock block, string[] lines)
     {
         var (start, content) = (block.CodeBlockLine!.Value, block.Text.Split('\n'));
-        if (FenceRegex().Match(lines[start - 1]) is not { Success: true } fence || content[0].Trim() == lines[start - 1].Trim())
+        if (FenceRegex.Match(lines[start - 1]) is not { Success: true } fence || content[0].Trim() == lines[start - 1].Trim())
             return (null, start + content.Length - 1);
         var last = start + (block.Text.Length == 0 ? 0 : content.Length);
         var isClosed = lines.ElementAtOrDefault(last)?.Contains(fence.Groups["fence"].Value, StringComparison.Ordinal) == true;
@@ -146,8 +146,7 @@ internal static partial class NotebookReader
         cells.Add(new(first, text.ToString().TrimEnd()));
     }
 
-    [GeneratedRegex(@"^[\s>*+\d.)-]*(?<fence>```|~~~)[`~]*(?<info>.*)$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex FenceRegex();
+    private static BoundedRegex FenceRegex => field ??= new(@"^[\s>*+\d.)-]*(?<fence>```|~~~)[`~]*(?<info>.*)$", RegexOptions.ExplicitCapture);
 }
 
 /// <summary>A command in a document, and the lines that its cell replaces. An inline command replaces none.</summary>

@@ -33,7 +33,7 @@ internal static partial class RootPromptReader
             {
                 if (commands.Count == 0 || (!isBeforeData && BlockCommandExtractor.StartsWithProgram(line)))
                     return null;
-                var expectsOutput = !isScript && (ShellSyntaxRegex().IsMatch(commands[^1]) || ShellLineClassifier.HasOption(commands[^1]));
+                var expectsOutput = !isScript && (ShellSyntaxRegex.IsMatch(commands[^1]) || ShellLineClassifier.HasOption(commands[^1]));
                 isBeforeCommand ??= IsCommandAfterComment(line, expectsOutput);
             }
         }
@@ -47,7 +47,7 @@ internal static partial class RootPromptReader
         && ShellLineClassifier.Classify(text) switch
         {
             ShellLineKind.Command => !BlockCommandExtractor.StartsWithKeyword(text),
-            ShellLineKind.UnknownProgram => !IsRemark(text) && (ShellSyntaxRegex().IsMatch(text) || NumberArgumentRegex().IsMatch(text)),
+            ShellLineKind.UnknownProgram => !IsRemark(text) && (ShellSyntaxRegex.IsMatch(text) || NumberArgumentRegex.IsMatch(text)),
             _ => false,
         };
 
@@ -58,7 +58,7 @@ internal static partial class RootPromptReader
             || ShellLineClassifier.Classify(text) is not (ShellLineKind.Command or ShellLineKind.UnknownProgram))
             return false;
         var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var isProgram = words.Length == 1 || TechnicalNameRegex().IsMatch(words[0]) || ReportCommandRegex().IsMatch(text)
+        var isProgram = words.Length == 1 || TechnicalNameRegex().IsMatch(words[0]) || ReportCommandRegex.IsMatch(text)
             || (ShellLineClassifier.StartsWithKnownProgram(text) && (words.Length <= MaxPlainWords || ShellLineClassifier.HasOption(text)));
         return isProgram
             && (firstCode is null || hasCertainCommand || ShellLineClassifier.Classify(firstCode) is ShellLineKind.Output or ShellLineKind.Sentence);
@@ -67,11 +67,11 @@ internal static partial class RootPromptReader
     /// <summary>Above YAML, <c># reboot idle workers</c> is a comment, but <c># zpool status</c> is the command that printed it.</summary>
     private static bool PrintsData(string line) => line.TrimStart() is ['#', ' ', .. var text] && !BlockCommandExtractor.IsProse(text)
         && !IsRemark(text) && ShellLineClassifier.Classify(text) is ShellLineKind.Command or ShellLineKind.UnknownProgram
-        && !ChangeRegex().IsMatch(text)
-        && (ReportCommandRegex().IsMatch(text) || ShellLineClassifier.HasOption(text)
-            || (ShellSyntaxRegex().IsMatch(text) && (ShellLineClassifier.StartsWithKnownProgram(text) || text.Trim().Count(c => c == ' ') == 1)));
+        && !ChangeRegex.IsMatch(text)
+        && (ReportCommandRegex.IsMatch(text) || ShellLineClassifier.HasOption(text)
+            || (ShellSyntaxRegex.IsMatch(text) && (ShellLineClassifier.StartsWithKnownProgram(text) || text.Trim().Count(c => c == ' ') == 1)));
 
-    private static bool IsRemark(string text) => RemarkRegex().IsMatch(text) || MarkdownSectionClassifier.StartsWithInstruction(text.TrimStart());
+    private static bool IsRemark(string text) => RemarkRegex.IsMatch(text) || MarkdownSectionClassifier.StartsWithInstruction(text.TrimStart());
 
     private static bool IsCommandAfterComment(string line, bool expectsOutput) => ShellLineClassifier.Classify(line) switch
     {
@@ -81,27 +81,24 @@ internal static partial class RootPromptReader
     };
 
     // Matches an argument that is a placeholder, a path, a variable, a pipe or a redirection.
-    [GeneratedRegex(@"\s(<\w[^<>]*>|[~.]{0,2}/\w|""?\$[\w{(]|[|>])", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ShellSyntaxRegex();
+    private static BoundedRegex ShellSyntaxRegex => field ??= new(@"\s(<\w[^<>]*>|[~.]{0,2}/\w|""?\$[\w{(]|[|>])", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^\s*\S+ +\d{3,}\s*$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex NumberArgumentRegex();
+    private static BoundedRegex NumberArgumentRegex => field ??= new(@"^\s*\S+ +\d{3,}\s*$", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"[a-z][-_\d]|(ctl|adm|cli|tool|stat)$|^ls", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"[a-z][-_\d]|(ctl|adm|cli|tool|stat)$|^ls", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex TechnicalNameRegex();
 
-    [GeneratedRegex(@"^\s*(\w+ctl|sysctl \w+\.\S+|ls\w*|\S+ (status|info|show|list|get|describe|inspect|version)( \S+){0,3})\s*$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ReportCommandRegex();
+    private static BoundedRegex ReportCommandRegex => field ??= new(
+        @"^\s*(\w+ctl|sysctl \w+\.\S+|ls\w*|\S+ (status|info|show|list|get|describe|inspect|version)( \S+){0,3})\s*$", RegexOptions.ExplicitCapture);
 
     // These programs print no structured data, so above such data they are English words.
-    [GeneratedRegex(@"^\s*(reboot|shutdown|kill|killall|pkill|rm|mv|cp|mount|umount|truncate|touch|sleep|wait|timeout|exit|export|source)\b",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ChangeRegex();
+    private static BoundedRegex ChangeRegex => field ??= new(
+        @"^\s*(reboot|shutdown|kill|killall|pkill|rm|mv|cp|mount|umount|truncate|touch|sleep|wait|timeout|exit|export|source)\b",
+        RegexOptions.ExplicitCapture);
 
     // Matches a first word that starts a comment, or that is the name of the file that the block shows.
-    [GeneratedRegex(
+    private static BoundedRegex RemarkRegex => field ??= new(
         @"^\s*((outputs?|examples?|results?|responses?|before|after|samples?|expected|config|configuration|default|note|todo|then|now|also|in|on|as|to|where"
             + @"|file|no|nothing|snip|truncated|e\.g\.?|i\.e\.?)(\s|$)|\S+\.(ya?ml|conf|cfg|cnf|ini|toml|json|sql|service|env|log|txt)\s*$|/(etc|var|home)/\S*\s*$)",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex RemarkRegex();
+        RegexOptions.ExplicitCapture);
 }

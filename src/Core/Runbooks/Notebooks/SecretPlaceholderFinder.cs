@@ -47,7 +47,7 @@ internal static partial class SecretPlaceholderFinder
     private static List<Slot> FindSlots(string command) =>
     [
         .. NotebookPlaceholders.Find(command).Select(p => new Slot(p.Name, p.Index, p.Text.Length))
-            .Concat(VariableRegex().Matches(command).Select(m => new Slot("$" + m.Groups["name"].Value, m.Index, m.Length))).OrderBy(s => s.Index),
+            .Concat(VariableRegex.Matches(command).Select(m => new Slot("$" + m.Groups["name"].Value, m.Index, m.Length))).OrderBy(s => s.Index),
     ];
 
     private static IEnumerable<string> FindSecretSlots(string command, List<Slot> slots, Func<string, string> getValue, SecretRangeFinder findSecrets)
@@ -80,9 +80,9 @@ internal static partial class SecretPlaceholderFinder
     /// <summary>A part of a command that a value replaces.</summary>
     private readonly record struct Slot(string Name, int Index, int Length);
 
-    [GeneratedRegex(@"\$(\{(?<name>[A-Za-z_]\w*)(:?[-?][^}\n]{0,100})?\}|(?<name>[A-Za-z_]\w*))", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex VariableRegex();
+    private static BoundedRegex VariableRegex => field ??= new(
+        @"\$(\{(?<name>[A-Za-z_]\w*)(:?[-?][^}\n]{0,100})?\}|(?<name>[A-Za-z_]\w*))", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("(file|filename|path|dir|directory|folder)$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("(file|filename|path|dir|directory|folder)$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex PathNameRegex();
 }

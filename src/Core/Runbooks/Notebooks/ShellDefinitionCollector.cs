@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks.Notebooks;
 /// Copies the functions and aliases of earlier blocks into the blocks that call them. Shell state carries only data, so this is how a
 /// definition reaches a later block while remaining visible to policy and approvers.
 /// </summary>
-internal sealed partial class ShellDefinitionCollector
+internal sealed class ShellDefinitionCollector
 {
     private readonly Dictionary<string, (string Text, int Block)> _definitions = new(StringComparer.Ordinal);
 
@@ -30,7 +30,7 @@ internal sealed partial class ShellDefinitionCollector
         var copied = needed.Select(name => _definitions[name]).OrderBy(d => d.Block).ToList();
         foreach (var statement in BlockCommandExtractor.SplitStatements(block.Template.Split('\n')))
         {
-            if (DefinitionRegex().Match(statement) is { Success: true } match)
+            if (DefinitionRegex.Match(statement) is { Success: true } match)
                 _definitions[match.Groups["name"].Value] = (statement.Trim(), block.Number);
         }
 
@@ -61,7 +61,7 @@ internal sealed partial class ShellDefinitionCollector
     }
 
     // Matches a statement that only defines a function or an alias.
-    [GeneratedRegex(@"\A\s*((function\s+(?<name>[\w-]+)(\s*\(\))?|(?<name>[\w-]+)\s*\(\))\s*\{.*\}|alias (?<name>[\w-]+)=('[^']*'|""[^""]*""|[\w./-]+))\s*\z",
-        RegexOptions.ExplicitCapture | RegexOptions.Singleline, 1000)]
-    private static partial Regex DefinitionRegex();
+    private static BoundedRegex DefinitionRegex => field ??= new(
+        @"\A\s*((function\s+(?<name>[\w-]+)(\s*\(\))?|(?<name>[\w-]+)\s*\(\))\s*\{.*\}|alias (?<name>[\w-]+)=('[^']*'|""[^""]*""|[\w./-]+))\s*\z",
+        RegexOptions.ExplicitCapture | RegexOptions.Singleline);
 }

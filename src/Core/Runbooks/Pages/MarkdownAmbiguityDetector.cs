@@ -29,7 +29,7 @@ internal sealed partial class MarkdownAmbiguityDetector(MarkdownTargetTracker ta
             return ambiguity;
         if (block.Hosts.IsEmpty && (FindUnclearTarget(code, plainText) ?? targets.FindAmbiguity(block, precedingText)) is { } target)
             return target;
-        if (AlternativeCommentRegex().Match(code.Script) is { Success: true } comment)
+        if (AlternativeCommentRegex.Match(code.Script) is { Success: true } comment)
             return $"the comment `{comment.Value.Trim()}` suggests alternatives, but every command in the block would run; split the block, or mark it "
                 + "```sh run";
         return block.Placeholders.FirstOrDefault(p => p.IsGuessed) is { } guess
@@ -51,10 +51,10 @@ internal sealed partial class MarkdownAmbiguityDetector(MarkdownTargetTracker ta
         if (ShellLabelRegex().Match(precedingText) is { Success: true } shell && !code.Script.Contains(" -- ", StringComparison.Ordinal))
             return $"the text before this block says \"{shell.Value}\", so later blocks may be meant for that shell; make each later block a standalone "
                 + "command and mark this block with '```sh ignore', or mark this block with '```sh run' to run it as written";
-        if (TrailingExitRegex().IsMatch(code.Script[(code.Script.LastIndexOf('\n') + 1)..]))
+        if (TrailingExitRegex.IsMatch(code.Script[(code.Script.LastIndexOf('\n') + 1)..]))
             return "this block exits a shell, so the blocks before it may be meant for another machine; add `# hosts:` to those blocks and mark this block "
                 + "```sh ignore";
-        if (ContainerLabelRegex().Match($"{precedingText}\n{code.Script.Split('\n')[0]}") is { Success: true } label
+        if (ContainerLabelRegex.Match($"{precedingText}\n{code.Script.Split('\n')[0]}") is { Success: true } label
             && !ContainerToolRegex().IsMatch(code.Script))
             return $"the text says to run this block \"{label.Value}\"; prefix it with a command such as `kubectl exec`, or mark the block "
                 + "```sh run";
@@ -67,30 +67,30 @@ internal sealed partial class MarkdownAmbiguityDetector(MarkdownTargetTracker ta
 
     [GeneratedRegex(
         @"\b(never|do not|don't|must not|mustn't|should not|shouldn't|avoid)( ever)? (run|running|use|using|do|doing|execute|type|try|apply|copy)\b|\b(bad|wrong) (command|example|way)\b",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ProhibitionRegex();
 
-    [GeneratedRegex(@"\b(in|inside|within) (the|all|each|every|that|this) (\S+ ){0,2}(toolbox|container|pod|VM)s?(?=[.:]?$)",
-        RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ContainerLabelRegex();
+    private static BoundedRegex ContainerLabelRegex => field ??= new(
+        @"\b(in|inside|within) (the|all|each|every|that|this) (\S+ ){0,2}(toolbox|container|pod|VM)s?(?=[.:]?$)",
+        RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\b((exec|rsh|shell) into|(get|open|start) (a|an interactive) shell)\b",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"\b((exec|rsh|shell) into|(get|open|start) (a|an interactive) shell)\b",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ShellLabelRegex();
 
-    [GeneratedRegex(@"^[ \t]*(#+[ \t]*(or|alternatively|otherwise|option \w)\b.{0,40}|or[ \t]*$)",
-        RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex AlternativeCommentRegex();
+    private static BoundedRegex AlternativeCommentRegex => field ??= new(
+        @"^[ \t]*(#+[ \t]*(or|alternatively|otherwise|option \w)\b.{0,40}|or[ \t]*$)",
+        RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^(exit|logout)\s*(#|$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex TrailingExitRegex();
+    private static BoundedRegex TrailingExitRegex => field ??= new(@"^(exit|logout)\s*(#|$)", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\b(kubectl|oc|virsh|virtctl|docker|podman|crictl)\b", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\b(kubectl|oc|virsh|virtctl|docker|podman|crictl)\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ContainerToolRegex();
 
-    [GeneratedRegex(@"\b[Oo]n `?(?<host>[a-z][a-z.-]{0,60}\d[\w-]{0,60})`?:?$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\b[Oo]n `?(?<host>[a-z][a-z.-]{0,60}\d[\w-]{0,60})`?:?$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex HostLabelRegex();
 
-    [GeneratedRegex(@"^(sudo|su)\b", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^(sudo|su)\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex SwitchUserRegex();
 }

@@ -70,7 +70,7 @@ internal static partial class MarkdownCodeReader
     {
         for (var index = 0; index < lines.Count; index++)
         {
-            if (FenceRegex().Match(lines[index]) is not { Success: true } fence)
+            if (FenceRegex.Match(lines[index]) is not { Success: true } fence)
                 continue;
             var indentation = fence.Groups["fence"].Index;
             var content = lines.Skip(index + 1).TakeWhile(l => !l.TrimStart().StartsWith(fence.Groups["fence"].Value, StringComparison.Ordinal))
@@ -116,7 +116,7 @@ internal static partial class MarkdownCodeReader
             Placeholders = [.. MarkdownPlaceholderParser.FindAll(code.Script).Where(p => !p.IsGuessed || !code.IsMarkedRun)],
         };
         var (kind, reason, hasCommands) = isShell ? ClassifyShellCode(code, TranscriptLanguages.Contains(language), label)
-            : LooksLikeCommand(code.Transcript, command) && !OutputLabelRegex().IsMatch(label)
+            : LooksLikeCommand(code.Transcript, command) && !OutputLabelRegex.IsMatch(label)
                 ? (MarkdownBlockKind.Ignored, "this looks like a command; mark its code block with ```sh to run it", true)
                 : (MarkdownBlockKind.Ignored, "it is not marked as a shell block", false);
         return isShell && block.IsMarkedIgnore
@@ -137,7 +137,7 @@ internal static partial class MarkdownCodeReader
             return code.IsRollback ? (kind, null, true) : (MarkdownBlockKind.Ignored, "it contains no commands", false);
         if (code.IsMarkedRun)
             return (kind, null, true);
-        if (code.Fields.Count == 0 && !code.IsRollback && (transcript.IsOutput || OutputLabelRegex().IsMatch(label)))
+        if (code.Fields.Count == 0 && !code.IsRollback && (transcript.IsOutput || OutputLabelRegex.IsMatch(label)))
             return (MarkdownBlockKind.Ignored, "it is sample output; mark it with '```sh run' if it is a command", transcript.HasPrompts);
         if (transcript.Ambiguity is { } ambiguity)
             return (MarkdownBlockKind.Unclear, ambiguity, true);
@@ -152,19 +152,17 @@ internal static partial class MarkdownCodeReader
     private static MarkdownBlock Reclassify(MarkdownBlock block, MarkdownBlockKind kind, string? reason) =>
         block with { Kind = kind, Reason = reason };
 
-    [GeneratedRegex(@"[\w-]+", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"[\w-]+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex LanguageRegex();
 
-    [GeneratedRegex(@"^[ \t]*(?<fence>```+|~~~+)(?<info>[^`]*)$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex FenceRegex();
+    private static BoundedRegex FenceRegex => field ??= new(@"^[ \t]*(?<fence>```+|~~~+)(?<info>[^`]*)$", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(
+    private static BoundedRegex OutputLabelRegex => field ??= new(
         @"(^|[.!] )\W{0,5}((example|sample|expected|typical|possible) (output|response|result)s?\b[^.]{0,80}|outputs?( example)?|you (should|will) see( something like( this)?)?"
-            + @"|(the )?output (should |will )?(looks?|be|is) (something )?(like|similar to)( this| the following)?)\W{0,8}$", Options, 1000)]
-    private static partial Regex OutputLabelRegex();
+            + @"|(the )?output (should |will )?(looks?|be|is) (something )?(like|similar to)( this| the following)?)\W{0,8}$", Options);
 
     [GeneratedRegex(
         @"\b(following|this|these) contents?\W{0,8}$|\b(file|script),? (with|containing)\W{0,8}$|\b(add|append|put|paste) (the following|this|these)\b[^:]{0,40}\b(to|in|into) [^:]{0,60}(file|crontab|rc|profile|\.conf|\.sh)\b",
-        Options, 1000)]
+        Options, Timeout.Infinite)]
     private static partial Regex FileLabelRegex();
 }

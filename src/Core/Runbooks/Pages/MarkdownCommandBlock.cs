@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// <summary>A shell code block in a Markdown runbook: its script, and the step fields set in comments at the top of the block.</summary>
 /// <param name="Mark">The source position at which the script starts.</param>
 /// <param name="IsRollback">Whether the block is the rollback of the previous block.</param>
-internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string Script, IReadOnlyList<RawField> Fields, bool IsRollback)
+internal sealed record MarkdownCommandBlock(SourcePosition Mark, string Script, IReadOnlyList<RawField> Fields, bool IsRollback)
 {
     private const string RollbackMarker = "rollback";
 
@@ -49,7 +49,7 @@ internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string 
         var lines = transcript.Lines;
         var fields = new List<RawField>();
         var (index, isRollback) = (0, false);
-        for (; index < lines.Count && FieldCommentRegex().Match(lines[index]) is { Success: true } option; index++)
+        for (; index < lines.Count && FieldCommentRegex.Match(lines[index]) is { Success: true } option; index++)
         {
             var (name, position) = (option.Groups["name"].Value, mark with { Line = mark.Line + index });
             if (name == RollbackMarker && !option.Groups["value"].Success)
@@ -74,7 +74,7 @@ internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string 
     /// Returns the manual rollback instructions from a plain text block that starts with <c># rollback</c>, or null for any other block.
     /// </summary>
     public static string? GetManualRollbackText(List<string> lines) =>
-        lines is [var first, .. var rest] && FieldCommentRegex().Match(first) is { Success: true } option
+        lines is [var first, .. var rest] && FieldCommentRegex.Match(first) is { Success: true } option
         && option.Groups["name"].Value == RollbackMarker && !option.Groups["value"].Success
         && string.Join('\n', rest).Trim() is { Length: > 0 } instructions
             ? instructions
@@ -89,6 +89,5 @@ internal sealed partial record MarkdownCommandBlock(SourcePosition Mark, string 
             problems.Add(position, "steps", yamlProblems.HasProblems ? yamlProblems.ToSortedList()[0].Message : "Expected `name: value`.");
     }
 
-    [GeneratedRegex(@"^#\s*(?<name>[a-z_]+)\s*(:\s+(?<value>\S.*))?$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex FieldCommentRegex();
+    private static BoundedRegex FieldCommentRegex => field ??= new(@"^#\s*(?<name>[a-z_]+)\s*(:\s+(?<value>\S.*))?$", RegexOptions.ExplicitCapture);
 }

@@ -18,7 +18,7 @@ internal static partial class MarkdownExampleValueFinder
 
     /// <summary>Returns the values that are almost never meant literally, such as <c>my-pod</c> or a generated pod name.</summary>
     public static IEnumerable<MarkdownPlaceholder> FindExamples(string script) =>
-        ExampleRegex().Matches(Limit(script)).Where(m => m.Groups["value"].Success)
+        ExampleRegex.Matches(Limit(script)).Where(m => m.Groups["value"].Success)
             .Select(m => new MarkdownPlaceholder(SuggestName(m), m.Groups["value"].Index, m.Groups["value"].Value));
 
     /// <summary>
@@ -26,7 +26,7 @@ internal static partial class MarkdownExampleValueFinder
     /// they apply to every run.
     /// </summary>
     public static IEnumerable<string> FindSpecificValues(string script) =>
-        SpecificRegex().Matches(Limit(script)).Select(m => m.Groups["value"].Value).Where(v => v.Length > 0 && !TechnicalTermRegex().IsMatch(v))
+        SpecificRegex.Matches(Limit(script)).Select(m => m.Groups["value"].Value).Where(v => v.Length > 0 && !TechnicalTermRegex.IsMatch(v))
             .Distinct(StringComparer.Ordinal);
 
     /// <summary>Returns the part of a script that is searched for values without angle brackets.</summary>
@@ -40,7 +40,7 @@ internal static partial class MarkdownExampleValueFinder
         return name[..Math.Min(name.Length, 64)];
     }
 
-    [GeneratedRegex(
+    private static BoundedRegex ExampleRegex => field ??= new(
         @"(?<value>\{\{ ?\$labels\.\w+ ?\}\})|" + Skipped
             + @"(?<![\w.-])(?<value>(my|some|example|sample)[-_][a-z][\w-]{0,60}"
             + @"|my(app|bucket|cluster|db|database|file|group|host|namespace|node|password|pod|project|server|service|user)\w{0,20}"
@@ -50,20 +50,18 @@ internal static partial class MarkdownExampleValueFinder
             + @"|[a-z][a-z0-9-]{0,60}-(" + Generated + "{8,10}-" + Generated + @"{5}|(?=\w{0,4}\d)(?=\w{0,4}[a-z])" + Generated + "{5})"
             + @"|ip-\d{1,3}(-\d{1,3}){3}[\w.-]{0,60}|(i|vol|snap)-[0-9a-f]{8,17})(?![\w=-])"
             + @"|(?<=[ =/])(?<value>\[[a-z]{2,20}([ _-][a-z]{2,20}){1,5}\]|\{[A-Za-z]{2,20}([_-][A-Za-z]{2,20}){1,5}\})(?=[\s/]|$)"
-            + @"|(?<= )(?<value>\.\.\.)(?= |$)", Options, 1000)]
-    private static partial Regex ExampleRegex();
+            + @"|(?<= )(?<value>\.\.\.)(?= |$)", Options);
 
-    [GeneratedRegex(
+    private static BoundedRegex SpecificRegex => field ??= new(
         Skipped + @"<<-?\s*\S+|^\w+$|(?<![\w-])--?[A-Za-z][\w-]*|\b\w+=(?!=)"
-            + @"|(?<![\w.-])(?<value>(?=[\w.-]{0,80}\d)[A-Za-z][\w.-]{2,80}|\d[\w.-]{3,80}|[A-Z]{3,}([_-][A-Z]+)*|[\w.-]{1,60}@[\w.-]{1,80})(?![\w-])", Options, 1000)]
-    private static partial Regex SpecificRegex();
+            + @"|(?<![\w.-])(?<value>(?=[\w.-]{0,80}\d)[A-Za-z][\w.-]{2,80}|\d[\w.-]{3,80}|[A-Z]{3,}([_-][A-Z]+)*|[\w.-]{1,60}@[\w.-]{1,80})(?![\w-])",
+        Options);
 
-    [GeneratedRegex(
+    private static BoundedRegex TechnicalTermRegex => field ??= new(
         @"^(base64|(sha|md)\d+(sum)?|x509|utf-?8|[ek]\d{1,2}s?|ec2|s3api|route53|python3?|pip3|ext[34]|ipv[46]|v\d((alpha|beta)\d)?|127\.0\.0\.1|0\.0\.0\.0|\d+[a-zA-Z]{1,2}"
             + @"|[a-z.-]*k8s[a-z.-]*|GET|POST|PUT|PATCH|HEAD|DELETE|SELECT|FROM|WHERE|ORDER|GROUP|LIMIT|COUNT|AND|NOT|NULL|DESC|INFO|WARN|ERROR|EOF|JSON|HUP|TERM|KILL)$",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex TechnicalTermRegex();
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("[^a-z0-9]+", RegexOptions.None, 1000)]
+    [GeneratedRegex("[^a-z0-9]+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex NonWordRegex();
 }

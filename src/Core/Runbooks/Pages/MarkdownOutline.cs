@@ -61,23 +61,22 @@ internal sealed partial class MarkdownOutline
             return HtmlHeadingRegex().Matches(MarkdownText.GetSource(text, block))
                 .Select(m => (m.Groups["level"].Value[0] - '0', FormatName(WebUtility.HtmlDecode(m.Groups["name"].Value))));
         // Most bold paragraphs are only emphasis. One starts a section if ignoring it would run a rollback or several alternatives.
-        return block is ParagraphBlock { Parent: MarkdownDocument } && BoldLabelRegex().Match(MarkdownText.GetSource(text, block)) is
+        return block is ParagraphBlock { Parent: MarkdownDocument } && BoldLabelRegex.Match(MarkdownText.GetSource(text, block)) is
         { Success: true } label && MarkdownSectionClassifier.IsBranchLabel(label.Groups["name"].Value)
             ? [(LabelLevel, FormatName(label.Groups["name"].Value))]
             : [];
     }
 
     private static string FormatName(string heading) =>
-        MarkdownText.ToPlainText(HeadingDecorationRegex().Replace(MarkdownText.Truncate(heading.Trim(), 1000), ""));
+        MarkdownText.ToPlainText(HeadingDecorationRegex.Replace(MarkdownText.Truncate(heading.Trim(), 1000), ""));
 
     [GeneratedRegex(@"<h(?<level>[1-6])\b[^<>]*>(?<name>.*?)</h[1-6]>",
         RegexOptions.IgnoreCase | RegexOptions.Singleline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex HtmlHeadingRegex();
 
-    [GeneratedRegex(@"^(\*\*|__)(?<name>[^*_\n]{1,100}?):?(\*\*|__):?$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex BoldLabelRegex();
+    private static BoundedRegex BoldLabelRegex => field ??= new(@"^(\*\*|__)(?<name>[^*_\n]{1,100}?):?(\*\*|__):?$", RegexOptions.ExplicitCapture);
 
     // Matches closing hashes, an anchor such as {#id}, and inline HTML formatting.
-    [GeneratedRegex(@"\s#+$|\{:? ?#[\w-]+ ?\}|</?(a|b|i|em|strong|code|span)(\s[^<>]*)?>", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex HeadingDecorationRegex();
+    private static BoundedRegex HeadingDecorationRegex => field ??= new(
+        @"\s#+$|\{:? ?#[\w-]+ ?\}|</?(a|b|i|em|strong|code|span)(\s[^<>]*)?>", RegexOptions.ExplicitCapture);
 }

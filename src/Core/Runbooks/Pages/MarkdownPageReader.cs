@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// Classifies every block of a Markdown document, at any depth. Both the steps of a runbook and the output of <c>cavra runbook check</c>
 /// are built from the result.
 /// </summary>
-public sealed partial class MarkdownPageReader
+public sealed class MarkdownPageReader
 {
     // Limits the text that heuristics examine. The words that introduce a block are at the start or the end of a paragraph.
     private const int MaxLabelLength = 4000;
@@ -129,7 +129,7 @@ public sealed partial class MarkdownPageReader
     private void VisitList(ListBlock list, Block? previous, List<Block> following, Scope scope)
     {
         var label = previous is ParagraphBlock ? GetLabel(previous) : "";
-        var isChoice = ChoiceRegex().IsMatch(label);
+        var isChoice = ChoiceRegex.IsMatch(label);
         if (label.EndsWith(':') && !isChoice && HasCommands(list))
             scope = scope.Require(_introduction.Condition);
         var isBeforeCommand = following is [CodeBlock next, ..]
@@ -141,7 +141,7 @@ public sealed partial class MarkdownPageReader
                 VisitItem(item, isChoice, scope);
             else if (isLast && (!list.IsOrdered || DescribesNextBlock(list, item, following)))
                 AddDescriptionItem(item, scope);
-            else if (list.IsOrdered && !AnchorLinkRegex().IsMatch(GetLabel(item)))
+            else if (list.IsOrdered && !AnchorLinkRegex.IsMatch(GetLabel(item)))
                 AddManualItem(item, isLast, scope);
             else
                 AddText(item, scope);
@@ -208,11 +208,10 @@ public sealed partial class MarkdownPageReader
             condition is null || Conditions.Contains(condition) ? this : this with { Conditions = Conditions.Add(condition) };
     }
 
-    [GeneratedRegex(@"\b(one|any|either) of (the following|these)\b|\b(two|three|several|multiple|following) (\w+ )?(ways|options|methods|alternatives|approaches|workarounds|solutions)\b|\beither:$",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ChoiceRegex();
+    private static BoundedRegex ChoiceRegex => field ??= new(
+        @"\b(one|any|either) of (the following|these)\b|\b(two|three|several|multiple|following) (\w+ )?(ways|options|methods|alternatives|approaches|workarounds|solutions)\b|\beither:$",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 
     // Matches an entry in a table of contents.
-    [GeneratedRegex(@"^\d+[.)]\s+\[[^\]\n]*\]\(#[^)\n]*\)[ \t]*(\n|$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex AnchorLinkRegex();
+    private static BoundedRegex AnchorLinkRegex => field ??= new(@"^\d+[.)]\s+\[[^\]\n]*\]\(#[^)\n]*\)[ \t]*(\n|$)", RegexOptions.ExplicitCapture);
 }

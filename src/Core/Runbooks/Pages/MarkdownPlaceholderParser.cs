@@ -13,15 +13,15 @@ internal static partial class MarkdownPlaceholderParser
     /// <summary>Returns the placeholders in angle brackets, such as <c>&lt;pod&gt;</c> and <c>&lt;name of the queue&gt;</c>.</summary>
     public static IEnumerable<MarkdownPlaceholder> FindBracketed(string text)
     {
-        var elements = ClosingTagRegex().Matches(text).Select(m => m.Groups["name"].Value).ToHashSet(StringComparer.Ordinal);
-        return BracketedRegex().Matches(text).Where(m => m.Groups["name"].Success && !elements.Contains(m.Groups["name"].Value))
+        var elements = ClosingTagRegex.Matches(text).Select(m => m.Groups["name"].Value).ToHashSet(StringComparer.Ordinal);
+        return BracketedRegex.Matches(text).Where(m => m.Groups["name"].Success && !elements.Contains(m.Groups["name"].Value))
             .Select(m => new MarkdownPlaceholder(ToIdentifier(m.Groups["name"].Value), m.Index, m.Value));
     }
 
     /// <summary>Returns the bracketed placeholders, and likely placeholders such as <c>POD_NAME</c> or <c>your-bucket</c>.</summary>
     public static ImmutableArray<MarkdownPlaceholder> FindAll(string script)
     {
-        var guesses = GuessedRegex().Matches(MarkdownExampleValueFinder.Limit(script)).Where(m => m.Groups["word"].Success).Select(CreateGuess);
+        var guesses = GuessedRegex.Matches(MarkdownExampleValueFinder.Limit(script)).Where(m => m.Groups["word"].Success).Select(CreateGuess);
         var found = new List<MarkdownPlaceholder>();
         foreach (var next in FindBracketed(script).Concat(guesses).Concat(MarkdownExampleValueFinder.FindExamples(script)).OrderBy(p => p.Index))
         {
@@ -55,7 +55,7 @@ internal static partial class MarkdownPlaceholderParser
     }
 
     /// <summary>Returns the first placeholder that consists of a single word, or null.</summary>
-    public static string? FindSingleWord(string text) => SingleWordRegex().Match(text) is { Success: true } match ? match.Value : null;
+    public static string? FindSingleWord(string text) => SingleWordRegex.Match(text) is { Success: true } match ? match.Value : null;
 
     /// <summary>Replaces each bracketed placeholder with the text that <paramref name="getValue"/> returns for its name.</summary>
     public static string Replace(string text, Func<string, string> getValue)
@@ -99,31 +99,27 @@ internal static partial class MarkdownPlaceholderParser
 
     private const string SingleWord = "[A-Za-z][A-Za-z0-9_-]{0,63}";
 
-    [GeneratedRegex("(?<!<)<" + SingleWord + ">", RegexOptions.None, 1000)]
-    private static partial Regex SingleWordRegex();
+    private static BoundedRegex SingleWordRegex => field ??= new("(?<!<)<" + SingleWord + ">");
 
     // Skips comment lines. A phrase must not be a pair of redirections, as in `<in >out`, `<in 2>/dev/null` or `<in.txt>out.txt`.
-    [GeneratedRegex(
+    private static BoundedRegex BracketedRegex => field ??= new(
         @"^[ \t]*#.*|(?<!<)<((?<name>" + SingleWord + @")>|(?<name>[A-Za-z][A-Za-z0-9 _.,/|:()-]{0,100}[A-Za-z0-9)])(?<! \d)>(?![\w&]))",
-        RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex BracketedRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.Multiline);
 
     // The first alternatives skip comments, bracketed placeholders, quoted text, and commands whose arguments are often variable names.
-    [GeneratedRegex(
+    private static BoundedRegex GuessedRegex => field ??= new(
         @"(^|[ \t])#.*|<[^<>\n]{1,110}>|\b(e?grep|unset|read|for|printenv|echo|printf|local|declare|readonly)\b[^|;&\n]*|\bexport [\w ]{1,200}$|'[^'\n]*'"
             + @"|""[^""\n ]* [^""\n]*""|\b(?<variable>\w{1,64})=(?<word>\.\.\.)(?![\w/.])"
             + @"|(?<![\w${.%-])(?<word>([A-Z]{1,20}[_-]){0,5}(X?NAME|NAMESPACE|HOSTNAME|USERNAME|ADDRESS)|([A-Z]{1,20}_){1,5}(ID|IP|HOST|SERVER|USER|PASSWORD|FILE|PATH|URL)"
             + @"|(YOUR|your)[-_][\w-]+|(CHANGE|REPLACE)_?ME|\{[a-z]{1,20}( [a-z]{1,20}){1,10}\}|/dev/(sd|vd|nvme)X\w*|/path/to/[\w./-]*)(?![\w=:-])",
-        RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex GuessedRegex();
+        RegexOptions.ExplicitCapture | RegexOptions.Multiline);
 
     // A backslash means something else in backquotes if it precedes a dollar sign, a quote or another backslash.
     [GeneratedRegex(@"\\.|`(?<command>([^`\\#]|\\[^$`\\""])*)`|`[^`]*`", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex BackquoteRegex();
 
-    [GeneratedRegex(@"</(?<name>[\w.-]+)>", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ClosingTagRegex();
+    private static BoundedRegex ClosingTagRegex => field ??= new(@"</(?<name>[\w.-]+)>", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("-|[^A-Za-z0-9_-]+", RegexOptions.None, 1000)]
+    [GeneratedRegex("-|[^A-Za-z0-9_-]+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex SeparatorRegex();
 }

@@ -1,11 +1,10 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>Finds differences between what a Markdown runbook says and what its runs do.</summary>
-public static partial class MarkdownRunbookWarnings
+public static class MarkdownRunbookWarnings
 {
     /// <summary>
     /// Returns the warnings for a stored runbook. Runs use the steps that were stored with it, which an earlier release may have read
@@ -36,7 +35,7 @@ public static partial class MarkdownRunbookWarnings
     private static List<string> DescribeSteps(Runbook runbook)
     {
         var ids = runbook.Steps.Select(s => s.StepId).ToList();
-        return [.. runbook.Steps.Select(step => StepReferenceRegex().Replace(
+        return [.. runbook.Steps.Select(step => StepReferenceRegex.Replace(
             string.Join('\0', [
                 step.When, string.Join(' ', step.Hosts), .. step.Ask?.Answers ?? step.Command.Argv, "",
                 .. step.Rollback is { Ask: null } rollback ? rollback.Command.Argv : [],
@@ -44,6 +43,5 @@ public static partial class MarkdownRunbookWarnings
             reference => string.Create(CultureInfo.InvariantCulture, $"#{ids.IndexOf(reference.Value)}")))];
     }
 
-    [GeneratedRegex(@"(?<=\bsteps\.)\w+", RegexOptions.None, 1000)]
-    private static partial Regex StepReferenceRegex();
+    private static BoundedRegex StepReferenceRegex => field ??= new(@"(?<=\bsteps\.)\w+");
 }

@@ -31,25 +31,25 @@ internal static partial class MarkdownSectionClassifier
     ];
 
     /// <summary>Returns whether a label introduces a rollback or one of several alternatives.</summary>
-    public static bool IsBranchLabel(string label) => RollbackRegex().IsMatch(label) || AlternativeRegex().IsMatch(label);
+    public static bool IsBranchLabel(string label) => RollbackRegex.IsMatch(label) || AlternativeRegex.IsMatch(label);
 
     /// <summary>Returns whether a heading says that its section applies only in some cases.</summary>
     public static bool StatesCondition(MarkdownSection section) => !IsTitle(section) && RemoveNumber(section.Name) is var name
-        && (ConditionalRegex().IsMatch(name) || OptionalRegex().IsMatch(name)
-            || AlternativeRegex().IsMatch(name) || EnvironmentRegex().IsMatch(name));
+        && (ConditionalRegex.IsMatch(name) || OptionalRegex.IsMatch(name)
+            || AlternativeRegex.IsMatch(name) || EnvironmentRegex().IsMatch(name));
 
     /// <summary>Returns whether the blocks directly under a heading are a list of unrelated commands.</summary>
-    public static bool IsCommandList(MarkdownSection section) => MenuRegex().IsMatch(section.Name);
+    public static bool IsCommandList(MarkdownSection section) => MenuRegex.IsMatch(section.Name);
 
     /// <summary>Returns whether a heading announces something to do, rather than background information.</summary>
     public static bool IsInstruction(MarkdownSection section) => !IsTitle(section) && section.GetPath().All(s => s.IgnoreReason is null)
         && !AppendixRegex().IsMatch(section.Name) && !section.Name.EndsWith('?')
-        && (NumberRegex().IsMatch(section.Name) || ActionPhaseRegex().IsMatch(section.Name) || Verbs.Contains(GetFirstWord(section))
-            || (GetFirstWord(section).EndsWith("ing", StringComparison.Ordinal) && !PhaseRegex().IsMatch(section.Name)));
+        && (NumberRegex.IsMatch(section.Name) || ActionPhaseRegex().IsMatch(section.Name) || Verbs.Contains(GetFirstWord(section))
+            || (GetFirstWord(section).EndsWith("ing", StringComparison.Ordinal) && !PhaseRegex.IsMatch(section.Name)));
 
     /// <summary>Returns whether a sentence starts with a verb in the imperative, or with a condition.</summary>
     public static bool StartsWithInstruction(string sentence) =>
-        Verbs.Contains(sentence.ToLowerInvariant().Split(' ', ':', ',')[0]) || ConditionalRegex().IsMatch(sentence);
+        Verbs.Contains(sentence.ToLowerInvariant().Split(' ', ':', ',')[0]) || ConditionalRegex.IsMatch(sentence);
 
     /// <summary>Classifies the subsections of a section, recursively.</summary>
     /// <param name="named">The sections that entry points name. Choosing an entry point is enough to reach them.</param>
@@ -70,7 +70,7 @@ internal static partial class MarkdownSectionClassifier
 
     // Subheadings such as "Step 1" or "Diagnosis" explain the answer to a question. They are not answers to choose from.
     private static bool IsQuestion(MarkdownSection section) =>
-        section.Name.EndsWith('?') && !section.Children.TrueForAll(c => StepNumberRegex().IsMatch(c.Name) || PhaseRegex().IsMatch(c.Name));
+        section.Name.EndsWith('?') && !section.Children.TrueForAll(c => StepNumberRegex().IsMatch(c.Name) || PhaseRegex.IsMatch(c.Name));
 
     private static void AddAnswers(MarkdownSection parent, List<MarkdownSection> children)
     {
@@ -82,20 +82,20 @@ internal static partial class MarkdownSectionClassifier
 
     private static void ClassifySiblings(MarkdownSection parent, List<MarkdownSection> sections, bool isSequential)
     {
-        var hasAlternatives = sections.Count(s => AlternativeRegex().IsMatch(s.Name)) > 1;
+        var hasAlternatives = sections.Count(s => AlternativeRegex.IsMatch(s.Name)) > 1;
         var hasEnvironments = sections.Count(s => EnvironmentRegex().IsMatch(s.Name)) > 1;
         foreach (var section in sections)
         {
             var name = RemoveNumber(section.Name);
-            if (RollbackRegex().IsMatch(name) || ExampleRegex().IsMatch(name))
-                section.IgnoreReason = $"\"{section.Name}\" is {(ExampleRegex().IsMatch(name) ? "an example" : "a rollback")} section; to run it on "
+            if (RollbackRegex.IsMatch(name) || ExampleRegex.IsMatch(name))
+                section.IgnoreReason = $"\"{section.Name}\" is {(ExampleRegex.IsMatch(name) ? "an example" : "a rollback")} section; to run it on "
                     + "request, list it in `entry_points`";
             else if (AppendixRegex().IsMatch(name))
                 section.Ambiguity = $"this block is under \"{section.Name}\"; mark it with '```sh run' if it is a step, or '```sh ignore' if it is not";
-            else if ((hasAlternatives && AlternativeRegex().IsMatch(section.Name)) || (hasEnvironments && EnvironmentRegex().IsMatch(section.Name)))
+            else if ((hasAlternatives && AlternativeRegex.IsMatch(section.Name)) || (hasEnvironments && EnvironmentRegex().IsMatch(section.Name)))
                 section.Ambiguity = $"\"{section.Name}\" and the other sections at the same level would all run; to let the operator choose one, add a "
                     + "parent heading that ends with a question mark, or list them in `entry_points`";
-            else if (ConditionalRegex().IsMatch(name) || (!isSequential && OptionalRegex().IsMatch(name)))
+            else if (ConditionalRegex.IsMatch(name) || (!isSequential && OptionalRegex.IsMatch(name)))
                 RequireConfirmation(section);
         }
 
@@ -106,9 +106,9 @@ internal static partial class MarkdownSectionClassifier
 
     private static List<MarkdownSection> FindIndependentSections(MarkdownSection parent, List<MarkdownSection> sections)
     {
-        var unordered = sections.FindAll(s => !NumberRegex().IsMatch(s.Name) && !PhaseRegex().IsMatch(s.Name));
+        var unordered = sections.FindAll(s => !NumberRegex.IsMatch(s.Name) && !PhaseRegex.IsMatch(s.Name));
         var verbs = unordered.Select(GetFirstWord).ToHashSet(StringComparer.Ordinal);
-        if (MenuRegex().IsMatch(parent.Name))
+        if (MenuRegex.IsMatch(parent.Name))
             return sections.Count > 1 ? sections : [];
         if (Array.Exists(OppositeVerbs, pair => verbs.Contains(pair.Verb) && verbs.Contains(pair.Opposite)))
             return unordered;
@@ -120,56 +120,52 @@ internal static partial class MarkdownSectionClassifier
     private static void RequireConfirmation(MarkdownSection section) =>
         section.Condition = new(new(section.Line, $"Run the section \"{section.Name}\"?", []));
 
-    private static string RemoveNumber(string name) => NumberRegex().Replace(name, "").TrimEnd(':', '.');
+    private static string RemoveNumber(string name) => NumberRegex.Replace(name, "").TrimEnd(':', '.');
 
     private static string GetFirstWord(MarkdownSection section) =>
         section.Name.ToLowerInvariant().Replace("-", "", StringComparison.Ordinal).Split(' ', ':', ',')[0];
 
-    [GeneratedRegex(@"^((step|phase|stage|part) )?\d+(\.\d+)*[a-z]?\b[\s.):-]*", Options, 1000)]
-    private static partial Regex NumberRegex();
+    private static BoundedRegex NumberRegex => field ??= new(@"^((step|phase|stage|part) )?\d+(\.\d+)*[a-z]?\b[\s.):-]*", Options);
 
-    [GeneratedRegex(@"\b(prerequisites?|preparations?|diagnosis|mitigations?|remediation|resolution|solutions?|procedure|steps|verification|actions?)\b",
-        Options, 1000)]
+    [GeneratedRegex(
+        @"\b(prerequisites?|preparations?|diagnosis|mitigations?|remediation|resolution|solutions?|procedure|steps|verification|actions?)\b",
+        Options, Timeout.Infinite)]
     private static partial Regex ActionPhaseRegex();
 
-    [GeneratedRegex(@"^(step|phase|stage) \d", Options, 1000)]
+    [GeneratedRegex(@"^(step|phase|stage) \d", Options, Timeout.Infinite)]
     private static partial Regex StepNumberRegex();
 
-    [GeneratedRegex(
+    private static BoundedRegex PhaseRegex => field ??= new(
         @"^(meaning|impact|overview|summary|symptoms?|prerequisites?|preparations?|setup|diagnos(is|tics)|investigation|triage|mitigation|remediation"
-            + @"|resolution|solution|procedure|steps|verification|validation|(pre|post)-?checks?|before you (begin|start)):?$", Options, 1000)]
-    private static partial Regex PhaseRegex();
+            + @"|resolution|solution|procedure|steps|verification|validation|(pre|post)-?checks?|before you (begin|start)):?$", Options);
 
-    [GeneratedRegex(
+    private static BoundedRegex RollbackRegex => field ??= new(
         @"^\W*(how to |to |emergency |manual )?(roll(ing)?[ -]?back|back(ing)?[ -]?out|undo(ing)?|revert(ing)?)"
-            + @"( (plan|procedure|process|steps?|instructions|strategy|(the |this )?changes?))?( ?\(.*\))?\W*$", Options, 1000)]
-    private static partial Regex RollbackRegex();
+            + @"( (plan|procedure|process|steps?|instructions|strategy|(the |this )?changes?))?( ?\(.*\))?\W*$", Options);
 
-    [GeneratedRegex(@"^\W*(examples?|samples?)\b|^(\w+ )?examples?$|^expected (output|results?)$", Options, 1000)]
-    private static partial Regex ExampleRegex();
+    private static BoundedRegex ExampleRegex => field ??= new(@"^\W*(examples?|samples?)\b|^(\w+ )?examples?$|^expected (output|results?)$", Options);
 
-    [GeneratedRegex(@"^(appendix|see also|references?|background|faq)\b", Options, 1000)]
+    [GeneratedRegex(@"^(appendix|see also|references?|background|faq)\b", Options, Timeout.Infinite)]
     private static partial Regex AppendixRegex();
 
-    [GeneratedRegex(@"^(option|alternative|variant|method|approach|plan) ([a-z]|\d+)\b", Options, 1000)]
-    private static partial Regex AlternativeRegex();
+    private static BoundedRegex AlternativeRegex => field ??= new(@"^(option|alternative|variant|method|approach|plan) ([a-z]|\d+)\b", Options);
 
-    [GeneratedRegex(@"^(in |on |for )?(dev|development|test|testing|qa|uat|staging|stage|prod|production|live)( environment| cluster)?$", Options, 1000)]
+    [GeneratedRegex(
+        @"^(in |on |for )?(dev|development|test|testing|qa|uat|staging|stage|prod|production|live)( environment| cluster)?$",
+        Options, Timeout.Infinite)]
     private static partial Regex EnvironmentRegex();
 
-    [GeneratedRegex(@"^\W*(if|for|when|unless|only|otherwise|in case|alternative(ly)?|or|option|case|scenario)\b|\boptional(ly)?\b|\(if |\bif (needed|necessary|required)\b",
-        Options, 1000)]
-    private static partial Regex ConditionalRegex();
+    private static BoundedRegex ConditionalRegex => field ??= new(
+        @"^\W*(if|for|when|unless|only|otherwise|in case|alternative(ly)?|or|option|case|scenario)\b|\boptional(ly)?\b|\(if |\bif (needed|necessary|required)\b",
+        Options);
 
-    [GeneratedRegex(
+    private static BoundedRegex OptionalRegex => field ??= new(
         @"\b(roll(ing)?[ -]?back|back(ing)?[ -]?out|undo(ing)?|revert(ing)?|last resort)\b"
             + @"|^\W*(troubleshooting|known (issues|problems)|uninstall\w*|tear ?down|workarounds?|advanced|prevention)\b"
-            + @"|^(on )?(aws|gcp|azure|eks|gke|aks|openshift|debian|ubuntu|rhel|centos|macos|windows)( \w+)?$", Options, 1000)]
-    private static partial Regex OptionalRegex();
+            + @"|^(on )?(aws|gcp|azure|eks|gke|aks|openshift|debian|ubuntu|rhel|centos|macos|windows)( \w+)?$", Options);
 
-    [GeneratedRegex(
+    private static BoundedRegex MenuRegex => field ??= new(
         @"\b(cheat ?sheet|cookbook|recipes|how-?tos|tips|snippets|quick reference)\b|\bexamples$"
             + @"|\b(useful|common|handy|helpful|other|frequent) (\w+ )?(commands|tasks|operations|issues|problems|errors|causes|fixes|scenarios)\b",
-        Options, 1000)]
-    private static partial Regex MenuRegex();
+        Options);
 }

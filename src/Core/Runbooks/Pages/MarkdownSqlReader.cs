@@ -7,7 +7,7 @@ using Cavra.Actors.Runbooks.Notebooks;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>Reads a code block of SQL, without the prompts and results of a client's transcript.</summary>
-internal static partial class MarkdownSqlReader
+internal static class MarkdownSqlReader
 {
     private static readonly string[] Languages = ["sql", "psql", "pgsql", "postgres", "postgresql", "mysql", "mariadb"];
 
@@ -44,15 +44,15 @@ internal static partial class MarkdownSqlReader
         var isInResult = false;
         foreach (var (index, line) in lines.Index())
         {
-            var prompt = hasPrompts ? PromptRegex().Match(line).Value : "";
+            var prompt = hasPrompts ? PromptRegex.Match(line).Value : "";
             var text = line[prompt.Length..];
             var next = lines.ElementAtOrDefault(index + 1) ?? "";
             if (pending.Length == 0)
             {
                 isInResult = hasPrompts ? prompt.Trim() is "" or "->"
-                    : ResultRuleRegex().IsMatch(line) || (line.Contains(" | ", StringComparison.Ordinal) && ResultRuleRegex().IsMatch(next)
+                    : ResultRuleRegex.IsMatch(line) || (line.Contains(" | ", StringComparison.Ordinal) && ResultRuleRegex.IsMatch(next)
                         && !ForeignCodeDetector.StartsWithSql(line)) || (isInResult && line.Trim().Length > 0);
-                if (isInResult || DisplayCommandRegex().IsMatch(text))
+                if (isInResult || DisplayCommandRegex.IsMatch(text))
                     continue;
             }
 
@@ -66,13 +66,12 @@ internal static partial class MarkdownSqlReader
         return kept;
     }
 
-    [GeneratedRegex(@"^\s*((mysql|(MariaDB|MySQL) \[[\w()-]+\]|-)>|[\w-]*=[*!]?[#>]|\w+[('$-][*!]?[#>])( |$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex PromptRegex();
+    private static BoundedRegex PromptRegex => field ??= new(
+        @"^\s*((mysql|(MariaDB|MySQL) \[[\w()-]+\]|-)>|[\w-]*=[*!]?[#>]|\w+[('$-][*!]?[#>])( |$)", RegexOptions.ExplicitCapture);
 
     // Matches the rule under psql's headings, the frame of a MySQL table, and the start of an expanded row.
-    [GeneratedRegex(@"^\s*(-{2,}\+-[-+]*\s*$|\+--|-\[ RECORD |\*{9,} \d+\. row)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ResultRuleRegex();
+    private static BoundedRegex ResultRuleRegex => field ??= new(
+        @"^\s*(-{2,}\+-[-+]*\s*$|\+--|-\[ RECORD |\*{9,} \d+\. row)", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^\s*\\(x|q|timing|pset)( +\w+){0,2};?\s*$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex DisplayCommandRegex();
+    private static BoundedRegex DisplayCommandRegex => field ??= new(@"^\s*\\(x|q|timing|pset)( +\w+){0,2};?\s*$", RegexOptions.ExplicitCapture);
 }

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
@@ -9,7 +8,7 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// <summary>Converts the classified blocks of a Markdown runbook to steps.</summary>
 /// <param name="runbook">The runbook fields from the front matter.</param>
 /// <param name="problems">Collects errors.</param>
-internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblemCollector problems)
+internal sealed class MarkdownStepBuilder(RawMap runbook, RunbookProblemCollector problems)
 {
     private const string MissingRollbackMessage =
         "add the rollback command for the previous block, or delete this block and add # irreversible: true at the top of the previous block";
@@ -279,7 +278,7 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
         var first = _manualItems[0];
         ApplyConditions(first);
         var list = string.Join("\n\n", _manualItems.Select(m => m.Text));
-        var name = _manualItems.Count == 1 ? MarkdownText.GetFirstSentence(ListItemNumberRegex().Replace(first.Text, "")) : first.Section.Name;
+        var name = _manualItems.Count == 1 ? MarkdownText.GetFirstSentence(ListItemNumberRegex.Replace(first.Text, "")) : first.Section.Name;
         Steps.Add(CreateManualStep(first.Mark, name, _prose.Count == 0 ? list : string.Join("\n\n", _prose) + "\n\n" + list, null, []));
         _manualItems.Clear();
         _prose.Clear();
@@ -307,6 +306,5 @@ internal sealed partial class MarkdownStepBuilder(RawMap runbook, RunbookProblem
 
     private static string TruncateName(string name) => MarkdownText.Truncate(name, MarkdownText.MaxNameLength);
 
-    [GeneratedRegex(@"^\d+[.)]\s+", RegexOptions.None, 1000)]
-    private static partial Regex ListItemNumberRegex();
+    private static BoundedRegex ListItemNumberRegex => field ??= new(@"^\d+[.)]\s+");
 }

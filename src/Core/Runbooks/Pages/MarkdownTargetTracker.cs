@@ -6,7 +6,7 @@ namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>Follows the prose that tells the reader where to run commands, such as "SSH to the node" or "on the database server".</summary>
 /// <param name="hasDefaultHosts">Whether the front matter sets <c>hosts</c>.</param>
-internal sealed partial class MarkdownTargetTracker(bool hasDefaultHosts)
+internal sealed class MarkdownTargetTracker(bool hasDefaultHosts)
 {
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture;
     private const int MaxTextLength = 4000;
@@ -29,21 +29,21 @@ internal sealed partial class MarkdownTargetTracker(bool hasDefaultHosts)
         return calls.Calls.Except(calls.Definitions, StringComparer.Ordinal).Order(StringComparer.Ordinal)
                 .FirstOrDefault(program => !PortablePrograms.Contains(program))
             ?? MarkdownRunbookHeuristics.GetCommandLines(script.Replace("|\n", "| ", StringComparison.Ordinal))
-                .Select(line => LocalResourceRegex().Match(line.Split(" -- ")[0]))
+                .Select(line => LocalResourceRegex.Match(line.Split(" -- ")[0]))
                 .FirstOrDefault(match => match.Success)?.Value;
     }
 
     /// <summary>Records an instruction to log in to a machine. It applies until its section ends.</summary>
     public void ReadProse(string text, MarkdownSection section)
     {
-        if (LoginRegex().Match(ToPlainText(text)) is { Success: true } login)
+        if (LoginRegex.Match(ToPlainText(text)) is { Success: true } login)
             _login = (login.Value, section);
     }
 
     /// <summary>Returns why a block without a <c># hosts:</c> comment may be meant for another machine than the one it would run on.</summary>
     public string? FindAmbiguity(MarkdownBlock block, string introduction)
     {
-        var place = new[] { introduction, block.Name, block.Section.Name }.Select(text => PlaceRegex().Match(ToPlainText(text)))
+        var place = new[] { introduction, block.Name, block.Section.Name }.Select(text => PlaceRegex.Match(ToPlainText(text)))
             .FirstOrDefault(match => match.Success);
         if (hasDefaultHosts)
         {
@@ -61,21 +61,18 @@ internal sealed partial class MarkdownTargetTracker(bool hasDefaultHosts)
 
     private static string ToPlainText(string text) => MarkdownText.ToPlainText(MarkdownText.Truncate(text, MaxTextLength));
 
-    [GeneratedRegex(
+    private static BoundedRegex LoginRegex => field ??= new(
         @"\bssh(ed|ing)? (in ?to|on ?to|to)( \S+){1,2}\b|\b(log(ged)? ?(in|on)( ?to)?|connect to|(jump|hop|go) (on ?)?to) (\S+ ){0,3}?" + Machine + @"\b",
-        Options, 1000)]
-    private static partial Regex LoginRegex();
+        Options);
 
-    [GeneratedRegex(
+    private static BoundedRegex PlaceRegex => field ??= new(
         @"\b(on|from) (the|a|an|each|every|all|any|one|that|this|your|both) (?<name>([\w-]+ ){0,3}?" + Machine + @")\b"
             + @"|\bon (?<name>(prod|production|staging) " + Machine + @")\b|^\((?<name>[\w-]{2,30})[#$]\)",
-        Options, 1000)]
-    private static partial Regex PlaceRegex();
+        Options);
 
     // The last alternative matches a text filter at the start of a pipeline, where it must be reading a file.
-    [GeneratedRegex(
+    private static BoundedRegex LocalResourceRegex => field ??= new(
         @"(?<![\w./-])(/(etc|var|opt|srv|proc|sys|home|root|mnt|data|usr|run(?!/cavra/))/|~/|\./)[\w./*-]*|\blocalhost\b|\b127\.0\.0\.1\b"
             + @"|(?<=(-f|--filename|--values|--from-file|cat)[ =])[\w/-]+\.(ya?ml|json|txt|conf)\b"
-            + @"|^(cat|head|tail|e?grep|awk|sed|wc|sort)(?= [^|<>]*($|\|))", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex LocalResourceRegex();
+            + @"|^(cat|head|tail|e?grep|awk|sed|wc|sort)(?= [^|<>]*($|\|))", RegexOptions.ExplicitCapture);
 }

@@ -8,7 +8,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>Decides which blocks of a Markdown runbook share a terminal, and which shell runs each of them.</summary>
-internal sealed partial class MarkdownTerminalTracker
+internal sealed class MarkdownTerminalTracker
 {
     /// <summary>The <c>cd</c> commands of manual blocks that no later command has needed yet.</summary>
     private readonly List<ManualDirectoryChange> _manualChanges = [];
@@ -48,7 +48,7 @@ internal sealed partial class MarkdownTerminalTracker
     /// <summary>Remembers the <c>cd</c> commands of a block that a person runs, because Cavra cannot observe their effect.</summary>
     public void AddManualBlock(MarkdownCommandBlock block, string condition)
     {
-        if (CdCommandRegex().Matches(block.Script).Select(m => m.Groups["command"].Value).ToList() is { Count: > 0 } commands)
+        if (CdCommandRegex.Matches(block.Script).Select(m => m.Groups["command"].Value).ToList() is { Count: > 0 } commands)
             _manualChanges.Add(new(
                 block with { Script = string.Join('\n', commands), Fields = [.. block.Fields.Where(f => f.Name is "hosts" or "become")] }, condition));
     }
@@ -61,9 +61,9 @@ internal sealed partial class MarkdownTerminalTracker
         return changes;
     }
 
-    [GeneratedRegex("""^(?<command>cd([ \t]+("[^"\n]*"|'[^'\n]*'|[^\s;&|]+))?)[ \t]*(&&|;|#|$)""",
-        RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
-    private static partial Regex CdCommandRegex();
+    private static BoundedRegex CdCommandRegex => field ??= new(
+        """^(?<command>cd([ \t]+("[^"\n]*"|'[^'\n]*'|[^\s;&|]+))?)[ \t]*(&&|;|#|$)""",
+        RegexOptions.ExplicitCapture | RegexOptions.Multiline);
 }
 
 /// <summary>The <c>cd</c> commands of a manual block, and the <c>when</c> expression of that block.</summary>

@@ -6,7 +6,7 @@ using Markdig.Syntax.Inlines;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>Extracts source text and step names from Markdown.</summary>
-internal static partial class MarkdownText
+internal static class MarkdownText
 {
     public const int MaxNameLength = 200;
 
@@ -36,7 +36,7 @@ internal static partial class MarkdownText
 
     /// <summary>Removes Markdown formatting from a heading or sentence, and splits <c>{{</c> so that it is not parsed as a template.</summary>
     public static string ToPlainText(string markdown) =>
-        InlineMarkupRegex().Replace(markdown, m => m.Groups["text"].Value)
+        InlineMarkupRegex.Replace(markdown, m => m.Groups["text"].Value)
             .Replace("{{", "{ {", StringComparison.Ordinal).Replace('\n', ' ').Trim();
 
     /// <summary>Splits the braces of templates for other tools, such as Jinja, which would be rejected as misspelled inputs.</summary>
@@ -51,6 +51,6 @@ internal static partial class MarkdownText
         return Truncate((end < 0 ? plain : plain[..end]).TrimEnd('.', ':'), MaxNameLength);
     }
 
-    [GeneratedRegex(@"\[(?<text>[^\]]*)\]\([^)]*\)|`(?<text>[^`]*)`|[`*]", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex InlineMarkupRegex();
+    private static BoundedRegex InlineMarkupRegex => field ??= new(
+        @"\[(?<text>[^\]]*)\]\([^)]*\)|`(?<text>[^`]*)`|[`*]", RegexOptions.ExplicitCapture);
 }

@@ -11,7 +11,7 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// before the first step that needs it. A <c>$NAME</c> variable comes from an earlier block.
 /// </summary>
 /// <param name="runbook">The runbook fields from the front matter.</param>
-internal sealed partial class MarkdownValueResolver(RawMap runbook)
+internal sealed class MarkdownValueResolver(RawMap runbook)
 {
     // Variables that every shell provides.
     private static readonly HashSet<string> BuiltInShellVariables =
@@ -137,13 +137,13 @@ internal sealed partial class MarkdownValueResolver(RawMap runbook)
     public void RecordVariables(string script) => _variables.UnionWith(GetAssignedVariables(script));
 
     private static IEnumerable<string> GetReferencedVariables(string script) =>
-        VariableReferenceRegex().Matches(script).Where(m => m.Groups["name"].Success).Select(m => m.Groups["name"].Value)
+        VariableReferenceRegex.Matches(script).Where(m => m.Groups["name"].Success).Select(m => m.Groups["name"].Value)
             .Distinct(StringComparer.Ordinal);
 
     public static bool IsAssignedInScript(string script, string name) => script.Contains(name, StringComparison.Ordinal) && Regex.IsMatch(
         script, $@"(^|[\s;(&|]){name}=|\b(read|for|export|local)\b[^\n;]*\b{name}\b", RegexOptions.Multiline | RegexOptions.NonBacktracking);
 
     // The first alternative skips single-quoted text, where the shell does not expand variables.
-    [GeneratedRegex(@"'[^']*'|(?<!\\)\$\{?(?<name>[A-Z][A-Z0-9_]*)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex VariableReferenceRegex();
+    private static BoundedRegex VariableReferenceRegex => field ??= new(
+        @"'[^']*'|(?<!\\)\$\{?(?<name>[A-Z][A-Z0-9_]*)", RegexOptions.ExplicitCapture);
 }

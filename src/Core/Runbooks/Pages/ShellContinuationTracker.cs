@@ -6,7 +6,7 @@ namespace Cavra.Actors.Runbooks.Pages;
 /// Follows a script line by line, as an interactive shell does, to tell whether the next line continues the current command. Unlike the
 /// parser that policy uses, it accepts any text, because code blocks also contain placeholders and sample output.
 /// </summary>
-internal sealed partial class ShellContinuationTracker
+internal sealed class ShellContinuationTracker
 {
     private const char CompoundCommand = 'c';
 
@@ -69,7 +69,7 @@ internal sealed partial class ShellContinuationTracker
 
     private int ReadUnquotedToken(string line, int index)
     {
-        var match = TokenRegex().Match(line, index);
+        var match = TokenRegex.Match(line, index);
         var (token, wasAtCommandStart) = (match.Value, _isAtCommandStart);
         _endsWithOperator = token is "|" or "||" or "&&";
         _isAtCommandStart = token is "|" or "||" or "&&" or "&" or ";" or "(" or ")" or "{"
@@ -85,7 +85,7 @@ internal sealed partial class ShellContinuationTracker
         return token.Length;
     }
 
-    [GeneratedRegex("""\G(<<<|<<-?[ \t]*(?<quote>['"]?)\\?(?<delimiter>[A-Za-z_][\w.-]*)\k<quote>|&&|\|\||[^\s'"`\\()|&;<]+|.)""",
-        RegexOptions.ExplicitCapture | RegexOptions.Singleline, 1000)]
-    private static partial Regex TokenRegex();
+    private static BoundedRegex TokenRegex => field ??= new(
+        """\G(<<<|<<-?[ \t]*(?<quote>['"]?)\\?(?<delimiter>[A-Za-z_][\w.-]*)\k<quote>|&&|\|\||[^\s'"`\\()|&;<]+|.)""",
+        RegexOptions.ExplicitCapture | RegexOptions.Singleline);
 }

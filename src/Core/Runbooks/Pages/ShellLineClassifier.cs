@@ -51,37 +51,34 @@ internal static partial class ShellLineClassifier
         line = MarkdownText.Truncate(line.Trim(), MaxLineLength);
         if (line is "" or ['#', ..])
             return ShellLineKind.Empty;
-        if (SettingRegex().IsMatch(line) || ResultRegex().IsMatch(line) || (TabSeparatedRegex().IsMatch(line) && !StartsWithKnownProgram(line)))
+        if (SettingRegex.IsMatch(line) || ResultRegex.IsMatch(line) || (TabSeparatedRegex.IsMatch(line) && !StartsWithKnownProgram(line)))
             return ShellLineKind.Output;
-        if (StartsWithKnownProgram(line) || ShellSyntaxRegex().IsMatch(line))
+        if (StartsWithKnownProgram(line) || ShellSyntaxRegex.IsMatch(line))
             return ShellLineKind.Command;
-        if (!ProgramNameRegex().IsMatch(line) || (TableRowRegex().IsMatch(line) && !HasOption(line)))
+        if (!ProgramNameRegex.IsMatch(line) || (TableRowRegex.IsMatch(line) && !HasOption(line)))
             return ShellLineKind.Output;
         return HasOption(line) ? ShellLineKind.Command : char.IsAsciiLetterUpper(line[0]) ? ShellLineKind.Sentence : ShellLineKind.UnknownProgram;
     }
 
-    [GeneratedRegex(@"^[\w.-]+\s+=(\s|$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex SettingRegex();
+    private static BoundedRegex SettingRegex => field ??= new(@"^[\w.-]+\s+=(\s|$)", RegexOptions.ExplicitCapture);
 
     // Matches what kubectl prints after a change, such as `pod "web-0" deleted`, and log lines, which a shell would run as assignments.
-    [GeneratedRegex(@"^[a-z][\w.]*(/\S+| ""\S+"") [a-z]+ed$|^([a-z]+=(""[^""]*""|\S+) )+msg=", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ResultRegex();
+    private static BoundedRegex ResultRegex => field ??= new(
+        @"^[a-z][\w.]*(/\S+| ""\S+"") [a-z]+ed$|^([a-z]+=(""[^""]*""|\S+) )+msg=", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^\S+\t+[^\s#-]\S*\t+[^\s#]", RegexOptions.None, 1000)]
-    private static partial Regex TabSeparatedRegex();
+    private static BoundedRegex TabSeparatedRegex => field ??= new(@"^\S+\t+[^\s#-]\S*\t+[^\s#]");
 
     // Matches an assignment, a script, a program in a variable or placeholder, a subshell, a function definition or a redirection.
-    [GeneratedRegex(@"^([A-Za-z_]\w*(\[\w+\])?\+?=|\.\.?/|~/|/\S*bin/|\S+\.(sh|py)(\s|$)|""?\$[\w{(]|<[\w -]+>[/ ]|\(|\\\w|[\w-]+ ?\(\)|>>? ?[/""$~])",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ShellSyntaxRegex();
+    private static BoundedRegex ShellSyntaxRegex => field ??= new(
+        @"^([A-Za-z_]\w*(\[\w+\])?\+?=|\.\.?/|~/|/\S*bin/|\S+\.(sh|py)(\s|$)|""?\$[\w{(]|<[\w -]+>[/ ]|\(|\\\w|[\w-]+ ?\(\)|>>? ?[/""$~])",
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"^([A-Za-z_/]|\d[a-z])[\w./+-]*([\s;|&<>]|$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ProgramNameRegex();
+    private static BoundedRegex ProgramNameRegex => field ??= new(@"^([A-Za-z_/]|\d[a-z])[\w./+-]*([\s;|&<>]|$)", RegexOptions.ExplicitCapture);
 
     // Matches a row of column headings, or a row with at least three aligned columns.
-    [GeneratedRegex(@"^[A-Z][\w-]*\s{2,}[A-Z]|^\S+\s{2,}[^\s#]+\s{2,}[^\s#]", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex TableRowRegex();
+    private static BoundedRegex TableRowRegex => field ??= new(
+        @"^[A-Z][\w-]*\s{2,}[A-Z]|^\S+\s{2,}[^\s#]+\s{2,}[^\s#]", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\s--?[A-Za-z]", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\s--?[A-Za-z]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex OptionRegex();
 }

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>The commands in the lines of a code block, separated from prompts and sample output.</summary>
-internal sealed partial class ShellTranscript
+internal sealed class ShellTranscript
 {
     private const string ContinuationPrompt = "> ";
 
@@ -14,7 +14,7 @@ internal sealed partial class ShellTranscript
     public ShellTranscript(List<string> lines, int firstLine)
     {
         _firstLine = firstLine;
-        HasPrompts = GetCommandStarts(lines).Any(start => PromptRegex().IsMatch(start.Text));
+        HasPrompts = GetCommandStarts(lines).Any(start => PromptRegex.IsMatch(start.Text));
         if (HasPrompts)
             ReadPromptedLines(lines);
         else
@@ -99,7 +99,7 @@ internal sealed partial class ShellTranscript
         for (var index = 0; index < lines.Count; index++)
         {
             var line = lines[index];
-            if (PromptRegex().Match(line) is { Success: true } prompt)
+            if (PromptRegex.Match(line) is { Success: true } prompt)
             {
                 if (prompt.Groups["host"].Success)
                     PromptHosts.Add(prompt.Groups["host"].Value);
@@ -150,8 +150,7 @@ internal sealed partial class ShellTranscript
             + "with '```sh run' or '```sh ignore'";
 
     // Matches `$ `, `% `, `user@host:~$ `, `[root@host ~]# ` and `host:~ # `, with an optional `(venv) ` before them.
-    [GeneratedRegex(
+    private static BoundedRegex PromptRegex => field ??= new(
         @"^\s{0,40}(\([\w.-]{1,40}\) )?([$%❯]|\[[\w.-]{1,64}@(?<host>[\w.-]{1,100})[^\]]{0,200}\] ?[$#]|[\w.-]{1,64}@(?<host>[\w.-]{1,100})([: ][~/]\S{0,200})? ?[$#%]"
-            + @"|(?<host>[a-z][\w.-]{0,100})(:[~/]\S{0,200} ?)?[$#]|[~/][\w./-]{0,200} ?\$)( +|$)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex PromptRegex();
+            + @"|(?<host>[a-z][\w.-]{0,100})(:[~/]\S{0,200} ?)?[$#]|[~/][\w./-]{0,200} ?\$)( +|$)", RegexOptions.ExplicitCapture);
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks.StepData;
 /// A step's <c>when</c> condition, in the Common Expression Language (CEL). It always terminates, has no side effects and cannot read the
 /// clock. It can read <c>inputs.NAME</c> and, for earlier steps, <c>steps.ID.NAME</c>, <c>steps.ID.state</c> and <c>steps.ID.exit_code</c>.
 /// </summary>
-public sealed partial class StepCondition
+public sealed class StepCondition
 {
     /// <summary>The maximum length of a condition, in characters.</summary>
     public const int MaxLength = CelExpression.MaxLength;
@@ -66,16 +66,16 @@ public sealed partial class StepCondition
     }
 
     /// <summary>Rewrites each <c>values.NAME</c> reference in a condition as a reference to its generated input.</summary>
-    internal static string RewriteValuesAsInputs(string text) => ValueReferenceRegex().Replace(text, match =>
+    internal static string RewriteValuesAsInputs(string text) => ValueReferenceRegex.Replace(text, match =>
         match.Groups["name"].Success ? $"inputs.{EnvironmentValue.InputNamePrefix}{match.Groups["name"].Value}" : match.Value);
 
     /// <summary>Returns the host values that a condition refers to, such as <c>host.role</c>.</summary>
     internal static IEnumerable<string> GetHostReferences(string text) =>
-        HostReferenceRegex().Matches(text).Where(m => m.Groups["name"].Success).Select(m => m.Value);
+        HostReferenceRegex.Matches(text).Where(m => m.Groups["name"].Success).Select(m => m.Value);
 
     /// <summary>Replaces each <c>host.*</c> reference in a condition with one host's value, as a string literal.</summary>
     internal static string InlineHostValues(string text, Func<string, string> getValue) =>
-        HostReferenceRegex().Replace(text, match => match.Groups["name"].Success ? $"'{getValue(match.Value)}'" : match.Value);
+        HostReferenceRegex.Replace(text, match => match.Groups["name"].Success ? $"'{getValue(match.Value)}'" : match.Value);
 
     /// <summary>Evaluates the condition. If it cannot be evaluated, returns null and sets the reason.</summary>
     /// <param name="inputs">The input values. Numbers are <c>long</c> or <c>double</c>, and other values are strings or Booleans.</param>
@@ -115,7 +115,7 @@ public sealed partial class StepCondition
             var maxSegments = path == "steps" ? 3 : 2;
             for (
                 var segments = 1;
-                segments < maxSegments && i + 2 < tokens.Length && tokens[i + 1].Text == "." && IdentifierRegex().IsMatch(tokens[i + 2].Text);
+                segments < maxSegments && i + 2 < tokens.Length && tokens[i + 1].Text == "." && IdentifierRegex.IsMatch(tokens[i + 2].Text);
                 segments++, i += 2
             )
                 path += "." + tokens[i + 2].Text;
@@ -134,14 +134,13 @@ public sealed partial class StepCondition
         && (char.IsLetterOrDigit(before[^1]) || "_)]}'\"".Contains(before[^1], StringComparison.Ordinal));
 
     // Matches `values.NAME`, skipping quoted strings and nested members that are named `values`.
-    [GeneratedRegex("""'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])values\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ValueReferenceRegex();
+    private static BoundedRegex ValueReferenceRegex => field ??= new(
+        """'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])values\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""",
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("""'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])host\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex HostReferenceRegex();
+    private static BoundedRegex HostReferenceRegex => field ??= new(
+        """'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])host\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""",
+        RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]*$", RegexOptions.None, 1000)]
-    private static partial Regex IdentifierRegex();
+    private static BoundedRegex IdentifierRegex => field ??= new("^[A-Za-z_][A-Za-z0-9_]*$");
 }

@@ -15,7 +15,7 @@ public static class StepOutputReader
     private const int MaxListLength = 60 * 1024;
     private const RegexOptions PatternOptions = RegexOptions.NonBacktracking | RegexOptions.Multiline | RegexOptions.CultureInvariant;
 
-    private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(2);
+    private const int SearchLimitMs = 2000;
 
     /// <summary>Returns how long each output of a step may be. Lists share what one result of a worker can hold.</summary>
     public static int GetMaxLength(PlannedStep step, StepOutputRule rule)
@@ -75,7 +75,7 @@ public static class StepOutputReader
     }
 
     private static IEnumerable<string> ListMatches(StepOutputRule rule, string text) =>
-        Regex.Matches(text, rule.Pattern!, PatternOptions, RegexTimeout).Select(GetMatchedText);
+        BoundedRegex.For(rule.Pattern!, PatternOptions, SearchLimitMs).Matches(text).Select(GetMatchedText);
 
     private static string GetMatchedText(Match match) => match.Groups.Count > 1 ? match.Groups[1].Value : match.Value;
 
@@ -109,7 +109,7 @@ public static class StepOutputReader
             return ExtractList(rule, text, out problem);
         if (rule.Pattern is { } pattern)
         {
-            var match = Regex.Match(text, pattern, PatternOptions, RegexTimeout);
+            var match = BoundedRegex.For(pattern, PatternOptions, SearchLimitMs).Match(text);
             if (!match.Success)
             {
                 problem = "its pattern did not match";
@@ -127,7 +127,7 @@ public static class StepOutputReader
     private static string ComputePreviewDigest(string text, ImmutableArray<string> ignorePatterns)
     {
         var lines = DiffOutputNormalizer.RemoveVolatileParts(text).Split('\n').Where(line => !ignorePatterns.Any(pattern =>
-            Regex.IsMatch(line, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, RegexTimeout)));
+            BoundedRegex.For(pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, SearchLimitMs).IsMatch(line)));
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
     }
 

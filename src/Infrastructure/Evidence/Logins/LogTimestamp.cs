@@ -6,7 +6,7 @@ namespace Cavra.Actors.Evidence.Logins;
 /// <param name="At">The time in UTC.</param>
 /// <param name="HasZone">Whether the line specifies its time zone.</param>
 /// <param name="Length">The number of characters before the next field.</param>
-internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool HasZone, int Length)
+internal readonly record struct LogTimestamp(DateTimeOffset At, bool HasZone, int Length)
 {
     private static readonly string[] Formats = ["yyyy-MM-dd HH:mm:ss", "yyyy MMM d HH:mm:ss"];
 
@@ -22,7 +22,7 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
     /// <param name="zone">The time zone for timestamps that do not specify one.</param>
     public static LogTimestamp? Parse(string line, DateTimeOffset referenceTime, TimeZoneInfo zone)
     {
-        if (TimestampRegex().Match(line) is not { Success: true } match)
+        if (TimestampRegex.Match(line) is not { Success: true } match)
             return null;
         var fraction = TimeSpan.FromTicks(ParseNumber(match.Groups["fraction"].Value.PadRight(7, '0')[..7]));
         if (match.Groups["unix"] is { Success: true } unix)
@@ -60,7 +60,7 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
 
     private static long ParseNumber(string digits) => long.Parse(digits, CultureInfo.InvariantCulture);
 
-    [GeneratedRegex(
+    private static BoundedRegex TimestampRegex => field ??= new(
         """
         ^(?:(?:[0-9]+\ )?<[0-9]{1,3}>)?(?:1\ )?                      # frame length, priority and version, as sent over the network
         (?<weekday>(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)\ )?
@@ -73,7 +73,5 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
           | (?<unix>[0-9]{10})\.(?<fraction>[0-9]+)                    # short-unix
         )[\ \t]+
         """,
-        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace,
-        1000)]
-    private static partial Regex TimestampRegex();
+        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace);
 }

@@ -16,7 +16,7 @@ internal static partial class LoginMessageParser
     /// <summary>Parses a message; returns null if it is irrelevant to the audit.</summary>
     public static LoginMessage? Parse(SyslogLine line)
     {
-        if (RepeatedMessageRegex().Match(line.Text) is not { Success: true } repeated)
+        if (RepeatedMessageRegex.Match(line.Text) is not { Success: true } repeated)
             return ParseSingleMessage(line);
         var message = ParseSingleMessage(line with { Text = repeated.Groups["text"].Value.Trim() });
         return message?.Kind is LoginMessageKind.Login or LoginMessageKind.Sudo
@@ -30,19 +30,19 @@ internal static partial class LoginMessageParser
     // Classify by the message text, because containers and log relays can change the program name.
     private static LoginMessage? ParseSingleMessage(SyslogLine line)
     {
-        if (PamSessionRegex().Match(line.Text) is { Success: true } session)
+        if (PamSessionRegex.Match(line.Text) is { Success: true } session)
             return ParsePamSession(session, line.ProcessId);
-        if (SshAcceptedRegex().Match(line.Text) is { Success: true } accepted)
+        if (SshAcceptedRegex.Match(line.Text) is { Success: true } accepted)
             return ParseLogin(accepted, line.ProcessId);
-        if (DropbearLoginRegex().Match(line.Text) is { Success: true } dropbear)
+        if (DropbearLoginRegex.Match(line.Text) is { Success: true } dropbear)
             return ParseLogin(dropbear, line.ProcessId);
-        if (SudoCommandRegex().Match(line.Text) is { Success: true } sudo)
+        if (SudoCommandRegex.Match(line.Text) is { Success: true } sudo)
             return ParseSudo(sudo);
-        if (DisconnectRegex().Match(line.Text) is { Success: true } disconnect)
+        if (DisconnectRegex.Match(line.Text) is { Success: true } disconnect)
             return new(LoginMessageKind.Logout) { Origin = disconnect.Groups["from"].Value, Port = ParsePort(disconnect) };
-        if (line.Program is "sudo" or "sudo-rs" or "sudoedit" or "sudo.ws") return SudoDiagnosticRegex().IsMatch(line.Text) ? null : UnparsedMessage;
-        if (!line.Program.StartsWith("ssh", StringComparison.Ordinal)) return EmbeddedLoginMessageRegex().IsMatch(line.Text) ? UnparsedMessage : null;
-        return MayBeRelevant(line.Text) && !SshDiagnosticRegex().IsMatch(line.Text) ? UnparsedMessage : null;
+        if (line.Program is "sudo" or "sudo-rs" or "sudoedit" or "sudo.ws") return SudoDiagnosticRegex.IsMatch(line.Text) ? null : UnparsedMessage;
+        if (!line.Program.StartsWith("ssh", StringComparison.Ordinal)) return EmbeddedLoginMessageRegex.IsMatch(line.Text) ? UnparsedMessage : null;
+        return MayBeRelevant(line.Text) && !SshDiagnosticRegex.IsMatch(line.Text) ? UnparsedMessage : null;
     }
 
     private static LoginMessage? ParsePamSession(Match match, string processId)
@@ -58,7 +58,7 @@ internal static partial class LoginMessageParser
     private static LoginMessage ParseLogin(Match match, string processId)
     {
         var (method, detail) = (match.Groups["method"].Value, match.Groups["detail"].Value);
-        var key = method == "publickey" ? PublicKeyDetailRegex().Match(detail) : Match.Empty;
+        var key = method == "publickey" ? PublicKeyDetailRegex.Match(detail) : Match.Empty;
         return new(LoginMessageKind.Login)
         {
             Account = match.Groups["user"].Value,
@@ -83,65 +83,52 @@ internal static partial class LoginMessageParser
 
     private static int ParsePort(Match match) => int.Parse(match.Groups["port"].Value, CultureInfo.InvariantCulture);
 
-    [GeneratedRegex(@"^message repeated (?<count>[0-9]+) times: \[(?<text>.*?)\]?$", DefaultRegexOptions, 1000)]
-    private static partial Regex RepeatedMessageRegex();
+    private static BoundedRegex RepeatedMessageRegex => field ??= new(
+        @"^message repeated (?<count>[0-9]+) times: \[(?<text>.*?)\]?$", DefaultRegexOptions);
 
-    [GeneratedRegex(
+    private static BoundedRegex SshAcceptedRegex => field ??= new(
         @"^Accepted (?<method>\S+) for (?<user>.+?) from (?<from>\S+) port (?<port>[0-9]{1,5})(?: ssh2?)?(?:: (?<detail>.*?))?(?: \[\w+\])?$",
-        DefaultRegexOptions,
-        1000)]
-    private static partial Regex SshAcceptedRegex();
+        DefaultRegexOptions);
 
-    [GeneratedRegex(@"^(?<key>\S+ \S+)(?: ID (?<id>.*) \(serial (?<serial>[0-9]+)\) CA .*)?$", DefaultRegexOptions, 1000)]
-    private static partial Regex PublicKeyDetailRegex();
+    private static BoundedRegex PublicKeyDetailRegex => field ??= new(
+        @"^(?<key>\S+ \S+)(?: ID (?<id>.*) \(serial (?<serial>[0-9]+)\) CA .*)?$", DefaultRegexOptions);
 
-    [GeneratedRegex(
+    private static BoundedRegex DropbearLoginRegex => field ??= new(
         @"^(?<method>\w+)(?: password)? auth succeeded for '(?<user>.+?)'(?: with (?<detail>.+))? from (?<from>\S+):(?<port>[0-9]{1,5})$",
-        DefaultRegexOptions,
-        1000)]
-    private static partial Regex DropbearLoginRegex();
+        DefaultRegexOptions);
 
-    [GeneratedRegex(
+    private static BoundedRegex DisconnectRegex => field ??= new(
         @"^(?:(?:Disconnected from|Received disconnect from|Connection (?:closed|reset) by|Timeout, client not responding from) (?:user .+? )?"
             + @"(?<from>\S+) port |Exit \(.+?\) from <(?<from>\S+):)(?<port>[0-9]{1,5})\b",
-        DefaultRegexOptions,
-        1000)]
-    private static partial Regex DisconnectRegex();
+        DefaultRegexOptions);
 
-    [GeneratedRegex(
+    private static BoundedRegex PamSessionRegex => field ??= new(
         @"^pam_unix\((?<service>[^:)]+):session\): session (?:opened|(?<closed>closed)) for user (?<user>.+?)(?:\(uid=[0-9]+\))?(?: by\b.*)?$",
-        DefaultRegexOptions,
-        1000)]
-    private static partial Regex PamSessionRegex();
+        DefaultRegexOptions);
 
     // Without a terminal, sudo omits the TTY field and sudo-rs leaves two spaces.
-    [GeneratedRegex(
+    private static BoundedRegex SudoCommandRegex => field ??= new(
         @"^(?<user>[^:]+?) : +(?:(?<problem>[^;=]+?) ; +)?(?:[A-Z]+=[^;]*; +)*?PWD=.*? ; USER=(?<as>[^;]+?) ; (?>.*?COMMAND=)(?<command>.*)$",
-        DefaultRegexOptions,
-        1000)]
-    private static partial Regex SudoCommandRegex();
+        DefaultRegexOptions);
 
     // Matches sudo messages that are known not to record a command. Every other unparsed sudo message is reported.
-    [GeneratedRegex(
+    private static BoundedRegex SudoDiagnosticRegex => field ??= new(
         @"^(?:pam_\w+[(:]|PAM |[^:]+ : \(command continued\) |(?:[^:]+ : )?(?:unable to (?:resolve host|send audit message|dlopen)"
             + @"|pam_\w+[(:]|problem with defaults entries|unknown defaults entry|account validation failure)|ldap_\w+|nss_ldap:|warning: "
             + @"|Session records file|Could not (?:get|update|use) )",
-        DefaultRegexOptions,
-        1000)]
-    private static partial Regex SudoDiagnosticRegex();
+        DefaultRegexOptions);
 
     // Matches key lookups at `LogLevel VERBOSE`, and failed attempts, where any remote client can choose the username.
-    [GeneratedRegex(
+    private static BoundedRegex SshDiagnosticRegex => field ??= new(
         @"^(?:Accepted (?:key \S+ \S+ found at |certificate ID ""|\S+ public key \S+ from )|debug[0-9]: |[Ii]nvalid user |Failed |Postponed |Partial "
             + @"|Disconnect|Connection |Bad protocol |Starting session: |input_userauth_request: |error: |pam_\w+\(sshd:auth\))",
-        DefaultRegexOptions,
-        1000)]
-    private static partial Regex SshDiagnosticRegex();
+        DefaultRegexOptions);
 
-    [GeneratedRegex(@"(?i:\baccepted\b)|\bsudo(?:-rs|edit)?\b|\bCOMMAND=|\bauth succeeded\b|\bsession opened for\b", DefaultRegexOptions, 1000)]
+    [GeneratedRegex(
+        @"(?i:\baccepted\b)|\bsudo(?:-rs|edit)?\b|\bCOMMAND=|\bauth succeeded\b|\bsession opened for\b", DefaultRegexOptions, Timeout.Infinite)]
     private static partial Regex RelevantLineRegex();
 
-    [GeneratedRegex(@"\bAccepted \S+ for |\bsshd\S*:? +Accepted\b|\bauth succeeded for\b|; COMMAND=|\bsudo(?:\[[0-9]+\])?: .* : ",
-        DefaultRegexOptions, 1000)]
-    private static partial Regex EmbeddedLoginMessageRegex();
+    private static BoundedRegex EmbeddedLoginMessageRegex => field ??= new(
+        @"\bAccepted \S+ for |\bsshd\S*:? +Accepted\b|\bauth succeeded for\b|; COMMAND=|\bsudo(?:\[[0-9]+\])?: .* : ",
+        DefaultRegexOptions);
 }

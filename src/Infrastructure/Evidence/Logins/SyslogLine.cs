@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Evidence.Logins;
 
 /// <summary>A system log line in one of the formats that syslog daemons and <c>journalctl</c> write.</summary>
-internal readonly partial record struct SyslogLine(DateTimeOffset At, bool HasZone, string Host, string Program, string ProcessId, string Text)
+internal readonly record struct SyslogLine(DateTimeOffset At, bool HasZone, string Host, string Program, string ProcessId, string Text)
 {
     private const string UnnamedHost = "(unnamed)";
 
@@ -23,7 +23,7 @@ internal readonly partial record struct SyslogLine(DateTimeOffset At, bool HasZo
     {
         line = line.Trim(Padding);
         if (line.StartsWith('{')) return ParseJournalEntry(line);
-        if (LogTimestamp.Parse(line, referenceTime, zone) is not { } time || HeaderRegex().Match(line, time.Length) is not { Success: true } match)
+        if (LogTimestamp.Parse(line, referenceTime, zone) is not { } time || HeaderRegex.Match(line, time.Length) is not { Success: true } match)
             return null;
         var (groups, text) = (match.Groups, line[(match.Index + match.Length)..]);
         return Create(time.At, time.HasZone, groups["host"].Value, groups["program"].Value, groups["pid"].Value, text);
@@ -71,7 +71,7 @@ internal readonly partial record struct SyslogLine(DateTimeOffset At, bool HasZo
         _ => null,
     };
 
-    [GeneratedRegex(
+    private static BoundedRegex HeaderRegex => field ??= new(
         $$"""
         \G(?:
             (?:{{PriorityPattern}})?{{TagPattern}}\ (?!\S+\[[0-9]+\]:)                                     # no host: syslogd -S, OpenWrt
@@ -80,7 +80,5 @@ internal readonly partial record struct SyslogLine(DateTimeOffset At, bool HasZo
             (?:-|(?:\[(?:[^\]"]|"(?:[^"\\]|\\.)*")*\])+)(?:\ |$)
         )(?:\ ?\[ID\ [0-9]+\ [a-z0-9.]+\])?                                                  # Solaris
         """,
-        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace,
-        1000)]
-    private static partial Regex HeaderRegex();
+        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace);
 }

@@ -5,7 +5,7 @@ using Cavra.Actors.Runbooks.StepData;
 namespace Cavra.Actors.Storage.Approvals;
 
 /// <summary>Builds an excerpt of a preview step's output. Hosts that report identical changes are grouped together.</summary>
-internal static partial class PreviewExcerptBuilder
+internal static class PreviewExcerptBuilder
 {
     private const int MaxListedHosts = 10;
 
@@ -41,7 +41,7 @@ internal static partial class PreviewExcerptBuilder
     /// <summary>Returns the preview text without the playbook tasks that would change nothing.</summary>
     private static string ExtractChanges(string text)
     {
-        var lines = DiffOutputNormalizer.RemoveVolatileParts(text).TrimEnd('\n').Split('\n').Where(line => !UnchangedTaskRegex().IsMatch(line))
+        var lines = DiffOutputNormalizer.RemoveVolatileParts(text).TrimEnd('\n').Split('\n').Where(line => !UnchangedTaskRegex.IsMatch(line))
             .Select(line => line.StartsWith(TaskDetailIndent, StringComparison.Ordinal) ? line[TaskDetailIndent.Length..] : line).ToList();
         return lines.Count == 0 ? "nothing would change" : string.Join('\n', lines);
     }
@@ -52,6 +52,5 @@ internal static partial class PreviewExcerptBuilder
             ? ApprovalFindings.MaxPreviewLength - 1
             : ApprovalFindings.MaxPreviewLength)];
 
-    [GeneratedRegex("^((ok|skipped) {5,}|ok=[0-9]+ )", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex UnchangedTaskRegex();
+    private static BoundedRegex UnchangedTaskRegex => field ??= new("^((ok|skipped) {5,}|ok=[0-9]+ )", RegexOptions.ExplicitCapture);
 }

@@ -32,6 +32,6 @@ internal sealed partial record DatabaseLayout(string Schema, string WriterRole, 
 
     internal static string QuoteIdentifier(string name) => new NpgsqlCommandBuilder().QuoteIdentifier(name);
 
-    [GeneratedRegex(@"\bcavra_(writer|app)\b", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\bcavra_(writer|app)\b", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DefaultRoleNameRegex();
 }

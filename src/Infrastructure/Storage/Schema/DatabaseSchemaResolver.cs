@@ -7,7 +7,7 @@ namespace Cavra.Actors.Storage.Schema;
 /// Finds the schema that contains Cavra's tables, or chooses one. The default schema may already contain another application's tables with
 /// the same names.
 /// </summary>
-internal static partial class DatabaseSchemaResolver
+internal static class DatabaseSchemaResolver
 {
     /// <summary>The schema to use if the default schema contains another application's tables.</summary>
     internal const string FallbackSchema = "cavra";
@@ -50,7 +50,7 @@ internal static partial class DatabaseSchemaResolver
         NpgsqlConnection connection, string schema, IReadOnlyList<Migration> migrations, CancellationToken cancellationToken)
     {
         string[] names = ["schema_migrations",
-            .. migrations.SelectMany(m => CreatedObjectNameRegex().Matches(m.Sql)).Select(m => m.Groups["name"].Value)];
+            .. migrations.SelectMany(m => CreatedObjectNameRegex.Matches(m.Sql)).Select(m => m.Groups["name"].Value)];
         return await ExecuteScalarAsync(connection, """
             SELECT EXISTS (SELECT FROM pg_class WHERE relnamespace = to_regnamespace(quote_ident($1)) AND relname = ANY ($2))
             """, cancellationToken, schema, names) is true;
@@ -70,10 +70,7 @@ internal static partial class DatabaseSchemaResolver
     }
 #pragma warning restore CA2100
 
-    [GeneratedRegex(
+    private static BoundedRegex CreatedObjectNameRegex => field ??= new(
         @"^\s*CREATE\s+(?:UNIQUE\s+)?(?:TABLE|INDEX|SEQUENCE)\s+(?<name>[a-z_]+)\s",
-        RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.ExplicitCapture,
-        1000
-    )]
-    private static partial Regex CreatedObjectNameRegex();
+        RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.ExplicitCapture);
 }

@@ -17,7 +17,7 @@ internal enum ColumnKind
 /// Prints SQL result rows as an aligned table or as a JSON array of objects. Values use the server's text format, so every type can be
 /// printed. In JSON, a number is written as a string if a parser could lose digits.
 /// </summary>
-internal static partial class SqlRowPrinter
+internal static class SqlRowPrinter
 {
     /// <summary>The number of rows sampled to compute column widths. Later rows reuse those widths.</summary>
     private const int WidthSampleRows = 500;
@@ -99,7 +99,7 @@ internal static partial class SqlRowPrinter
     }
 
     private static bool IsLosslessJsonNumber(string text) =>
-        JsonNumberRegex().Match(text) is { Success: true } number
+        JsonNumberRegex.Match(text) is { Success: true } number
             && number.Groups["digits"].Value.Replace(".", "").TrimStart('0').Length <= MaxExactDigits;
 
     private static string[] ReadCells(SqlResultSet rows) => [.. rows.Kinds.Select((_, i) => rows[i] ?? "")];
@@ -107,6 +107,6 @@ internal static partial class SqlRowPrinter
     private static string FormatTableRow(string[] cells, int[] widths) =>
         string.Join("  ", cells.Select((cell, i) => cell.ReplaceLineEndings(" ").PadRight(widths[i]))).TrimEnd();
 
-    [GeneratedRegex(@"^-?(?<digits>(?:0|[1-9][0-9]*)(?:\.[0-9]+)?)(?:[eE][+-]?[0-9]+)?$", RegexOptions.CultureInvariant, 1000)]
-    private static partial Regex JsonNumberRegex();
+    private static BoundedRegex JsonNumberRegex => field ??= new(
+        @"^-?(?<digits>(?:0|[1-9][0-9]*)(?:\.[0-9]+)?)(?:[eE][+-]?[0-9]+)?$", RegexOptions.CultureInvariant);
 }

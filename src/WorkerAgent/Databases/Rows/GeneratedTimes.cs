@@ -79,7 +79,7 @@ internal sealed partial record GeneratedTimes(string Effect, ExecutionClock Cloc
     private static List<long> ApplyKeystream(IEnumerable<long> times, ExecutionClock clock, Func<string, string> computeHash) =>
         [.. times.Select((time, index) => time ^ Convert.ToInt64(computeHash($"time {clock.Start} {clock.End} {index}")[..StampDigits], 16))];
 
-    [GeneratedRegex(@"\d{4}-\d\d-\d\d([T ]\d\d:\d\d:\d\d)?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex(@"\d{4}-\d\d-\d\d([T ]\d\d:\d\d:\d\d)?", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex QuotedTime();
 
     private bool Follows(ExecutionClock earlier, List<long> times) => Groups.Zip(times).All(pair =>

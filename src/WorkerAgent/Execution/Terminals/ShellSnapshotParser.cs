@@ -52,6 +52,6 @@ internal static partial class ShellSnapshotParser
         : null;
 
     // Bash runs the substitution in `a[$(command)]` wherever it evaluates a value as a number or a name, which policy cannot see.
-    [GeneratedRegex(@"\w\[.*(\$[({]|`)", RegexOptions.Singleline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 1000)]
+    [GeneratedRegex(@"\w\[.*(\$[({]|`)", RegexOptions.Singleline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex SubscriptCodeRegex();
 }

@@ -54,6 +54,6 @@ internal sealed partial record QueuedEdits(Dictionary<string, byte[]?> Files, bo
 
     private static IEnumerable<string> SplitWords(string text) => WordRegex().Matches(text).Select(match => match.Value);
 
-    [GeneratedRegex("[A-Za-z0-9]+", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("[A-Za-z0-9]+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex WordRegex();
 }

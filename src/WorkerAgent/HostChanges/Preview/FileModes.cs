@@ -19,7 +19,7 @@ internal static partial class FileModes
             return (UnixFileMode)Convert.ToInt32(text, 8) | (text.Length > 4 || keptBits == UnixFileMode.None ? 0 : file.Mode & keptBits);
         if ((int?)file.Mode is not { } mode)
             return null;
-        foreach (var clause in text.Split(',').Select(part => ClauseRegex().Match(part)))
+        foreach (var clause in text.Split(',').Select(part => ClauseRegex.Match(part)))
         {
             if (!clause.Success)
                 throw new PreviewException($"Cavra cannot calculate the mode {text}");
@@ -63,9 +63,9 @@ internal static partial class FileModes
         _ => Everyone * ((mode >> (3 * "ogu".IndexOf(letter, StringComparison.Ordinal))) & 7),
     };
 
-    [GeneratedRegex("^0{0,4}[0-7]{1,4}$", RegexOptions.None, 5000)]
+    [GeneratedRegex("^0{0,4}[0-7]{1,4}$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex OctalRegex();
 
-    [GeneratedRegex("^(?<who>[ugoa]*)(?<action>[-+=]([ugo]|[rwxXst]*))+$", RegexOptions.ExplicitCapture, 5000)]
-    private static partial Regex ClauseRegex();
+    private static BoundedRegex ClauseRegex => field ??= new(
+        "^(?<who>[ugoa]*)(?<action>[-+=]([ugo]|[rwxXst]*))+$", RegexOptions.ExplicitCapture, limitMs: 5000);
 }

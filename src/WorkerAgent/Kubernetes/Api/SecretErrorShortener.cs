@@ -1,10 +1,9 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
 /// <summary>Shortens errors about Secrets. The API server's message about an invalid patch quotes the whole patched object.</summary>
-internal static partial class SecretErrorShortener
+internal static class SecretErrorShortener
 {
     private const int MaxCauses = 10;
 
@@ -15,7 +14,7 @@ internal static partial class SecretErrorShortener
             return response;
         var status = response.ParseObject();
         var causes = (status.Find("details", "causes") as JsonArray ?? []).Select(cause => $"{cause.FindText("field")}: {cause.FindText("reason")}")
-            .Concat(KnownCauseRegex().Matches(status.FindText("message") ?? "").Select(match => match.Value)).Take(MaxCauses).ToList();
+            .Concat(KnownCauseRegex.Matches(status.FindText("message") ?? "").Select(match => match.Value)).Take(MaxCauses).ToList();
         var error = KubernetesResponse.FromError(response.StatusCode,
             $"the request for the Secret failed{(causes.Count == 0 ? "" : $" ({string.Join(", ", causes)})")}. "
             + "Cavra omits the API server's full message, because it can contain the Secret's values").ParseObject()!;
@@ -25,7 +24,7 @@ internal static partial class SecretErrorShortener
         return KubernetesResponse.FromJson(response.StatusCode, error) with { Headers = response.Headers };
     }
 
-    [GeneratedRegex("""illegal base64 data|field is immutable|unknown field "[\w.]+"|^admission webhook "[\w.-]+" denied the request""",
-        RegexOptions.None, matchTimeoutMilliseconds: 2000)]
-    private static partial Regex KnownCauseRegex();
+    private static BoundedRegex KnownCauseRegex => field ??= new(
+        """illegal base64 data|field is immutable|unknown field "[\w.]+"|^admission webhook "[\w.-]+" denied the request""",
+        limitMs: 2000);
 }

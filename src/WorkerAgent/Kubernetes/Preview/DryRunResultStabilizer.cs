@@ -102,6 +102,6 @@ internal static partial class DryRunResultStabilizer
     }
 
     // The name of the volume that admission adds to a pod for its service account token.
-    [GeneratedRegex(@"^kube-api-access-[a-z0-9]{5}\z", RegexOptions.None, matchTimeoutMilliseconds: 2000)]
+    [GeneratedRegex(@"^kube-api-access-[a-z0-9]{5}\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex TokenVolumeRegex();
 }

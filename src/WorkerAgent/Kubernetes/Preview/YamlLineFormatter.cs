@@ -1,11 +1,10 @@
 using System.Text.Encodings.Web;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 /// <summary>Formats JSON values as YAML lines for people to read. No line contains a line break or a control character other than tab.</summary>
-internal static partial class YamlLineFormatter
+internal static class YamlLineFormatter
 {
     internal static IEnumerable<string> FormatField(string name, JsonNode? value) => FormatValue(value) switch
     {
@@ -20,7 +19,7 @@ internal static partial class YamlLineFormatter
     }
 
     internal static string FormatText(string text) =>
-        PlainTextRegex().IsMatch(text) ? text : $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(text)}\"";
+        PlainTextRegex.IsMatch(text) ? text : $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(text)}\"";
 
     /// <summary>Returns the lines of a multiline string, or null for any other value.</summary>
     internal static string[]? SplitLines(JsonNode? value) =>
@@ -43,7 +42,7 @@ internal static partial class YamlLineFormatter
     };
 
     // Text that cannot be mistaken for a number, a Boolean or YAML syntax. Masks and placeholders count as plain text too.
-    [GeneratedRegex(@"^(?!(?:true|false|null)\z)(?:[A-Za-z/_][A-Za-z0-9_./@=+-]*(?::[A-Za-z0-9_./@=+-]+)*|\*\*\*(?: \([a-z]+\))?|<[a-z ]+>)\z",
-        RegexOptions.None, matchTimeoutMilliseconds: 2000)]
-    private static partial Regex PlainTextRegex();
+    private static BoundedRegex PlainTextRegex => field ??= new(
+        @"^(?!(?:true|false|null)\z)(?:[A-Za-z/_][A-Za-z0-9_./@=+-]*(?::[A-Za-z0-9_./@=+-]+)*|\*\*\*(?: \([a-z]+\))?|<[a-z ]+>)\z",
+        limitMs: 2000);
 }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// <summary>The call of <c>helm rollback</c> that undoes the typed upgrades and rollbacks of one release.</summary>
 /// <param name="Revisions">The undone revisions, as in <see cref="ObjectChange.HelmRevision"/>.</param>
 /// <param name="Description">The lines for approvers.</param>
-internal sealed partial record HelmRollback(string Command, ImmutableArray<string> Revisions, string Description)
+internal sealed record HelmRollback(string Command, ImmutableArray<string> Revisions, string Description)
 {
     /// <summary>Returns a rollback for each release that has an earlier revision. A first installation is undone object by object.</summary>
     /// <exception cref="KubernetesRefusalException">The revisions cannot be read.</exception>
@@ -16,7 +16,7 @@ internal sealed partial record HelmRollback(string Command, ImmutableArray<strin
     {
         var rollbacks = new List<HelmRollback>();
         var revisions = changes.Select(change => change.HelmRevision).OfType<string>().Distinct(StringComparer.Ordinal)
-            .Select(path => RevisionRegex().Match(path)).Where(match => match.Success);
+            .Select(path => RevisionRegex.Match(path)).Where(match => match.Success);
         foreach (var release in revisions.GroupBy(match => (Namespace: match.Groups["namespace"].Value, Name: match.Groups["name"].Value)))
         {
             if (await FindAsync(release.Key.Namespace, release.Key.Name, [.. release], client, cancellationToken) is { } rollback)
@@ -52,9 +52,8 @@ internal sealed partial record HelmRollback(string Command, ImmutableArray<strin
     private static int ParseNumber(string? text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>The names become words of a command, so only harmless characters match.</summary>
-    [GeneratedRegex(
+    private static BoundedRegex RevisionRegex => field ??= new(
         @"\A/api/v1/namespaces/(?<namespace>[a-z0-9][a-z0-9-]*)/secrets/"
         + @"sh\.helm\.release\.v1\.(?<name>[a-z0-9][a-z0-9.-]*)\.v(?<number>[0-9]{1,9})\z",
-        RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex RevisionRegex();
+        RegexOptions.ExplicitCapture);
 }

@@ -121,6 +121,6 @@ internal static partial class AnsibleVariableFormatter
     }
 
     // Matches integers without leading zeros, so that a value such as `007` stays a string.
-    [GeneratedRegex(@"\A(0|-?[1-9][0-9]{0,17})\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"\A(0|-?[1-9][0-9]{0,17})\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex IntegerRegex();
 }

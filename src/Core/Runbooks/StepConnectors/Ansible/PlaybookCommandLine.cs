@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
@@ -7,7 +6,7 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 /// The parsed command of a <c>connector: ansible</c> step: playbooks in the step's folder, and the <c>ansible-playbook</c> options that do
 /// not select hosts or users.
 /// </summary>
-public sealed partial record PlaybookCommandLine
+public sealed record PlaybookCommandLine
 {
     private const string UsageMessage =
         "The command must start with the name of a playbook in the step's folder, followed by any ansible-playbook options. Example: [site.yml, --tags, config].";
@@ -77,7 +76,7 @@ public sealed partial record PlaybookCommandLine
     /// Otherwise returns null.
     /// </summary>
     public static string? CheckForMultipleAssignments(string variable) =>
-        variable is not ['{' or '@', ..] && SecondAssignmentRegex().IsMatch(variable)
+        variable is not ['{' or '@', ..] && SecondAssignmentRegex.IsMatch(variable)
             ? $"{variable} looks like several variables, but Cavra would treat it as one. Use a separate -e for each variable, or pass a JSON object."
             : null;
 
@@ -112,12 +111,10 @@ public sealed partial record PlaybookCommandLine
         ['@', '/', ..] when !text.StartsWith("@/run/cavra/", StringComparison.Ordinal) => $"{text} is not a file in the step's folder.",
         ['@', ..] => null,
         ['{', ..] => AnsibleVariableFormatter.ValidateJson(text),
-        _ => AssignmentRegex().IsMatch(text) ? null : $"'{text}' must be NAME=TEXT, a JSON object or @FILE.",
+        _ => AssignmentRegex.IsMatch(text) ? null : $"'{text}' must be NAME=TEXT, a JSON object or @FILE.",
     };
 
-    [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]*=", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex AssignmentRegex();
+    private static BoundedRegex AssignmentRegex => field ??= new("^[A-Za-z_][A-Za-z0-9_]*=");
 
-    [GeneratedRegex("[ \t][A-Za-z_][A-Za-z0-9_]*=", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex SecondAssignmentRegex();
+    private static BoundedRegex SecondAssignmentRegex => field ??= new("[ \t][A-Za-z_][A-Za-z0-9_]*=");
 }

@@ -24,7 +24,7 @@ internal static partial class PlaybookFailureAnalyzer
             : FindErrorMessage(end.ConnectorOutput)
             ?? end.LastOutputLine ?? $"Ansible exited with code {end.ExitCode}";
         // Warnings before the error can have positions of their own.
-        var location = ErrorLocationRegex().Match(end.ConnectorOutput, ErrorLineRegex().Match(end.ConnectorOutput).Index) is { Success: true } match
+        var location = ErrorLocationRegex.Match(end.ConnectorOutput, ErrorLineRegex().Match(end.ConnectorOutput).Index) is { Success: true } match
             ? $"{match.Groups["file"].Value}:{match.Groups["line"].Value}:{match.Groups["column"].Value}: "
             : "";
         return new(StepOutcome.NotRun, StepReason.ExitCode, location + AddAdvice(message.TrimEnd('.'), lines));
@@ -40,7 +40,7 @@ internal static partial class PlaybookFailureAnalyzer
                 + $"{ConnectorLaunch.CredentialsDirectory}/ID";
         var requirements = Array.Find(lines, line => line.StartsWith(MissingRequirementsPrefix, StringComparison.Ordinal));
         // Drop the search path and the generic hint, so that the list fits into a host's result.
-        return requirements is not null && MissingContentRegex().Match(message) is { Success: true } missing
+        return requirements is not null && MissingContentRegex.Match(message) is { Success: true } missing
             ? $"{missing.Value}. Not installed: {requirements[MissingRequirementsPrefix.Length..].TrimEnd('.')}"
             : message;
     }
@@ -70,15 +70,15 @@ internal static partial class PlaybookFailureAnalyzer
     }
 
     // Ansible 2.19 replaced "ERROR!" with "[ERROR]:", and "The error appears to be in" with "Origin:".
-    [GeneratedRegex(@"^(ERROR!|\[ERROR\]:) (?<message>.+)", RegexOptions.ExplicitCapture | RegexOptions.Multiline, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^(ERROR!|\[ERROR\]:) (?<message>.+)", RegexOptions.ExplicitCapture | RegexOptions.Multiline, Timeout.Infinite)]
     private static partial Regex ErrorLineRegex();
 
-    [GeneratedRegex("^(couldn't resolve module/action '[^']+'|the role '[^']+' was not found)",
-        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex MissingContentRegex();
+    private static BoundedRegex MissingContentRegex => field ??= new(
+        "^(couldn't resolve module/action '[^']+'|the role '[^']+' was not found)",
+        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase);
 
-    [GeneratedRegex("The error appears to be in '(/tmp/[^/']+/folder/)?(?<file>[^'\n]+)': line (?<line>[0-9]+), column (?<column>[0-9]+)"
+    private static BoundedRegex ErrorLocationRegex => field ??= new(
+        "The error appears to be in '(/tmp/[^/']+/folder/)?(?<file>[^'\n]+)': line (?<line>[0-9]+), column (?<column>[0-9]+)"
         + "|Origin: (/tmp/[^/]+/folder/)?(?<file>[^:\n]+):(?<line>[0-9]+):(?<column>[0-9]+)",
-        RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex ErrorLocationRegex();
+        RegexOptions.ExplicitCapture);
 }

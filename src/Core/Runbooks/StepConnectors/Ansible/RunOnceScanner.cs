@@ -43,9 +43,9 @@ public static partial class RunOnceScanner
     };
 
     [GeneratedRegex(@"^[^#\n]*\brun_once: *[""']?(true|yes|on)\b",
-        RegexOptions.Multiline | RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking, 5000)]
+        RegexOptions.Multiline | RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex RunOnceRegex();
 
-    [GeneratedRegex(@"[\w.-]+", RegexOptions.None, 5000)]
+    [GeneratedRegex(@"[\w.-]+", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex WordRegex();
 }

@@ -51,6 +51,6 @@ internal static partial class TypedVariableBinder
         return start.Text + json + "}";
     }
 
-    [GeneratedRegex("""\A\{"[^"\\]+": \z""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("""\A\{"[^"\\]+": \z""", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex ObjectStartRegex();
 }

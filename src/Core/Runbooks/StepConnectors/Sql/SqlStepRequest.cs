@@ -15,7 +15,7 @@ public sealed record SqlStatement(string Text, ImmutableArray<string> Values)
 /// The parsed command of a <c>connector: sql</c> step: <c>[--transaction] [--dry-run] [--json] URL STATEMENT VALUE... [; STATEMENT
 /// VALUE...]</c>.
 /// </summary>
-public sealed partial record SqlStepRequest
+public sealed record SqlStepRequest
 {
     /// <summary>The option that runs the statements in a transaction and then rolls it back.</summary>
     public const string DryRunOption = "--dry-run";
@@ -113,15 +113,15 @@ public sealed partial record SqlStepRequest
     private static string? ValidateDryRunStatement(string statement, bool isPostgres) =>
         isPostgres && FindTransactionEndKeyword(statement) is { } keyword
             ? $"{keyword} would end the transaction that {DryRunOption} needs to roll back. Remove the statement."
-        : !isPostgres && !RowStatementRegex().IsMatch(statement)
+        : !isPostgres && !RowStatementRegex.IsMatch(statement)
             ? $"On MySQL and MariaDB, {DryRunOption} supports only single statements that read or change rows. Other statements cannot be rolled back."
         : null;
 
     private static string? FindTransactionEndKeyword(string statement)
     {
-        var match = TransactionEndRegex().Match(statement) is { Success: true } plain
+        var match = TransactionEndRegex.Match(statement) is { Success: true } plain
             ? plain
-            : EndStatementRegex().Match(StripDollarQuotedText(statement));
+            : EndStatementRegex.Match(StripDollarQuotedText(statement));
         return match.Success ? match.Groups["word"].Value.ToUpperInvariant() : null;
     }
 
@@ -129,7 +129,7 @@ public sealed partial record SqlStepRequest
     private static string StripDollarQuotedText(string statement)
     {
         var (text, from, openTag) = (new StringBuilder(), 0, (string?)null);
-        foreach (Match quote in DollarQuoteRegex().Matches(statement))
+        foreach (Match quote in DollarQuoteRegex.Matches(statement))
         {
             if (openTag is null)
                 text.Append(statement, from, quote.Index - from);
@@ -164,19 +164,17 @@ public sealed partial record SqlStepRequest
     }
 
     // Matches a keyword that ends a transaction, including one that follows a comment.
-    [GeneratedRegex(@"(^|;|\*/|\n)\s*(?<word>COMMIT|ROLLBACK|ABORT|PREPARE\s+TRANSACTION)\b",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex TransactionEndRegex();
+    private static BoundedRegex TransactionEndRegex => field ??= new(
+        @"(^|;|\*/|\n)\s*(?<word>COMMIT|ROLLBACK|ABORT|PREPARE\s+TRANSACTION)\b",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 
     // Matches `END` only at the start of a statement, because at the start of a line it usually closes a `CASE`. The client later checks
     // with the server that the transaction is still open.
-    [GeneratedRegex(@"(^|;)\s*(?<word>END)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex EndStatementRegex();
+    private static BoundedRegex EndStatementRegex => field ??= new(@"(^|;)\s*(?<word>END)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\$([A-Za-z_][A-Za-z0-9_]*)?\$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex DollarQuoteRegex();
+    private static BoundedRegex DollarQuoteRegex => field ??= new(@"\$([A-Za-z_][A-Za-z0-9_]*)?\$", RegexOptions.ExplicitCapture);
 
-    [GeneratedRegex(@"\A\s*(SELECT|INSERT|UPDATE|DELETE|REPLACE|WITH|SHOW|EXPLAIN|TABLE|VALUES)\b[^;]*;?\s*\z",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex RowStatementRegex();
+    private static BoundedRegex RowStatementRegex => field ??= new(
+        @"\A\s*(SELECT|INSERT|UPDATE|DELETE|REPLACE|WITH|SHOW|EXPLAIN|TABLE|VALUES)\b[^;]*;?\s*\z",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 }

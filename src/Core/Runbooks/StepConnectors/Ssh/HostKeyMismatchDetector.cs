@@ -21,6 +21,6 @@ internal static partial class HostKeyMismatchDetector
             + "reinstalled, save its new key. Otherwise, this may be a man-in-the-middle attack";
     }
 
-    [GeneratedRegex("SHA256:[A-Za-z0-9+/]{43}", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("SHA256:[A-Za-z0-9+/]{43}", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex FingerprintRegex();
 }

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>Interprets the output of a failed SSH login, which mixes OpenSSH client messages with server banners and PAM messages.</summary>
-internal static partial class SshLoginErrorParser
+internal static class SshLoginErrorParser
 {
     private const int MaxLines = 3;
     private const int MaxMessageLength = 300;
@@ -32,7 +32,7 @@ internal static partial class SshLoginErrorParser
     {
         var lines = output.Split('\n').Select(ReplaceControlCharacters).Where(line => line.Length > 0).ToList();
         var reason = lines.FindLast(line => line.Contains("Permission denied", StringComparison.Ordinal));
-        var messages = lines.Where(line => line != reason && !ConnectionClosedRegex().IsMatch(line)).Select(StripDisconnectPrefix)
+        var messages = lines.Where(line => line != reason && !ConnectionClosedRegex.IsMatch(line)).Select(StripDisconnectPrefix)
             .TakeLast(MaxLines).ToList();
         while (messages.Count > 1 && messages.Sum(word => word.Length) > MaxMessageLength)
             messages.RemoveAt(0);
@@ -67,12 +67,12 @@ internal static partial class SshLoginErrorParser
     /// returned unchanged.
     /// </summary>
     private static string StripDisconnectPrefix(string line) =>
-        DisconnectMessageRegex().Match(line) is { Success: true } match ? match.Groups["why"].Value : line;
+        DisconnectMessageRegex.Match(line) is { Success: true } match ? match.Groups["why"].Value : line;
 
-    [GeneratedRegex("^Received disconnect from .+ port [0-9]+:[0-9]+: (?<why>.+)$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex DisconnectMessageRegex();
+    private static BoundedRegex DisconnectMessageRegex => field ??= new(
+        "^Received disconnect from .+ port [0-9]+:[0-9]+: (?<why>.+)$", RegexOptions.ExplicitCapture);
 
     // Matches messages that only report that the connection closed, which adds no information.
-    [GeneratedRegex("^(Disconnected from|Connection (closed|reset|to) |[a-z_]+_exchange_identification:)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex ConnectionClosedRegex();
+    private static BoundedRegex ConnectionClosedRegex => field ??= new(
+        "^(Disconnected from|Connection (closed|reset|to) |[a-z_]+_exchange_identification:)", RegexOptions.ExplicitCapture);
 }
