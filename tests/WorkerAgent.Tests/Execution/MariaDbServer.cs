@@ -20,11 +20,14 @@ public sealed class MariaDbServer : IAsyncLifetime
     internal static string? SkipReason { get; } = File.Exists("/usr/sbin/mariadbd") ? null : "MariaDB is not installed: apt-get install mariadb-server";
 
     /// <summary>The server program of MySQL 9 or later, or null if it is not installed.</summary>
-    internal static string? MySqlProgram { get; } = FindMySql();
+    internal static string? MySqlProgram { get; } = Environment.GetEnvironmentVariable("CAVRA_TEST_MYSQLD") ?? FindInstalled("mysql");
 
     internal static string? MySqlSkipReason => MySqlProgram is null ? "MySQL is not installed: ./cavra test --slow installs it with micromamba" : null;
 
     internal bool IsMySql { get; init; }
+
+    /// <summary>The server program to run, if it is MySQL.</summary>
+    internal string? Program { get; init; } = MySqlProgram;
 
     /// <summary>Whether it keeps the server's own cache size and durability, as a benchmark needs.</summary>
     internal bool HasDefaultSettings { get; init; }
@@ -39,13 +42,13 @@ public sealed class MariaDbServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        if (SkipReason is not null || (IsMySql && MySqlProgram is null))
+        if (SkipReason is not null || (IsMySql && Program is null))
             return;
         var initFile = Path.Combine(_folder, "start.sql");
         await File.WriteAllTextAsync(initFile, "CREATE USER app@localhost;\nGRANT ALL ON *.* TO app@localhost WITH GRANT OPTION;\nCREATE DATABASE shop;\n");
         string[] options = ["--no-defaults", $"--datadir={_folder}/data", $"--user={Environment.UserName}"];
         using var install = IsMySql
-            ? StartProcess(MySqlProgram!, [.. options, "--initialize-insecure"])
+            ? StartProcess(Program!, [.. options, "--initialize-insecure"])
             : StartProcess("/usr/bin/mariadb-install-db", [.. options, "--skip-test-db", "--auth-root-authentication-method=normal"]);
         await install.WaitForExitAsync().WaitAsync(WaitTimeout);
         CreateCertificates();
@@ -59,7 +62,7 @@ public sealed class MariaDbServer : IAsyncLifetime
             "--loose-mysqlx=OFF",
             $"--init-file={initFile}",
         ];
-        _process = StartProcess(IsMySql ? MySqlProgram! : "/usr/sbin/mariadbd", [.. options, .. serverOptions]);
+        _process = StartProcess(IsMySql ? Program! : "/usr/sbin/mariadbd", [.. options, .. serverOptions]);
         using var ping = StartProcess("/usr/bin/mariadb-admin", ["--no-defaults", $"--socket={SocketPath}", $"--user={User}", "--wait=60", "ping"]);
         await ping.WaitForExitAsync().WaitAsync(WaitTimeout);
         if (ping.ExitCode != 0)
@@ -89,11 +92,11 @@ public sealed class MariaDbServer : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    private static string? FindMySql()
+    /// <summary>Returns the server program in a folder of the test cache, or null.</summary>
+    internal static string? FindInstalled(string name)
     {
         var cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") ?? Path.Combine(Environment.GetEnvironmentVariable("HOME") ?? "", ".cache");
-        var installed = File.Exists($"{cache}/cavra/mysql/installed") ? $"{cache}/cavra/mysql/bin/mysqld" : null;
-        return Environment.GetEnvironmentVariable("CAVRA_TEST_MYSQLD") ?? installed;
+        return File.Exists($"{cache}/cavra/{name}/installed") ? $"{cache}/cavra/{name}/bin/mysqld" : null;
     }
 
     private void CreateCertificates()

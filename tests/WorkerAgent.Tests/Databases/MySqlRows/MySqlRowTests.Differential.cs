@@ -36,6 +36,7 @@ public sealed partial class MySqlRowTests
     [Theory]
     [InlineData("mariadb")]
     [InlineData("mysql")]
+    [NightlyData("mysql-8.4")]
     public async Task GeneratedScripts_OnEveryType_MatchThePlainStatementsAndAreUndone(string engine)
     {
         var database = await servers.CreateDatabaseAsync(engine, EveryType);
@@ -49,6 +50,7 @@ public sealed partial class MySqlRowTests
     [Theory]
     [InlineData("mariadb")]
     [InlineData("mysql")]
+    [NightlyData("mysql-8.4")]
     public async Task GeneratedScripts_OnOtherSchemas_MatchThePlainStatementsAndAreUndone(string engine)
     {
         var folder = Environment.GetEnvironmentVariable("CAVRA_TEST_MYSQL_SCHEMAS");
@@ -64,6 +66,7 @@ public sealed partial class MySqlRowTests
     [Theory]
     [InlineData("mariadb")]
     [InlineData("mysql")]
+    [NightlyData("mysql-8.4")]
     public async Task DataFixes_ThatHaveAnUndo_MatchThePlainStatementsAndAreUndone(string engine)
     {
         var folder = Environment.GetEnvironmentVariable("CAVRA_TEST_MYSQL_FIXES");
@@ -82,6 +85,7 @@ public sealed partial class MySqlRowTests
     [Theory]
     [InlineData("mariadb")]
     [InlineData("mysql")]
+    [NightlyData("mysql-8.4")]
     public async Task Change_WhileOthersInsertAndUpdate_IsUndoneWithoutTouchingTheirWrites(string engine)
     {
         var database = await servers.CreateDatabaseAsync(engine, Shop);

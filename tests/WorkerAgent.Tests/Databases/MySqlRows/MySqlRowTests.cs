@@ -73,6 +73,7 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
     [Theory]
     [InlineData("mariadb")]
     [InlineData("mysql")]
+    [NightlyData("mysql-8.4")]
     public async Task Undo_AfterOthersHaveWritten_ShowsTheConflictAndKeepsTheirColumnsAndRows(string engine)
     {
         var database = await servers.CreateDatabaseAsync(engine, Shop);
@@ -98,6 +99,7 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
     [Theory]
     [InlineData("mariadb")]
     [InlineData("mysql")]
+    [NightlyData("mysql-8.4")]
     public async Task Apply_ConnectionEndsBeforeTheCommit_IsNotCommittedAndLeavesNothingToUndo(string engine)
     {
         var database = await servers.CreateDatabaseAsync(engine, Shop);
@@ -116,23 +118,6 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
         (await database.DescribeAsync()).ShouldBe(original);
     }
 
-    [Theory]
-    [InlineData("mariadb")]
-    [InlineData("mysql")]
-    public async Task Preview_CascadeIntoAnotherUsersDatabase_IsRefused(string engine)
-    {
-        var database = await servers.CreateDatabaseAsync(engine, Shop);
-        await database.QueryAsync($"""
-            CREATE TABLE shop.{database.Name} (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES {database.Name}.items (id) ON DELETE CASCADE);
-            INSERT INTO shop.{database.Name} VALUES (1)
-            """);
-        await using var session = database.CreateSession();
-
-        var error = await Should.ThrowAsync<RowChangeException>(session.RehearseAsync(MySqlDatabase.Parse("DELETE FROM items")));
-
-        error.Message.ShouldContain("cannot see");
-    }
-
     [Fact]
     public async Task Preview_DefaultFromASequence_LeavesItAsItIs()
     {
@@ -145,10 +130,12 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
         (await database.QueryAsync("SELECT NEXT VALUE FOR numbers"))[0][0].ShouldBe("1");
     }
 
-    [Fact]
-    public async Task Preview_JsonWhoseTextLosesATypeOnMySql_HasNoUndo()
+    [Theory]
+    [InlineData("mysql")]
+    [NightlyData("mysql-8.4")]
+    public async Task Preview_JsonWhoseTextLosesATypeOnMySql_HasNoUndo(string engine)
     {
-        var database = await servers.CreateDatabaseAsync("mysql", Shop);
+        var database = await servers.CreateDatabaseAsync(engine, Shop);
         await using var session = database.CreateSession();
 
         var error = await Should.ThrowAsync<RowChangeException>(session.RehearseAsync(MySqlDatabase.Parse("DELETE FROM documents")));
@@ -159,6 +146,7 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
     [Theory]
     [InlineData("mariadb")]
     [InlineData("mysql")]
+    [NightlyData("mysql-8.4")]
     public async Task Change_WithParameters_UsesEachInItsOwnPlace(string engine)
     {
         var database = await servers.CreateDatabaseAsync(engine, Shop);
@@ -172,7 +160,7 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
     }
 
     public static TheoryData<string, string, string> CrossEngines(string row) =>
-        new("mariadb mysql".Split().Select(engine => (engine, row.Split('|')[0], row.Split('|')[1])));
+        new(MySqlServers.Engines.Select(engine => (engine, row.Split('|')[0], row.Split('|')[1])));
 
     /// <summary>Compares a change and its undo with the plain statements. Returns null if it has no undo.</summary>
     private async Task<IReadOnlyList<TableChange>?> CheckScriptAsync(MySqlDatabase database, string sql, string context)

@@ -7,13 +7,17 @@ public sealed class MySqlServers : IAsyncDisposable
 {
     private readonly Dictionary<string, MariaDbServer> _servers = [];
 
+    internal static string[] Engines { get; } = NightlyRun.IsActive ? ["mariadb", "mysql", "mysql-8.4"] : ["mariadb", "mysql"];
+
     internal async Task<MySqlDatabase> CreateDatabaseAsync(string engine, string setup)
     {
-        var reason = MariaDbServer.SkipReason ?? (engine == "mysql" ? MariaDbServer.MySqlSkipReason : null);
+        var isMySql = engine != "mariadb";
+        var program = engine == "mysql-8.4" ? MariaDbServer.FindInstalled(engine) : MariaDbServer.MySqlProgram;
+        var reason = MariaDbServer.SkipReason ?? (isMySql && program is null ? $"{engine} is not installed: ./cavra test --slow installs it" : null);
         Assert.SkipWhen(reason is not null, reason ?? "");
         if (!_servers.TryGetValue(engine, out var server))
         {
-            server = _servers[engine] = new() { IsMySql = engine == "mysql" };
+            server = _servers[engine] = new() { IsMySql = isMySql, Program = program };
             await server.InitializeAsync();
             await server.ExecuteScalarAsync("CREATE USER writer@localhost; SET GLOBAL time_zone = '+05:30'");
         }
