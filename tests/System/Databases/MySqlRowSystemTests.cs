@@ -62,6 +62,50 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
         (await ReadAsync("SELECT n FROM counters")).ShouldBe("1");
     }
 
+    [Theory]
+    [InlineData("terminal")]
+    [InlineData("runbook")]
+    public async Task Delete_CascadeThatTheUserCannotSee_ChangesTheLabel_AndTheSavedRowsAreRestored(string caller)
+    {
+        await AddInvoicesAsync();
+
+        var (review, request, run) = await Table.RunAsync(caller, "DELETE FROM orders WHERE id = 1");
+
+        $"{request["recap"]!["effect_label"]}".ShouldBe("effect unknown");
+        review.ShouldMention($"foreign key to {_name}.orders ... cannot see ... db grants {_name} --for cascades");
+        await UndoAsync((long)run["session_id"]!);
+        (await ReadAsync()).ShouldBe("stuck,paid");
+    }
+
+    [Fact]
+    public async Task Delete_UnseenCascadeThatNoPreviewAnnounced_DoesNotRun()
+    {
+        await AddInvoicesAsync();
+        var step = "{sql: 'DELETE FROM orders', rollback: auto}";
+        await fixture.Client.PutRunbookAsync($"rb-{_name}", $"database: {_name}\nsteps: [{step}]\n");
+
+        await ApproveAsync(await fixture.Client.StartSessionAsync(_name, $"rb-{_name}", "prod-standard"), "paused");
+
+        (await ReadAsync()).ShouldBe("stuck,paid");
+    }
+
+    [Fact]
+    public async Task Insert_ThatWasNotTried_SaysSo_InsteadOfStatingItsRows()
+    {
+        await _server.ExecuteScalarAsync($"""
+            CREATE TABLE {_name}.plans (id int AUTO_INCREMENT PRIMARY KEY, name varchar(9) UNIQUE, price decimal(4, 2));
+            INSERT INTO {_name}.plans VALUES (1, 'basic', 5)
+            """);
+
+        var (review, request, _) = await Table.RunAsync("terminal", "INSERT IGNORE INTO plans (name, price) VALUES ('basic', 7), ('pro', 9.999)");
+
+        review.ShouldMention("plans: up to 2 rows");
+        review.ShouldMention("not tried ... round ... skip");
+        review.ShouldNotContain("2 inserted");
+        $"{request["recap"]!["effect_label"]}".ShouldBe("can be undone");
+        (await ReadAsync("SELECT group_concat(price ORDER BY id) FROM plans")).ShouldBe("5.00,10.00");
+    }
+
     [Fact]
     public async Task Change_WithoutAnUndo_ThatWouldFail_IsRefusedBeforeItsApproval() =>
         (await fixture.RunFailingAsync("sql", _name, "UPDATE counters SET nope = 1", "--ticket", _name)).ShouldContain("Unknown column");
@@ -80,11 +124,25 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
         (await ReadAsync()).ShouldBe("stuck,paid");
     }
 
+    /// <summary>MariaDB hides the foreign keys of a table that the user can only read.</summary>
+    private Task<string?> AddInvoicesAsync()
+    {
+        var columns = $"(id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES {_name}.orders (id) ON DELETE CASCADE)";
+        return _server.ExecuteScalarAsync($"""
+            CREATE TABLE {_name}.notes {columns}; CREATE DATABASE {_name}_billing; CREATE TABLE {_name}_billing.invoices {columns};
+            INSERT INTO {_name}_billing.invoices VALUES (1); GRANT SELECT ON {_name}_billing.* TO writer
+            """);
+    }
+
     private async Task UndoAsync(long run) => await ApproveAsync(await PostAsync($"/api/v1/executions/{run}/undo", []), "completed");
 
     private async Task ApproveAsync(long run, string state)
     {
-        await fixture.Client.ApproveStepAsync(run, (int)(await WaitForAsync("waiting_for_approval"))["current_step"]!);
+        var step = (int)(await WaitForAsync("waiting_for_approval"))["current_step"]!;
+        await fixture.Client.ApproveStepAsync(run, step);
+        // A deletion and its undo need two approvers.
+        if ($"{(await fixture.Client.WaitUntilSettledAsync(run))["state"]}" == "waiting_for_approval")
+            await fixture.Client.ApproveStepAsync(run, step, voter: "approver2");
         await WaitForAsync(state);
 
         async Task<JsonNode> WaitForAsync(string expected)

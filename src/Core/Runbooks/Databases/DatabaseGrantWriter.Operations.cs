@@ -31,7 +31,7 @@ public static partial class DatabaseGrantWriter
         if (!url.StartsWith("postgres", StringComparison.Ordinal))
         {
             var grants = operations.Select(operation =>
-                WriteMySqlOperation(operation, QuoteMySqlDatabase(url), Quote(reader, '`') + "@'%'", Quote(writer, '`') + "@'%'"));
+                WriteMySqlOperation(operation, url, Quote(reader, '`') + "@'%'", Quote(writer, '`') + "@'%'"));
             return $"-- Run this as an administrator. MariaDB runs the /*M! lines, and MySQL the /*! lines.\n{string.Join('\n', grants)}\n";
         }
 
@@ -86,6 +86,7 @@ public static partial class DatabaseGrantWriter
                 log_lock_waits, work_mem, maintenance_work_mem, max_connections, max_wal_size, autovacuum_vacuum_cost_limit TO :"writer";
             \endif
             """,
+        DatabaseOperation.Cascades => "-- cascades: PostgreSQL shows every foreign key, so this needs no further right.",
         _ => """
             -- replication: manage slots and pause replay. Where pg_hba.conf allows it, this user can then copy all of the server's data.
             ALTER ROLE :"writer" REPLICATION;
@@ -93,7 +94,7 @@ public static partial class DatabaseGrantWriter
             """,
     };
 
-    private static string WriteMySqlOperation(DatabaseOperation operation, string database, string reader, string writer) => operation switch
+    private static string WriteMySqlOperation(DatabaseOperation operation, string url, string reader, string writer) => operation switch
     {
         DatabaseOperation.Monitoring => $"""
             -- monitoring: replication status, statistics, and other sessions' queries with the values in them.
@@ -109,17 +110,29 @@ public static partial class DatabaseGrantWriter
             """,
         DatabaseOperation.Maintenance => $"""
             -- maintenance: ANALYZE, OPTIMIZE, REPAIR, FLUSH and RESET.
-            GRANT SELECT, INSERT ON {database}.* TO {writer};
+            GRANT SELECT, INSERT ON {QuoteMySqlDatabase(url)}.* TO {writer};
             GRANT RELOAD ON *.* TO {writer};
             """,
         DatabaseOperation.Schema => $"""
             -- schema: create, alter, truncate and drop tables, views and indexes.
-            GRANT CREATE, ALTER, DROP, INDEX, REFERENCES, CREATE VIEW, CREATE TEMPORARY TABLES ON {database}.* TO {writer};
+            GRANT CREATE, ALTER, DROP, INDEX, REFERENCES, CREATE VIEW, CREATE TEMPORARY TABLES ON {QuoteMySqlDatabase(url)}.* TO {writer};
             """,
         DatabaseOperation.Settings => $"""
             -- settings: SET GLOBAL for any variable. MariaDB has no narrower right than SUPER.
             /*M! GRANT SUPER ON *.* TO {writer} */;
             /*!80000 GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO {writer} */;
+            """,
+        DatabaseOperation.Cascades => $"""
+            -- cascades: see the definitions of all tables, but none of their rows, so that a preview finds every foreign key.
+            -- MySQL needs this only if it denies this user information_schema.innodb_foreign.
+            /*M! GRANT REFERENCES ON *.* TO {writer} */;
+            -- To tell whether a change reaches another database's rows, the user must read their keys. Run the statements that this prints.
+            SELECT DISTINCT CONCAT('GRANT SELECT (`', REPLACE(c.column_name, '`', '``'), '`) ON `', REPLACE(c.table_schema, '`', '``'), '`.`',
+                REPLACE(c.table_name, '`', '``'), '` TO ', {Quote(writer, '\'')}, ';') AS `-- To check other databases, run:`
+            FROM information_schema.key_column_usage c JOIN information_schema.referential_constraints k
+                ON k.constraint_schema = c.constraint_schema AND k.table_name = c.table_name AND k.constraint_name = c.constraint_name
+            WHERE c.referenced_table_schema = {Quote(ReadName(url).Replace(@"\", @"\\"), '\'')} AND c.table_schema <> c.referenced_table_schema
+                AND (k.delete_rule NOT IN ('RESTRICT', 'NO ACTION') OR k.update_rule NOT IN ('RESTRICT', 'NO ACTION'));
             """,
         _ => $"""
             -- replication: start, stop and configure a replica, and purge binary logs.

@@ -9,4 +9,5 @@ public enum DatabaseOperation
     Schema,
     Settings,
     Replication,
+    Cascades,
 }

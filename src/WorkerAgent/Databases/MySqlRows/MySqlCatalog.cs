@@ -5,12 +5,15 @@ using MySqlConnector;
 namespace Cavra.Actors.WorkerAgent.Databases.MySqlRows;
 
 /// <summary>Reads table definitions, and refuses whatever a rollback or an undo might not reverse. It needs no further privilege.</summary>
-internal sealed class MySqlCatalog(MySqlRowConnection connection)
+/// <param name="refusesUnseenCascades">Whether a <see cref="UnseenCascade.Known"/> cascade is an error, and not just a warning.</param>
+internal sealed class MySqlCatalog(MySqlRowConnection connection, bool refusesUnseenCascades = false)
 {
     private const string CountOpenedSql = "SHOW SESSION STATUS WHERE variable_name IN ('Table_open_cache_hits', 'Table_open_cache_misses')";
 
     private readonly Dictionary<(string Schema, string Table), MySqlTable> _tables = [];
     private readonly HashSet<(string Table, string Event)> _checkedEvents = [];
+    private readonly Dictionary<(string Table, string Event), UnseenCascade> _hiddenKeys = [];
+    private readonly MySqlForeignKeyReader _foreignKeys = new(connection);
 
     internal async Task<MySqlTable> ReadAsync(string schema, string name)
     {
@@ -27,17 +30,22 @@ internal sealed class MySqlCatalog(MySqlRowConnection connection)
             SELECT column_name, LOWER(data_type), character_set_name, column_type, LOWER(extra), datetime_precision, column_default
             FROM information_schema.columns WHERE {filter} ORDER BY ordinal_position
             """);
-        var indexes = (await connection.QueryTextAsync(
-            $"SELECT index_name, column_name FROM information_schema.statistics WHERE {filter} AND non_unique = 0 ORDER BY seq_in_index"))
-            .ToLookup(row => row[0]!, row => row[1] ?? "", StringComparer.Ordinal);
+        var indexed = await connection.QueryTextAsync(
+            $"SELECT index_name, column_name, non_unique FROM information_schema.statistics WHERE {filter} ORDER BY seq_in_index");
+        var indexes = indexed.Where(row => row[2] == "0").ToLookup(row => row[0]!, row => row[1] ?? "", StringComparer.Ordinal);
         if (!indexes.Contains("PRIMARY"))
             throw new RowChangeException($"{displayed} has no primary key");
         var definition = new RowTable(displayed, displayed, [.. columns.Select(ToDefinition)], [.. indexes["PRIMARY"]], []);
         var keys = indexes.Select(definition.FindPositions).Where(key => !key.Contains(-1));
-        return _tables[(schema, name)] = new(quoted, definition, [.. columns.Select(ToColumn)], [.. keys], await ReadCascadesAsync(definition));
+        var (cascades, isComplete) = await _foreignKeys.ReadAsync(definition);
+        return _tables[(schema, name)] = new(quoted, definition, [.. columns.Select(ToColumn)], [.. keys], cascades)
+        {
+            MayHaveHiddenCascades = !isComplete,
+            IndexedColumns = definition.FindPositions(indexed.Select(row => row[1] ?? "")),
+        };
     }
 
-    /// <summary>Throws if a trigger fires for one of the events, such as <c>UPDATE</c>, or a foreign key that the user cannot see does.</summary>
+    /// <summary>Throws if a trigger fires for one of the events, such as <c>UPDATE</c>. It also looks for their hidden foreign keys.</summary>
     internal async Task RefuseTriggersAsync(MySqlTable table, params string[] events)
     {
         var pending = events.Where(each => _checkedEvents.Add((table.Name, each))).ToList();
@@ -52,6 +60,32 @@ internal sealed class MySqlCatalog(MySqlRowConnection connection)
             throw new RowChangeException($"{table.Name} has a trigger");
         foreach (var each in pending)
             await RefuseHiddenEffectsAsync(table, each);
+    }
+
+    /// <summary>
+    /// Throws if deleting the rows, or changing the given columns in them, would make a foreign key change other rows. Returns what cannot be
+    /// ruled out. <see cref="RefuseTriggersAsync"/> must have checked the event.
+    /// </summary>
+    internal async Task<UnseenCascade> RefuseCascadesAsync(MySqlTable table, List<string?[]> rows, int[]? changedColumns)
+    {
+        // A foreign key can refer only to indexed columns.
+        if (rows.Count == 0 || changedColumns?.Intersect(table.IndexedColumns).Any() == false)
+            return UnseenCascade.None;
+        var unseen = _hiddenKeys[(table.Name, changedColumns is null ? "DELETE" : "UPDATE")];
+        var cascades = table.Cascades
+            .Where(cascade => changedColumns is null ? cascade.OnDelete : cascade.OnUpdate && cascade.Referenced.Intersect(changedColumns).Any());
+        foreach (var cascade in cascades)
+        {
+            var isUsed = await connection.HasReferringRowsAsync(table, cascade, rows);
+            if (isUsed == true)
+                throw new RowChangeException($"a foreign key would also change rows of {cascade.Child.Replace("`", "", StringComparison.Ordinal)}");
+            if (isUsed is null)
+                unseen = UnseenCascade.Known;
+        }
+
+        if (unseen == UnseenCascade.Known && refusesUnseenCascades)
+            throw RowChangeException.ForUnseenCascade([table.Name]);
+        return unseen;
     }
 
     /// <summary>Throws if the statement names a view or a stored function, whose code could write anywhere.</summary>
@@ -86,34 +120,8 @@ internal sealed class MySqlCatalog(MySqlRowConnection connection)
 
     private static bool HasExtra(string?[] row, string text) => row[4]?.Contains(text, StringComparison.Ordinal) == true;
 
-    private static bool Cascades(string? rule) => rule is not ("RESTRICT" or "NO ACTION");
-
-    private async Task<List<MySqlCascade>> ReadCascadesAsync(RowTable table)
-    {
-        var (schema, name) = MySqlTable.ParseName(table.Name);
-        var constraints = await connection.QueryTextAsync($"""
-            SELECT constraint_schema, table_name, constraint_name, delete_rule, update_rule FROM information_schema.referential_constraints
-            WHERE unique_constraint_schema = {MySqlValueCodec.FormatText(schema)} AND referenced_table_name = {MySqlValueCodec.FormatText(name)}
-            """);
-        var cascades = new List<MySqlCascade>();
-        foreach (var row in constraints)
-        {
-            var columns = await connection.QueryTextAsync($"""
-                SELECT column_name, referenced_column_name FROM information_schema.key_column_usage
-                WHERE table_schema = {MySqlValueCodec.FormatText(row[0]!)} AND table_name = {MySqlValueCodec.FormatText(row[1]!)}
-                    AND constraint_name = {MySqlValueCodec.FormatText(row[2]!)} AND referenced_column_name IS NOT NULL ORDER BY ordinal_position
-                """);
-            var referenced = columns.Select(
-                pair => Array.FindIndex(table.Columns, column => column.Name.Equals(pair[1], StringComparison.OrdinalIgnoreCase)));
-            var child = $"{MySqlTable.Quote(row[0]!)}.{MySqlTable.Quote(row[1]!)}";
-            cascades.Add(new(child, [.. columns.Select(pair => pair[0]!)], [.. referenced], Cascades(row[3]), Cascades(row[4])));
-        }
-
-        return cascades;
-    }
-
     /// <summary>
-    /// MySQL shows triggers only to users who may create them, and both servers hide the foreign keys of other users' tables. However, a
+    /// MySQL shows triggers only to users who may create them, and MariaDB hides the foreign keys of other users' tables. However, a
     /// statement opens all of those tables even if it matches no row, and the session counts them.
     /// </summary>
     private async Task RefuseHiddenEffectsAsync(MySqlTable table, string triggerEvent)
@@ -134,9 +142,24 @@ internal sealed class MySqlCatalog(MySqlRowConnection connection)
         if (hasTrigger)
             throw new RowChangeException($"{table.Name} has a trigger");
         // This also proves the privilege that the undo needs.
-        var referring = await CountOpenedTablesAsync(empty) - alone;
-        if (triggerEvent == "DELETE" && !table.Cascades.Exists(cascade => cascade.OnDelete) && referring > table.Cascades.Count)
-            throw new RowChangeException($"a table that the write user cannot see refers to {table.Name}");
+        var others = await CountOpenedTablesAsync(empty) - alone;
+        if (triggerEvent != "INSERT")
+            _hiddenKeys[(table.Name, triggerEvent)] = await FindHiddenKeysAsync(table, triggerEvent == "DELETE", others);
+    }
+
+    /// <param name="opened">How many other tables the statement opens. Only MariaDB opens exactly those that it can change.</param>
+    private async Task<UnseenCascade> FindHiddenKeysAsync(MySqlTable table, bool isDelete, long opened)
+    {
+        if (!table.MayHaveHiddenCascades)
+            return UnseenCascade.None;
+        if (!connection.IsMariaDb)
+            return UnseenCascade.Possible;
+        if (opened == 0)
+            return UnseenCascade.None;
+        if (isDelete && !table.Cascades.Exists(cascade => cascade.OnDelete))
+            return UnseenCascade.Known;
+        // The surplus can also come from the triggers and keys of a visible table, or from a key to other columns.
+        return opened > await _foreignKeys.CountReachedTablesAsync(table, isDelete) ? UnseenCascade.Possible : UnseenCascade.None;
     }
 
     /// <summary>The first execution also opens the tables that hold the definitions.</summary>

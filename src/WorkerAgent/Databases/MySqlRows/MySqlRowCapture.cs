@@ -13,14 +13,17 @@ namespace Cavra.Actors.WorkerAgent.Databases.MySqlRows;
 internal sealed class MySqlRowCapture
 {
     private readonly MySqlRowConnection _connection;
+    private readonly MySqlCatalog _catalog;
     private readonly SqlStatement _statement;
     private readonly MySqlChangeSyntax _syntax;
     private readonly MySqlTable _table;
     private readonly int[] _assigned;
+    private UnseenCascade _unseen;
 
-    private MySqlRowCapture(MySqlRowConnection connection, SqlStatement statement, MySqlChangeSyntax syntax, MySqlTable table)
+    private MySqlRowCapture(MySqlRowConnection connection, MySqlCatalog catalog, SqlStatement statement, MySqlChangeSyntax syntax, MySqlTable table)
     {
         _connection = connection;
+        _catalog = catalog;
         _statement = statement;
         _syntax = syntax;
         _table = table;
@@ -34,7 +37,7 @@ internal sealed class MySqlRowCapture
         MySqlRowConnection connection, MySqlCatalog catalog, SqlStatement statement, MySqlChangeSyntax syntax)
     {
         var table = await catalog.ReadAsync(syntax.Schema ?? connection.Schema, syntax.Table);
-        var capture = new MySqlRowCapture(connection, statement, syntax, table);
+        var capture = new MySqlRowCapture(connection, catalog, statement, syntax, table);
         if (capture._assigned.Contains(-1) || syntax.Columns.Any(name => table.FindColumn(name) < 0))
             throw new RowChangeException($"it sets a column that is not in {table.Name}");
         if (syntax.Kind == MySqlChangeKind.Update && capture._assigned.Intersect(table.Key.Append(table.Counter)).Any())
@@ -82,7 +85,7 @@ internal sealed class MySqlRowCapture
     {
         var (before, after, count) = Inserts(_syntax) ? await InsertAsync() : await ChangeAsync();
         var sides = before.Select(row => new RowChange(row, null)).Concat(after.Select(row => new RowChange(null, row)));
-        var change = new TableChange(_table.Definition, RowChange.Pair(sides, _table.Key).FindAll(HasStoredDifference));
+        var change = new TableChange(_table.Definition, RowChange.Pair(sides, _table.Key).FindAll(HasStoredDifference)) { UnseenCascade = _unseen };
         var countPerUpdate = Inserts(_syntax) ? 2 : 1;
         return change.Inserted + change.Deleted + (change.Updated * countPerUpdate) == count ? change : null;
     }
@@ -97,7 +100,7 @@ internal sealed class MySqlRowCapture
         var limit = _syntax.HasLimit ? "" : FormattableString.Invariant($" LIMIT {RowCapture.MaxRows + 1}");
         var found = await QueryExcerptAsync(query.Append(limit), _table.Key);
         var before = await _connection.ReadMatchingAsync(_table, _table.Key, found.DistinctBy(_table.Definition.FormatKey));
-        await _connection.RefuseCascadesAsync(_table, before, _syntax.Kind == MySqlChangeKind.Delete ? null : ListUpdatedColumns());
+        _unseen = await _catalog.RefuseCascadesAsync(_table, before, _syntax.Kind == MySqlChangeKind.Delete ? null : ListUpdatedColumns());
         var count = await _connection.ExecuteAsync(_statement);
         return (before, await _connection.ReadMatchingAsync(_table, _table.Key, before), count);
     }
@@ -114,7 +117,7 @@ internal sealed class MySqlRowCapture
         var highest = await ReadHighestCounterAsync();
         var before = await ReadByUniqueKeysAsync(given, overwrites);
         if (overwrites)
-            await _connection.RefuseCascadesAsync(_table, before, _syntax.Kind == MySqlChangeKind.Replace ? null : ListUpdatedColumns());
+            _unseen = await _catalog.RefuseCascadesAsync(_table, before, _syntax.Kind == MySqlChangeKind.Replace ? null : ListUpdatedColumns());
         var count = await _connection.ExecuteAsync(_statement);
         var after = await ReadByUniqueKeysAsync(given, overwrites);
         after.AddRange(await _connection.ReadMatchingAsync(_table, _table.Key, before, overwrites));

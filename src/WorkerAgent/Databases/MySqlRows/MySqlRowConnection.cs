@@ -2,6 +2,7 @@ using System.Data.Common;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Connectors.Sql;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
+using MySqlConnector;
 
 namespace Cavra.Actors.WorkerAgent.Databases.MySqlRows;
 
@@ -114,20 +115,25 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
         return found;
     }
 
-    /// <summary>Throws if deleting the rows, or changing the given columns in them, would make a foreign key change other rows.</summary>
-    internal async Task RefuseCascadesAsync(MySqlTable table, List<string?[]> rows, int[]? changedColumns)
+    /// <summary>Returns whether a row of the key's table refers to one of the rows, or null if the user cannot read that table.</summary>
+    internal async Task<bool?> HasReferringRowsAsync(MySqlTable table, MySqlCascade cascade, List<string?[]> rows)
     {
-        var cascades = table.Cascades
-            .Where(cascade => changedColumns is null ? cascade.OnDelete : cascade.OnUpdate && cascade.Referenced.Intersect(changedColumns).Any());
-        foreach (var cascade in cascades)
+        bool? isFound = false;
+        await ForEachChunkAsync(table, cascade.Referenced, rows, async chunk =>
         {
-            await ForEachChunkAsync(table, cascade.Referenced, rows, async chunk =>
+            if (isFound != false)
+                return;
+            var condition = table.FormatMatch(cascade.Referenced, chunk, cascade.ChildColumns);
+            try
             {
-                var condition = table.FormatMatch(cascade.Referenced, chunk, cascade.ChildColumns);
-                if (await QueryTextAsync($"SELECT 1 FROM {cascade.Child} WHERE {condition} LIMIT 1 LOCK IN SHARE MODE") is not [])
-                    throw new RowChangeException($"a foreign key would also change rows of {cascade.Child.Replace("`", "", StringComparison.Ordinal)}");
-            });
-        }
+                isFound = await QueryTextAsync($"SELECT 1 FROM {cascade.Child} WHERE {condition} LIMIT 1 LOCK IN SHARE MODE") is not [];
+            }
+            catch (MySqlException error) when (SqlErrorReporter.IsMissingPrivilege(error))
+            {
+                isFound = null;
+            }
+        });
+        return isFound;
     }
 
     private static string? ToText(object value) => value switch

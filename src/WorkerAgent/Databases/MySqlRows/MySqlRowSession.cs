@@ -24,6 +24,9 @@ internal sealed class MySqlRowSession(
 
     internal TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>Whether a change or undo fails if a foreign key is known to lead to a table that the user cannot read.</summary>
+    internal bool RefusesUnseenCascades { get; init; }
+
     public Task<RowPreview> PreviewAsync(IReadOnlyList<SqlStatement> statements, bool rehearsesUndo)
     {
         return RowPreview.CreateAsync(RunAsync, RepeatAsync, time, cancellationToken);
@@ -39,14 +42,15 @@ internal sealed class MySqlRowSession(
         IReadOnlyList<SqlStatement> statements, UndoExemptions exemptions, Func<SavedRows, Task<bool>> confirm) =>
         ChangeAsync<(SavedRows, CommitOutcome?)>(statements, isTrial: false, async (_, changes) =>
         {
-            var saved = new SavedRows(changes, exemptions);
+            var unseen = UnseenCascadeFormatter.ListTables(changes);
+            var saved = new SavedRows(changes, exemptions with { UnseenCascadeTables = unseen.Count == 0 ? null : unseen });
             return (saved, await confirm(saved) ? await CommitAsync(saved) : null);
         });
 
     public Task<(List<RowUndo> Undos, CommitOutcome? Outcome)> UndoAsync(IEnumerable<SavedRows> records, Func<List<RowUndo>, bool> confirm) =>
         RunTransactionAsync<(List<RowUndo>, CommitOutcome?)>(needsSnapshot: false, async connection =>
         {
-            var undoer = new MySqlRowUndoer(connection, new(connection));
+            var undoer = new MySqlRowUndoer(connection, new(connection, RefusesUnseenCascades));
             var undos = new List<RowUndo>();
             foreach (var saved in records)
                 undos.Add(await undoer.UndoAsync(saved));
@@ -85,7 +89,7 @@ internal sealed class MySqlRowSession(
         var parsed = MySqlRowScript.Parse(statements.Select(each => each.Text)) ?? throw new RowChangeException(MySqlRowScript.SupportedClause);
         return RunTransactionAsync(parsed.Exists(MySqlRowCapture.Inserts), async connection =>
         {
-            var catalog = new MySqlCatalog(connection);
+            var catalog = new MySqlCatalog(connection, RefusesUnseenCascades);
             var captures = new List<MySqlRowCapture>();
             foreach (var (index, statement) in statements.Index())
                 captures.Add(await SqlErrorReporter.TrackAsync(index, MySqlRowCapture.PrepareAsync(connection, catalog, statement, parsed[index])));

@@ -22,13 +22,13 @@ internal sealed class MySqlRowUndoer(MySqlRowConnection connection, MySqlCatalog
             var current = await ReadCurrentAsync(table, change.Rows);
             var conflicts = change.Rows.Zip(current, (row, now) => new RowChange(row.New, now)).Where(row => Differs(table, row)).ToList();
             var edits = change.Rows.Zip(current, Reverse).Where(row => Differs(table, row)).ToList();
-            await CheckAsync(table, edits);
+            var unseen = await CheckAsync(table, edits);
             await connection.RestoreAsync(() => WriteAsync(table, edits));
             var restored = await ReadCurrentAsync(table, edits);
             if (edits.Zip(restored).Any(pair => Differs(table, new(pair.First.New, pair.Second))))
                 throw new RowChangeException($"the server does not store the earlier values of {table.Name} exactly");
             if (edits.Count > 0)
-                undo.Changes.Add(new(table.Definition, edits));
+                undo.Changes.Add(new(table.Definition, edits) { UnseenCascade = unseen });
             if (conflicts.Count > 0)
                 undo.Conflicts.Add(new(table.Definition, conflicts));
         }
@@ -92,7 +92,7 @@ internal sealed class MySqlRowUndoer(MySqlRowConnection connection, MySqlCatalog
         return [.. rows.Select(row => found[FormatKey(table, row)].FirstOrDefault())];
     }
 
-    private async Task CheckAsync(MySqlTable table, List<RowChange> edits)
+    private async Task<UnseenCascade> CheckAsync(MySqlTable table, List<RowChange> edits)
     {
         var updates = edits.FindAll(row => row.IsUpdate);
         if (updates.Count > 0)
@@ -100,8 +100,9 @@ internal sealed class MySqlRowUndoer(MySqlRowConnection connection, MySqlCatalog
         if (updates.Count < edits.Count)
             await catalog.RefuseTriggersAsync(table, "INSERT", "DELETE");
         var changedColumns = table.Definition.Positions.Where(column => updates.Exists(row => row.HasChanged(column)));
-        await connection.RefuseCascadesAsync(table, updates.ConvertAll(row => row.Old!), [.. changedColumns]);
-        await connection.RefuseCascadesAsync(table, [.. edits.Where(row => row.New is null).Select(row => row.Old!)], null);
+        var ofUpdates = await catalog.RefuseCascadesAsync(table, updates.ConvertAll(row => row.Old!), [.. changedColumns]);
+        var ofDeletions = await catalog.RefuseCascadesAsync(table, [.. edits.Where(row => row.New is null).Select(row => row.Old!)], null);
+        return ofUpdates > ofDeletions ? ofUpdates : ofDeletions;
     }
 
     /// <summary>A row that needs another to be written first is tried again in the next pass, in the opposite direction.</summary>

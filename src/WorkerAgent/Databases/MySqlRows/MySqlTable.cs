@@ -23,6 +23,11 @@ internal sealed record MySqlTable(string QuotedName, RowTable Definition, MySqlC
 {
     internal string Name => Definition.Name;
 
+    /// <summary>Whether <see cref="Cascades"/> has only the keys of the tables on which the user has privileges.</summary>
+    internal bool MayHaveHiddenCascades { get; init; }
+
+    internal int[] IndexedColumns { get; init; } = [];
+
     internal int[] Key { get; } = Definition.FindPositions(Definition.Key);
 
     internal int[] WritableColumns { get; } = [.. Definition.Positions.Where(column => !Definition.Columns[column].IsComputed)];

@@ -12,6 +12,12 @@ internal sealed class RowChangeException(string message, Exception? cause = null
     /// <summary>Whether another writer can be the cause, so that a second attempt may succeed.</summary>
     internal bool MayBeRace { get; init; }
 
+    /// <summary>Whether more privileges would let Cavra check a foreign key.</summary>
+    internal bool HasUnseenCascade { get; init; }
+
+    internal static RowChangeException ForUnseenCascade(IReadOnlyCollection<string> tables) =>
+        new(UnseenCascadeFormatter.Describe(tables)!) { HasUnseenCascade = true };
+
     internal static RowChangeException ForUnknownRows() =>
         new("the server counts other changed rows than those that Cavra can find") { MayBeRace = true };
 

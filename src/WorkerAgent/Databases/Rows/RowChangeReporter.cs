@@ -22,7 +22,7 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
     internal static string FormatCount(long rows) => rows == 1 ? "1 row" : $"{rows} rows";
 
     internal static string FormatCounts(IEnumerable<TableChange> changes) => string.Concat(
-        changes.SelectMany(SplitByAction).Select(part => $"{part.Verb} {part.Change.Table.Name}: {FormatCount(part.Change.Rows.Count)}\n"));
+        changes.SelectMany(SplitByAction).Select(part => $"{part.Verb} {part.Change.Table.Name}: {FormatSize(part.Change)}\n"));
 
     internal static IEnumerable<string> ListResults(IEnumerable<TableChange> changes) =>
         changes.SelectMany(SplitByAction).Select(part => $"{part.Participle} {FormatCount(part.Change.Rows.Count)} of {part.Change.Table.Name}");
@@ -69,7 +69,8 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
             .Concat(changes.SelectMany(SplitByAction).Select(part => (part, IsByOthers: false)));
         foreach (var ((verb, participle, change), isByOthers) in parts)
         {
-            var title = $"{change.Table.Name}: {change.Rows.Count} {participle}{(isByOthers ? " by others since" : "")}";
+            var action = change.IsUntried ? "given, not tried" : participle;
+            var title = $"{change.Table.Name}: {change.Rows.Count} {action}{(isByOthers ? " by others since" : "")}";
             if (!await TryWriteDifferenceAsync(title, new(change.Table.Name, verb, change.Rows.Count, isByOthers), change))
                 return false;
         }
@@ -101,6 +102,8 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
             await context.Invocation.Pump.ReportEvidenceAsync(new(0, RowChangeRecord.ChunkType, "") { RowChange = record });
         }
     }
+
+    private static string FormatSize(TableChange change) => (change.IsUntried ? "up to " : "") + FormatCount(change.Rows.Count);
 
     private static IEnumerable<(string Verb, string Participle, TableChange Change)> SplitByAction(TableChange change) => change.Rows
         .GroupBy(row => row.New is null ? (Order: 0, Verb: "delete", Participle: "deleted")

@@ -49,10 +49,14 @@ internal sealed class RowRestorer(DatabaseStepContext context, IRowSession sessi
         if (conflicts.Count > 0)
             warnings.Insert(0, $"Warning: {RowChangeReporter.FormatConflicts(conflicts)}. Approving restores anyway.");
         var changes = ListChanges(undos);
+        var earlierTables = undos.SelectMany(undo => undo.Exemptions.UnseenCascadeTables ?? []);
+        var unseen = UnseenCascadeFormatter.Describe([.. UnseenCascadeFormatter.ListTables(changes).Union(earlierTables, StringComparer.Ordinal)]);
+        if (unseen is not null)
+            warnings.Add(UnseenCascadeFormatter.FormatWarning(unseen, context.Database.Name));
         var computed = changes.Where(change => change.Rows.Any(row => row.IsDerived)).Select(change => change.Table.Root).Distinct();
         warnings.AddRange(computed.Select(table => $"Triggers compute values in {table} when the undo runs, so those can differ from this preview."));
         var result = await _reporter.CompletePreviewAsync(changes, conflicts, warnings, text => _reporter.ComputeHash(text + FormatEffect(undos)));
-        return result with { Preview = new UndoPreview(records, Describe(undos)), HasPreviewGap = computed.Any() };
+        return result with { Preview = new UndoPreview(records, Describe(undos)), HasPreviewGap = computed.Any() || unseen is not null };
     }
 
     internal async Task<StepExecutionResult> UndoRunAsync()

@@ -9,6 +9,9 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 /// <summary>Runs the stages of a database step that has an automatic preview or rollback.</summary>
 internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession session, CancellationToken cancellationToken)
 {
+    private const string UntriedWarning = "Warning: the insert was not tried, because that would use up IDs. "
+        + "The server may round or convert the given values, and skip or reject rows.";
+
     private readonly StepExecution _step = context.Invocation.Step;
     private readonly RowChangeReporter _reporter = new(context);
     private long? _savedPosition;
@@ -19,7 +22,11 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         var timeout = context.Invocation.Step.Timeout / 3;
         await using IRowSession session = context.Database.IsPostgres
             ? new RowChangeSession(context.Connections.OpenPostgresAsync, time, cancellationToken) { StatementTimeout = timeout }
-            : new MySqlRowSession(context.Connections.OpenMySqlAsync, time, cancellationToken) { TransactionTimeout = timeout };
+            : new MySqlRowSession(context.Connections.OpenMySqlAsync, time, cancellationToken)
+            {
+                TransactionTimeout = timeout,
+                RefusesUnseenCascades = RequiresWholeUndo(context.Invocation.Step),
+            };
         var runner = new RowStepRunner(context, session, cancellationToken);
         var restorer = new RowRestorer(context, session);
         try
@@ -41,11 +48,17 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
             var failure = RowFailures.FromException(error, context.Results);
             if (SqlErrorReporter.IsMissingPrivilege(error) && context.Database.IsPostgres)
                 context.Results.AddMessage($"HINT:  For a preview or undo, {context.Connections.User} must also read the tables that triggers change.");
+            if (error is RowChangeException { HasUnseenCascade: true })
+                context.Results.AddMessage($"HINT:  {UnseenCascadeFormatter.FormatAdvice(context.Database.Name)}");
             if (error is RowChangeException && context.Invocation.Step.Planned!.Undo is null)
                 context.Results.AddMessage("HINT:  To run the SQL without a preview and undo, write its rollback or say why it has none.");
             return session.MayHaveCommitted ? failure : RowFailures.MarkUnchanged(failure);
         }
     }
+
+    /// <summary>The undo of a finished run has an approval of its own, which warns instead.</summary>
+    private static bool RequiresWholeUndo(StepExecution step) =>
+        step.Planned!.Undo is null && UnsavedRowRunner.FindChange(step).Database is { IsUndoOptional: false };
 
     private async Task<StepExecutionResult> PreviewAsync()
     {
@@ -53,9 +66,16 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         var preview = await session.PreviewAsync(context.Statements, rehearsesUndo: previewed.Rollback is { Automatic: true });
         CheckRowLimit(preview.Changes);
         var warnings = preview.Exemptions.FormatWarnings().ToList();
+        var unseen = UnseenCascadeFormatter.Describe(UnseenCascadeFormatter.ListTables(preview.Changes));
+        if (unseen is not null)
+            warnings.Add(UnseenCascadeFormatter.FormatWarning(unseen, context.Database.Name));
+        var hasUntried = preview.Changes.Exists(change => change.IsUntried);
+        if (hasUntried)
+            warnings.Add(UntriedWarning);
         var result = await _reporter.CompletePreviewAsync(preview.Changes, [], warnings, text => ComputeDigest(text, preview.Times));
         await _reporter.WriteQueryResultsAsync(session.QueryResults);
-        return result with { Preview = preview };
+        var findings = unseen is null ? null : new ChangeFindings { HasSaved = true, Loss = unseen };
+        return result with { Preview = preview, HasPreviewGap = hasUntried || unseen is not null, Findings = findings };
     }
 
     /// <summary>A repeated preview keeps the approved digest if only time has passed.</summary>
@@ -91,6 +111,7 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         if (_step.Planned!.Preview is not null && (_step.ApprovedPreview as RowPreview)?.Matches(saved.Changes) != true)
             return false;
         CheckRowLimit(saved.Changes);
+        CheckUnseenCascades(saved.Changes);
         if (_step.SavedObjects is { } store && saved.Changes.Count > 0)
             _savedPosition = await store.AddAsync(saved, cancellationToken);
         await context.Invocation.EnsureLease();
@@ -115,8 +136,19 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         }
     }
 
+    /// <summary>Without the preview's warning, approvers expect an undo that restores everything.</summary>
+    private void CheckUnseenCascades(IEnumerable<TableChange> changes)
+    {
+        var announced = UnseenCascadeFormatter.ListTables((_step.ApprovedPreview as RowPreview)?.Changes ?? []);
+        if (UnseenCascadeFormatter.ListTables(changes).Except(announced, StringComparer.Ordinal).ToList() is [_, ..] tables)
+            throw RowChangeException.ForUnseenCascade(tables);
+    }
+
     private void CheckRowLimit(IReadOnlyCollection<TableChange> changes)
     {
+        // This limit includes the rows that cascades change.
+        if (context.Database.CountsAllRows && UnseenCascadeFormatter.ListTables(changes) is { Count: > 0 } uncounted)
+            throw RowChangeException.ForUnseenCascade(uncounted);
         var total = changes.Sum(change => change.Rows.Count);
         if (context.Database.CountsAllRows && total > context.Database.MaxRows)
         {

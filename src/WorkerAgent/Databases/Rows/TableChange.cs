@@ -12,6 +12,8 @@ internal sealed record TableChange(RowTable Table, IReadOnlyList<RowChange> Rows
     /// <summary>Whether the rows are the values of an insertion that was not tried. Such changes come last.</summary>
     internal bool IsUntried { get; init; }
 
+    internal UnseenCascade UnseenCascade { get; init; }
+
     internal ExecutionClock Clock { get; init; }
 
     internal int Deleted => Rows.Count(row => row.New is null);

@@ -1,6 +1,8 @@
+using System.Text.Json.Serialization;
+
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 
-/// <summary>What an undo cannot restore, because it fires the same triggers as the change.</summary>
+/// <summary>What an undo cannot restore, mostly because it fires the same triggers as the change.</summary>
 internal sealed record UndoExemptions
 {
     /// <summary>Tables to which triggers only append, such as an audit log. Their rows stay.</summary>
@@ -17,6 +19,10 @@ internal sealed record UndoExemptions
 
     /// <summary>The columns that the rehearsal had to write after triggers. Null before it, and in records of earlier releases.</summary>
     public HashSet<string>? RepairedColumns { get; init; }
+
+    /// <summary>The changed tables whose foreign keys may have changed rows that were not saved, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HashSet<string>? UnseenCascadeTables { get; init; }
 
     internal static string FormatColumn(RowTable table, int column) => $"{table.Root}.{table.Columns[column].Name}";
 

@@ -13,7 +13,11 @@ internal sealed record MySqlDatabase(MariaDbServer Server, string Name)
 {
     public static List<SqlStatement> Parse(string sql) => [.. SqlScript.Parse(new() { Argv = [sql] }, isPostgres: false, out _)];
 
-    public MySqlRowSession CreateSession() => new(OpenWriterAsync, TimeProvider.System, TestContext.Current.CancellationToken);
+    /// <summary>The user that Cavra logs in as.</summary>
+    public string Writer { get; init; } = "writer";
+
+    public MySqlRowSession CreateSession(bool refusesUnseenCascades = false) =>
+        new(OpenWriterAsync, TimeProvider.System, TestContext.Current.CancellationToken) { RefusesUnseenCascades = refusesUnseenCascades };
 
     public async Task<MySqlConnection> ConnectAsync()
     {
@@ -22,12 +26,18 @@ internal sealed record MySqlDatabase(MariaDbServer Server, string Name)
         return connection;
     }
 
-    /// <summary>Runs a script, which can define triggers, with the command-line client.</summary>
-    public async Task RunClientAsync(string script)
+    /// <summary>Runs a script, which can define triggers, with the command-line client, and returns its rows.</summary>
+    public async Task<string> RunClientAsync(string script)
     {
         string[] arguments = ["--no-defaults", $"--socket={Server.SocketPath}", "--user=app", "--default-character-set=utf8mb4", "--silent", Name];
-        using var client = Process.Start(
-            new ProcessStartInfo("mariadb", arguments) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardError = true })!;
+        using var client = Process.Start(new ProcessStartInfo("mariadb", arguments)
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        var rows = client.StandardOutput.ReadToEndAsync();
         var errors = client.StandardError.ReadToEndAsync();
         await Record.ExceptionAsync(async () =>
         {
@@ -36,6 +46,7 @@ internal sealed record MySqlDatabase(MariaDbServer Server, string Name)
         });
         await client.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(5));
         client.ExitCode.ShouldBe(0, await errors);
+        return await rows;
     }
 
     public async Task<List<string[]>> QueryAsync(string sql)
@@ -114,7 +125,7 @@ internal sealed record MySqlDatabase(MariaDbServer Server, string Name)
     {
         var settings = new MySqlConnectionStringBuilder(Server.ConnectionString)
         {
-            UserID = "writer",
+            UserID = Writer,
             Database = Name,
             UseAffectedRows = true,
             AllowUserVariables = true,

@@ -91,6 +91,16 @@ internal static class RefusedUndoRules
     /// <summary>Corrects the planned effect with what the target has reported.</summary>
     public static StepEffect Apply(StepEffect effect, Session session, PlannedStep step)
     {
+        effect = ApplyRefusals(effect, session, step);
+        return effect.Reversal == Reversal.Exact && MayChangeUnsavedRows(session, step) ? effect with { Reversal = Reversal.Unknown } : effect;
+    }
+
+    /// <summary>Returns whether the step's preview could not rule out changes to other rows than those that are saved.</summary>
+    private static bool MayChangeUnsavedRows(Session session, PlannedStep step) =>
+        step.Database is not null && InspectionFold.FindProgress(session, step) is { Findings.Loss: not null };
+
+    private static StepEffect ApplyRefusals(StepEffect effect, Session session, PlannedStep step)
+    {
         if (step.OfferedUndo is not null)
             return effect with { Reversal = OfferedUndoRules.GetReversal(session, step) };
         if (!IsOptional(step))
