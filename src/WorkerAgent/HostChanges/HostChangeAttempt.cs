@@ -88,6 +88,8 @@ internal sealed class HostChangeAttempt
         var isUnchanged = !recorded.HasFailed && recorded.Has("unchanged") && !_step.Planned!.HostChange!.IsPartial;
         foreach (var service in recorded.GetLines("stopped"))
             await _client.WriteAsync($"Warning: {service[0]} did not stay up after it was started.\n");
+        if (result.Outcome == StepOutcome.Succeeded && recorded.GetValue("unmerged") is { } tree)
+            result = Fail(result, StepReason.ExpectationFailed, $"git left conflict markers in some files of {tree}");
         if (_saved!.Has("offered") && result.Outcome != StepOutcome.NotRun)
             return CompleteOffered(result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) }, recorded);
         if (recorded.GetValue("unhealthy") is { } unhealthy)

@@ -80,7 +80,7 @@ internal sealed class HostReport
         ^( end | last | unchanged | reverted | (error|note|warning|acl|capabilities|attributes|uncertain|busy|tree|mounts)\t.+
         | device\t[^\t]+\t[0-9]+ | space\t[^\t]+(\t[0-9]{1,18}){2} | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
         | verdict\t(none|confirmed|reverted|failed) | home\t.*
-        | terminal | searched | offered | (nouser|stopped)\t.+ | deletions\t[0-9]\t[0-9]{1,9} | deletes\t[0-9]\t.+
+        | terminal | searched | offered | (nouser|stopped|unmerged)\t.+ | deletions\t[0-9]\t[0-9]{1,9} | deletes\t[0-9]\t.+
         | (nodiff|unsaved|unavailable|unguarded|refuse|credential)\t.+ | denied\t[0-9]{1,2}\t.+ | match\t[^\t]+\t/[^\t]*
         | reader\t[0-9]{1,10}\t[0-7]{1,4} | (container|unhealthy|mounted|differs)\t.+ | (redeployed|health)(\t[^\t]+){2}
         | (clock|changed\t[^\t]+)\t[-0-9]{10}\ [.:0-9]{8,18}

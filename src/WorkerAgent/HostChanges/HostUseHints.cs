@@ -43,6 +43,7 @@ internal sealed class HostUseHints
     private static string[] ListHints(HostOperation operation, PlannedHostChange change) => operation.Kind switch
     {
         Service when operation.IsLeadingStop && operation.Account == change.Account => [StopsFirst],
+        Checkout when operation.Checkout is { } request => [request.ToHint()],
         _ when change.IsPartial => [ChangesContent, ChangesContent],
         Write when operation.Content is { Files: [], Filters: [] } content => [FormatWrite(operation, content.Text)],
         Write when operation.Has("a") => [Appends],

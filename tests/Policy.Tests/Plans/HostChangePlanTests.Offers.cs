@@ -16,7 +16,11 @@ public sealed partial class HostChangePlanTests
     [InlineData("wget -nv --output-document=tool https://example.org/tool", true)]
     [InlineData("git fetch", false)]
     [InlineData("git pull https://example.org/shop.git main", false)]
-    [InlineData("git checkout -f v2", false)]
+    [InlineData("git checkout -f v2", true, 12)]
+    [InlineData("git fetch && git reset --hard '@{u}'", true, 12)]
+    [InlineData("git pull && git submodule update --init --recursive", true, 12)]
+    [InlineData("git reset --soft HEAD~1", false)]
+    [InlineData("git submodule update --remote", false)]
     [InlineData("git checkout v2 -- settings", false)]
     [InlineData("git -c core.hooksPath=/tmp pull", false)]
     [InlineData("GIT_DIR=/srv/other git pull", false)]
@@ -24,7 +28,7 @@ public sealed partial class HostChangePlanTests
     [InlineData("curl -d a=1 -o answer https://example.org/", false)]
     [InlineData("curl -o 'part#1' 'https://example.org/[1-3]'", false)]
     [InlineData("curl -o ~/.ssh/authorized_keys https://example.org/keys", false)]
-    public void Compile_TypedGitOrDownload_OnlyOffersItsUndo(string command, bool isOffered)
+    public void Compile_TypedGitOrDownload_OnlyOffersItsUndo(string command, bool isOffered, int level = 11)
     {
         var plan = PlanCompiler.Compile(CreateTypedRequest(command)).Plan!;
 
@@ -32,8 +36,15 @@ public sealed partial class HostChangePlanTests
         plan.Steps[0].Rollback?.IsOnlyOffered.ShouldBe(true);
         (plan.Steps[0].Rollback is not null).ShouldBe(isOffered);
         if (isOffered)
-            plan.Requirements.Capabilities.ShouldContain("host-programs-11");
+            plan.Requirements.Capabilities.ShouldContain($"host-programs-{level}");
     }
+
+    [Theory]
+    [InlineData("git checkout -f v2")]
+    [InlineData("git reset --hard origin/main")]
+    [InlineData("git pull --recurse-submodules")]
+    public void Compile_GitThatDiscardsOrRecurses_HasNoUndoUntilEveryWorkerSavesLocalFiles(string command) =>
+        PlanCompiler.Compile(CreateTypedRequest(command) with { HasTwelfthFormat = false }).Plan!.Steps[0].Rollback.ShouldBeNull();
 
     [Theory]
     [InlineData("git pull", true)]

@@ -23,7 +23,7 @@ internal static partial class AssembledScriptSamples
     [
         "inspect", "save", "save file", "save trees", "restore", "observe", "undo", "sources", "check", "list", "limit", "open", "edit", "upload",
         "guard", "guard undo", "guarded undo", "inspection", "host test", "compose save", "compose list", "compose limit",
-        "git list",
+        "git list", "git save", "git pull",
         "become", "typed sudo", "prompt",
     ];
 
@@ -87,6 +87,9 @@ internal static partial class AssembledScriptSamples
             "compose limit" => ProbeScript.CreateLimitedStep(compose),
             "git list" => ProbeScript.CreateListStep(
                 saved with { HostChange = new() { Probe = new() { Command = CreateScript("git pull"), Level = FormatLevel.Eleventh } } }),
+            "git save" => HostChangeScript.CreateStep(
+                saved with { HostChange = new() { Items = [new("checkout", "/srv/shop")], IsExpandedOnHost = true } }, "1-0", Host, isRollback: false),
+            "git pull" => saved with { Command = CreateScript("git pull && true") },
             "become" => saved with { Become = "root" },
             "typed sudo" => saved with { Command = CreateScript("sudo true") },
             "prompt" => saved with

@@ -56,7 +56,7 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Fact]
-    public async Task GitCheckout_LocalChangeInTheWay_StopsItsUndoBeforeTheApproval()
+    public async Task GitCheckout_LaterEditInTheWay_IsAConflictThatItsApproverSees()
     {
         await CreateDeploymentAsync();
         await ReleaseAsync(2);
@@ -64,15 +64,31 @@ public sealed partial class HostRollbackSystemTests
         var run = await ChangeAsync("web-1", lines);
         await _site.RunOnWebAsync($"echo mine >{Deployment}/app/version");
 
-        var refused = await _site.UndoAsync(run);
-        await _site.WaitForAsync(refused, "paused");
-        var explanation = await _site.RunCliAsync("run", "show", $"{refused}");
-        await _site.RunCliAsync("run", "cancel", $"{refused}", "--reason", "the file is in the way");
-        await _site.RunOnWebAsync($"echo 2 >{Deployment}/app/version");
-        await _site.ApproveAsync(await _site.UndoAsync(run), "completed");
+        var undo = await _site.UndoAsync(run);
+        await _site.WaitForAsync(undo, "waiting_for_approval");
+        var review = await _site.RunCliAsync("approvals", $"{undo}");
+        await _site.ApproveAsync(undo, "completed");
 
-        explanation.ShouldMention("local changes ... version");
+        review.ShouldMention("version was changed ... restores it anyway");
         (await ReadDeploymentAsync()).ShouldBe("1 1");
+    }
+
+    [Fact]
+    public async Task GitPull_ConflictingAutostashAndIgnoredFile_FailsBeforeTheRestart_AndItsUndoRestoresBoth()
+    {
+        await CreateDeploymentAsync();
+        await RunAsDeployAsync("""
+            echo sample >source/.env; echo size=2 >source/settings; cd app; git config user.name a; git config user.email a@b
+            echo .env >.git/info/exclude; echo production >.env; chmod 600 .env; echo size=mine >settings
+            """);
+        await ReleaseAsync(2);
+
+        await ChangeAsync("signed", [$"cd {Deployment}/app && git pull --autostash && sudo systemctl restart shop"], state: "failed");
+
+        (await ReadDeploymentAsync()).ShouldBe("2 1 UU settings");
+        await UndoAsync();
+        (await ReadDeploymentAsync()).ShouldBe("1 1 M settings");
+        (await RunAsDeployAsync("cd app; echo $(cat .env settings; stat -c '%a %U' .env; git stash list)")).Trim().ShouldBe("production size=mine 600 deploy");
     }
 
     [Fact]

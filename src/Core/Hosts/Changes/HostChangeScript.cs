@@ -93,7 +93,7 @@ public static class HostChangeScript
     {
         var (_, functions) = SelectFunctions(step, isRollback: true, version);
         if (step.Undo is not null)
-            functions += version.Load("checkout-save", "checkout-restore");
+            functions += version.Checkouts + version.CheckoutRestore;
         var command = step.Undo is null
             ? FormatCommand(step, runKey, host, "flush revert", functions + version.Load("guard-revert"), version)
             : FormatCommand(
@@ -142,7 +142,7 @@ public static class HostChangeScript
         if (version.Level >= FormatLevel.Tenth && (isRollback || step.Undo is not null) && !step.HostChange!.HasContainers)
             functions += ContainerItems.LoadSave(version) + ContainerItems.LoadRestore(version);
         if (isRollback || step.Undo is not null || (HasCheckouts(step) && requests.EndsWith("restore", StringComparison.Ordinal)))
-            functions += (HasCheckouts(step) ? "" : version.Load("checkout-save")) + version.Load("checkout-restore");
+            functions += (HasCheckouts(step) ? "" : version.Checkouts) + version.CheckoutRestore;
         if (step is { Guard: not null, Rollback.Automatic: true })
             functions += version.GuardedProtection;
         if (step is { Guard: not null, Undo: not null })
@@ -181,7 +181,7 @@ public static class HostChangeScript
         var login = change.IsExpandedOnHost ? $"login={ShellQuoting.QuoteAlways(host.User)}\n" : "";
         var library = change.HasContainers ? ContainerItems.LoadSave(version) : "";
         if (HasCheckouts(step))
-            library += version.Load("checkout-save");
+            library += version.Checkouts + version.Load("checkout-targets");
         var calls = change.Items.Select(item => item.IsContainer ? ContainerItems.FormatCall(item) : $"{function} {HostChangeItems.FormatItem(item)}");
         if (step.Rollback is { IsOnlyOffered: true })
             calls = calls.Prepend("say offered");

@@ -103,7 +103,7 @@ internal sealed class MatchCollector(HostCommand command, int level, bool isInne
             return false;
         if (listing.ListsProducer)
             call = call.Producer!.SkipEnvironment()!;
-        Add(listing with { Site = CreateSite(statement, call), Level = program!.Level });
+        Add(listing with { Site = CreateSite(statement, call), Level = program!.GetLevel(call) });
         _impacts.AddRange(listing.Impacts);
         return true;
     }

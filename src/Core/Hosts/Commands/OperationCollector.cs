@@ -171,8 +171,10 @@ internal sealed class OperationCollector
     private void ReadChange(ProgramCall call, OperationScope scope)
     {
         var program = HostPrograms.Find(call, _context.Level);
-        var operations = program?.ReadOperations(call, scope) ?? throw CreateUnknownCallError(call.Program);
-        _level = Math.Max(_level, program.Level);
+        if (program is null || program.GetUndoLevel(call) > _context.Level)
+            throw CreateUnknownCallError(call.Program);
+        var operations = program.ReadOperations(call, scope) ?? throw CreateUnknownCallError(call.Program);
+        _level = Math.Max(_level, program.GetUndoLevel(call));
         foreach (var operation in operations.ToList())
             Add(operation, call.Account ?? _context.Account);
         if (call.Arguments.Any(word => word.Value.IsPattern && !scope.IsUsedAsPath(word)))

@@ -82,6 +82,12 @@ public sealed record ProbeCall(
     /// <summary>The value of <c>$mode</c> in the script. It is no argument, because those must stay as release 1.0.0 sends them.</summary>
     internal string? Mode { get; init; }
 
+    /// <summary>The arguments after <see cref="Arguments"/> that the scripts of release 1.2.0 and earlier do not get.</summary>
+    internal ImmutableArray<HostWord> AddedArguments { get; init; } = [];
+
+    /// <summary>The name of a script that <see cref="Script"/> needs, or null.</summary>
+    internal string? SharedScript { get; init; }
+
     /// <summary>What the rest of the command changes.</summary>
     internal ImmutableArray<HostImpact> LaterImpacts { get; init; } = [];
 

@@ -53,7 +53,8 @@ internal static class ExpandedChangeItems
     {
         { Action: Permissions } => [$"the owner and mode of {item.Target}"],
         { Action: AllPermissions } => [$"the owners and modes in {item.Target}"],
-        { Action: CheckoutAction } => [$"the commit that is checked out in {item.Target}, but no builds or migrations"],
+        { Action: CheckoutAction } =>
+            [$"the commit that is checked out in {item.Target} and the local files that git replaces, but no builds or migrations"],
         { Action: "move" } => [item.Source, item.Target],
         _ => [item.Target],
     };

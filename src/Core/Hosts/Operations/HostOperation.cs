@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Paths;
 
@@ -52,6 +53,9 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
 
     /// <summary>The edit whose patch a write applies, in place of <see cref="Content"/>.</summary>
     public FileEditCommand? Edit { get; init; }
+
+    /// <summary>What a call of git checks out.</summary>
+    public CheckoutRequest? Checkout { get; init; }
 
     /// <summary>Whether the paths are patterns, as <see cref="PathPatternReader"/> defines them.</summary>
     public bool IsExpandedOnHost { get; init; }

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
@@ -59,13 +60,14 @@ public static class ProbeScript
             text = text.Insert(call.Site.Start!.Value, FormattableString.Invariant($"cavra_call_{index} "));
         }
 
-        text = ValueReportScript.AddReports(step, ProgressMarkScript.AddMarks(step, text));
+        text = PullCheckScript.AddChecks(text, version, script => ValueReportScript.AddReports(step, ProgressMarkScript.AddMarks(step, script)));
         return ReplaceCommand(step, functions.Append(PromptHooks.AddCalls(step, text)).ToString());
     }
 
     private static string FormatLibrary(IEnumerable<ProbeCall> calls, PlannedStep step, HostScriptVersion version)
     {
-        var names = calls.Select(call => call.Script).Prepend("probe").Distinct(StringComparer.Ordinal);
+        var shared = calls.Select(call => call.SharedScript).OfType<string>();
+        var names = calls.Select(call => call.Script).Concat(shared).Prepend("probe").Distinct(StringComparer.Ordinal);
         var library = FormattableString.Invariant($"max_entries={MatchList.MaxEntries}\n") + version.Load(names);
         if (calls.Any(call => call.UsesDocker))
             library += ContainerItems.LoadLibrary(version, step.TimeoutSeconds) + HealthScript.LoadWait(step, version);
@@ -74,7 +76,8 @@ public static class ProbeScript
 
     private static string FormatCall(int index, ProbeCall call, string verb, HostScriptVersion version)
     {
-        var line = string.Join(' ', call.Arguments.Select(word => word.Code).Prepend($"{verb}_{call.Function}"));
+        var arguments = version.Level >= FormatLevel.Twelfth ? call.Arguments.AddRange(call.AddedArguments) : call.Arguments;
+        var line = string.Join(' ', arguments.Select(word => word.Code).Prepend($"{verb}_{call.Function}"));
         if (version.Level >= FormatLevel.Tenth && call.Mode is { } mode)
             line = $"with_mode {ShellQuoting.QuoteAlways(mode)} {line}";
         // Variables can make a program run other code, so they are passed on only after the approval.

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Operations;
@@ -11,18 +12,30 @@ internal sealed class GitProgram : IHostProgram
 {
     private const string Transfer = "qvtp --quiet --verbose --tags --no-tags --prune --progress --no-progress --all";
     private const string Switching = "qt --quiet --detach --track? --no-track --guess --progress --no-progress";
+    private const string Merging = "rn --ff --ff-only --no-ff --rebase? --no-rebase --no-edit --stat --no-stat --autostash --no-autostash";
+    private const string Recursion = "--recurse-submodules";
 
     private static readonly Dictionary<string, OptionTable> Tables = new(StringComparer.Ordinal)
     {
         ["fetch"] = new(Transfer),
-        ["pull"] = new($"{Transfer} rn --ff --ff-only --no-ff --rebase? --no-rebase --no-edit --stat --no-stat --autostash --no-autostash"),
-        ["checkout"] = new($"{Switching} =bB", matchesOnly: "f --force"),
-        ["switch"] = new($"{Switching} d =cC --create= --force-create=", matchesOnly: "f --force --discard-changes"),
+        ["pull"] = new($"{Transfer} {Recursion} {Merging}"),
+        ["checkout"] = new($"{Switching} {Recursion} f =bB --force"),
+        ["switch"] = new($"{Switching} {Recursion} df =cC --create= --force-create= --force --discard-changes"),
+        ["reset"] = new($"{Recursion} q --quiet --hard"),
+        ["submodule"] = new("qN --quiet --init --recursive --checkout --no-fetch"),
     };
 
     public IEnumerable<string> Names => ["git"];
 
     public int Level => FormatLevel.Eleventh;
+
+    public int GetLevel(ProgramCall call) => Split(call) is { IsNewInLevel12: true } ? FormatLevel.Twelfth : Level;
+
+    public int GetUndoLevel(ProgramCall call)
+    {
+        var arguments = Split(call) is { } git ? Tables[git.Verb].ParseForMatches(git.Words) : null;
+        return arguments is not null && Discards(arguments) ? FormatLevel.Twelfth : GetLevel(call);
+    }
 
     public bool IsUndoExpected(ProgramCall call) => Split(call) is { Verb: not "fetch" };
 
@@ -42,14 +55,15 @@ internal sealed class GitProgram : IHostProgram
         // Only the host can tell whether the operand of a checkout names files.
         var mayNameFiles = git.Verb == "checkout" && !arguments.Has("b", "B");
         var operand = mayNameFiles ? arguments.Operands.FirstOrDefault()?.Text : null;
-        return [new(HostOperationKind.Checkout, scope.ToPath(git.Directory)) { Source = operand ?? "" }];
+        var request = ReadRequest(call, git, arguments);
+        return [new(HostOperationKind.Checkout, scope.ToPath(git.Directory)) { Source = operand ?? "", Checkout = request }];
     }
 
     public HostImpact? ReadImpact(ProgramCall call) => ParseForMatches(call) is { Git.Verb: "fetch" } ? new(HostImpacts.Fetch) : null;
 
     public ProbeCall? ReadMatches(ProgramCall call)
     {
-        if (ParseForMatches(call) is not var (git, arguments) || git.Verb == "fetch")
+        if (ParseForMatches(call) is not var (git, arguments) || git.Verb is "fetch" or "submodule")
             return null;
         var earlier = ListEarlierCalls(call, git).ToList();
         return git.Verb == "pull" ? ReadPull(git, arguments, earlier) : ReadCheckout(git, arguments, earlier);
@@ -57,32 +71,98 @@ internal sealed class GitProgram : IHostProgram
 
     internal static bool IsKnown(ProgramCall call) => ParseForMatches(call) is not null;
 
-    private static ProbeCall ReadPull(GitCall git, ProgramArguments arguments, List<(GitCall Git, ProgramArguments Arguments)> earlier)
+    private static CheckoutRequest ReadRequest(ProgramCall call, GitCall git, ProgramArguments arguments)
+    {
+        var request = new CheckoutRequest(CheckoutVerb.Checkout)
+        {
+            DiscardsEdits = Discards(arguments),
+            StashesEdits = arguments.Has("--autostash"),
+            UpdatesSubmodules = git.Verb == "submodule" || arguments.Has(Recursion),
+        };
+        if (git.Verb == "submodule")
+            return request with { Verb = CheckoutVerb.Submodule };
+        if (git.Verb == "pull")
+            return AsPull(arguments) with { Branch = FindSwitchedBranch(ListEarlierCalls(call, git)) };
+        var revision = ReadRevision(arguments);
+        if (FindFetch(call) is not { } fetch)
+            return request with { Name = revision };
+        if (revision == "FETCH_HEAD" || IsUpstream(revision))
+            return AsPull(revision == "FETCH_HEAD" ? fetch : new([], []));
+        return request with { Name = revision, Remote = GetOperand(fetch, 0), FollowsFetch = true };
+
+        CheckoutRequest AsPull(ProgramArguments transfer) =>
+            request with { Verb = CheckoutVerb.Pull, Remote = GetOperand(transfer, 0), Name = GetOperand(transfer, 1) };
+    }
+
+    /// <summary>Returns the arguments of the nearest earlier fetch or pull in the command, whatever runs between them.</summary>
+    private static ProgramArguments? FindFetch(ProgramCall call)
+    {
+        for (var other = call.Previous; other is not null; other = other.Previous)
+        {
+            if (ParseForMatches(other) is { Git.Verb: "fetch" or "pull" } parsed)
+                return parsed.Arguments;
+        }
+
+        return null;
+    }
+
+    private static string FindSwitchedBranch(IEnumerable<(GitCall Git, ProgramArguments Arguments)> earlier)
     {
         var lastSwitch = earlier.Where(other => other.Git.Verb is "checkout" or "switch").Select(other => other.Arguments).FirstOrDefault();
-        var branch = lastSwitch is { Operands: [{ Text: not "-" } only] } && !CreatesBranch(lastSwitch) ? only.Text : "";
-        var names = arguments.Operands.Select(word => word.Text).ToList();
-        var needsCurrentBranch = names.Count < 2 && branch.Length == 0;
-        var probe = CreateCall("pull", git, branch, names.ElementAtOrDefault(0) ?? "", names.ElementAtOrDefault(1) ?? "");
-        return probe with { DependsOn = needsCurrentBranch ? HostImpacts.Checkout : HostImpacts.None };
+        return lastSwitch is { Operands: [{ Text: not "-" } only] } && !CreatesBranch(lastSwitch) ? only.Text : "";
+    }
+
+    private static string GetOperand(ProgramArguments arguments, int index) => arguments.Operands.ElementAtOrDefault(index)?.Text ?? "";
+
+    private static string ReadRevision(ProgramArguments arguments) => GetOperand(arguments, 0) switch
+    {
+        "" => "HEAD",
+        "-" => "@{-1}",
+        var revision => revision,
+    };
+
+    private static bool Discards(ProgramArguments arguments) => arguments.Has("f", "--force", "--discard-changes", "--hard");
+
+    private static bool IsUpstream(string revision) => revision is "@{u}" or "@{upstream}";
+
+    /// <summary>Returns an empty text if the repository's settings decide.</summary>
+    private static string ReadPullMode(ProgramArguments arguments) =>
+        arguments.Options.LastOrDefault(option => option.Name is "r" or "--rebase" or "--no-rebase" or "--ff-only") switch
+        {
+            { Name: null } => "",
+            { Name: "--no-rebase" or "--ff-only" } or { Value.Text: "false" } => "merge",
+            _ => "rebase",
+        };
+
+    private static ProbeCall ReadPull(GitCall git, ProgramArguments arguments, List<(GitCall Git, ProgramArguments Arguments)> earlier)
+    {
+        var branch = FindSwitchedBranch(earlier);
+        var needsCurrentBranch = arguments.Operands.Length < 2 && branch.Length == 0;
+        return CreateCall("pull", git, branch, GetOperand(arguments, 0), GetOperand(arguments, 1)) with
+        {
+            AddedArguments = [HostWord.FromText(ReadPullMode(arguments))],
+            DependsOn = needsCurrentBranch ? HostImpacts.Checkout : HostImpacts.None,
+        };
     }
 
     private static ProbeCall ReadCheckout(GitCall git, ProgramArguments arguments, List<(GitCall Git, ProgramArguments Arguments)> earlier)
     {
-        var revision = arguments.Operands.FirstOrDefault()?.Text ?? "HEAD";
+        var revision = ReadRevision(arguments);
         var fetch = earlier.Where(other => other.Git.Verb is "fetch" or "pull").Select(other => other.Arguments).FirstOrDefault();
         var remote = fetch is null ? "" : fetch.Operands.FirstOrDefault()?.Text ?? "origin";
-        var discards = arguments.Has("f", "--force", "--discard-changes") ? "discards" : "";
+        var discards = Discards(arguments) ? "discards" : "";
         var namesFetchedBranch = remote.Length > 0 && revision.StartsWith(remote + "/", StringComparison.Ordinal);
-        var mayNameRemoteBranch = revision.Contains('/', StringComparison.Ordinal) || revision == "FETCH_HEAD";
+        var mayNameRemoteBranch = revision.Contains('/', StringComparison.Ordinal) || revision == "FETCH_HEAD" || IsUpstream(revision);
         var dependencies = mayNameRemoteBranch && !namesFetchedBranch ? HostImpacts.Checkout | HostImpacts.Fetch : HostImpacts.Checkout;
-        var probe = CreateCall("checkout", git, revision == "-" ? "@{-1}" : revision, remote, git.Verb, discards);
-        return probe with { DependsOn = dependencies };
+        var fetchedNames = string.Join(' ', (fetch?.Operands ?? []).Skip(1).Select(word => word.Text));
+        var probe = CreateCall("checkout", git, revision, remote, git.Verb, discards);
+        return probe with { AddedArguments = [HostWord.FromText(fetchedNames)], DependsOn = dependencies };
     }
 
     private static ProbeCall CreateCall(string function, GitCall git, params string[] arguments) =>
         new("update", "checkouts", "checkout-probe", function, [git.Directory, .. arguments.Select(HostWord.FromText)], MatchEnforcement.Compared)
         {
+            SharedScript = "checkout-lists",
             IsIndependent = true,
             IsCheckedBeforeRun = true,
             Impacts = [new(HostImpacts.Unknown), new(HostImpacts.Checkout), new(HostImpacts.Fetch)],
@@ -96,7 +176,7 @@ internal sealed class GitProgram : IHostProgram
     {
         for (var other = call.Previous; other is not null; other = other.Previous)
         {
-            if (ParseForMatches(other) is not { } parsed || parsed.Git.Directory.Code != git.Directory.Code)
+            if (ParseForMatches(other) is not { Git.IsNewInLevel12: false } parsed || parsed.Git.Directory.Code != git.Directory.Code)
                 yield break;
             yield return parsed;
         }
@@ -119,9 +199,13 @@ internal sealed class GitProgram : IHostProgram
         {
             "fetch" => names.TrueForAll(IsRefName),
             "pull" => names.Count <= 2 && names.TrueForAll(IsRefName),
-            _ => names.Count <= 1 && names.TrueForAll(name => name == "-" || IsRefName(name.Replace('~', '_').Replace('^', '_'))),
+            "submodule" => names is ["update", ..],
+            "reset" => names.Count <= 1 && names.TrueForAll(name => IsRevision(name) || IsUpstream(name)),
+            _ => names.Count <= 1 && names.TrueForAll(name => name == "-" || IsRevision(name)),
         };
     }
+
+    private static bool IsRevision(string text) => IsRefName(text.Replace('~', '_').Replace('^', '_'));
 
     private static bool IsRefName(string text) => text is [var first, ..] and { Length: <= 200 } && char.IsAsciiLetterOrDigit(first)
         && text.All(c => char.IsLetterOrDigit(c) || c is '-' or '_' or '.' or '/' or '+' or '@');
@@ -136,9 +220,20 @@ internal sealed class GitProgram : IHostProgram
             words = words[2..];
         }
 
-        return call.Program == "git" && words is [{ Literal: { } verb }, ..] && Tables.ContainsKey(verb) ? new(directory, verb, words[1..]) : null;
+        if (call.Program != "git" || words is not [{ Literal: { } verb }, ..] || !Tables.ContainsKey(verb))
+            return null;
+        var changesWorkingTree = verb switch
+        {
+            "reset" => words.Any(word => word.Literal == "--hard"),
+            "submodule" => words.Any(word => word.Literal == "update"),
+            _ => true,
+        };
+        return changesWorkingTree ? new(directory, verb, words[1..]) : null;
     }
 
     /// <param name="Words">The words after the verb.</param>
-    private sealed record GitCall(HostWord Directory, string Verb, ImmutableArray<HostWord> Words);
+    private sealed record GitCall(HostWord Directory, string Verb, ImmutableArray<HostWord> Words)
+    {
+        public bool IsNewInLevel12 => Verb is "reset" or "submodule" || Words.Any(word => word.Literal == Recursion);
+    }
 }

@@ -27,5 +27,5 @@ internal static class HostPrograms
         .ToFrozenDictionary(StringComparer.Ordinal);
 
     public static IHostProgram? Find(ProgramCall call, int level) =>
-        ProgramsByName.GetValueOrDefault(call.Program) is { } program && program.Level <= level ? program : null;
+        ProgramsByName.GetValueOrDefault(call.Program) is { } program && program.GetLevel(call) <= level ? program : null;
 }

@@ -16,6 +16,12 @@ internal interface IHostProgram
     /// <summary>The first <see cref="FormatLevel"/> that reads the program. To the plans of earlier levels, it is unknown.</summary>
     int Level => FormatLevel.Ninth;
 
+    /// <summary>Returns the first level that reads the call, which can be later than that of its program.</summary>
+    int GetLevel(ProgramCall call) => Level;
+
+    /// <summary>Returns the first level that can undo the call.</summary>
+    int GetUndoLevel(ProgramCall call) => GetLevel(call);
+
     /// <summary>Returns every change that the call makes, for its diff and undo, or null if they are not known.</summary>
     /// <exception cref="CommandAnalysis.Proof.UnsupportedShellException">They are not known, for the reason in the message.</exception>
     IEnumerable<HostOperation>? ReadOperations(ProgramCall call, OperationScope scope) => null;

@@ -67,6 +67,11 @@ public sealed class HostScriptVersion
         ? ""
         : Load("trees", "tree-items", "patterns") + $"max_items={HostPaths.MaxItems} max_entries={HostPaths.MaxTreeEntries}\n";
 
+    /// <summary>What saving and restoring both need for git working trees.</summary>
+    internal string Checkouts => Load("checkout-save", "checkout-lists", "checkout-snapshot");
+
+    internal string CheckoutRestore => Load("checkout-restore", "checkout-plan");
+
     /// <summary>Whether the script can stop services before it saves their files.</summary>
     internal bool CanQuiesce => Level >= FormatLevel.Ninth;
 

@@ -13,10 +13,6 @@ find_commit() {
   read_git rev-parse -q --verify "$1^{commit}"
 }
 
-has_remote() {
-  read_git config "remote.$1.url" >/dev/null
-}
-
 # Sets `top`, `head` and `head_name`.
 open_repository() {
   if ! cd -- "$1" || ! top=$(read_git rev-parse --show-toplevel) || ! head=$(find_commit HEAD); then
@@ -52,17 +48,11 @@ ask_remote() {
   return 1
 }
 
-# find_remote_target REMOTE NAME REF...: falls back on what the host has last fetched.
+# find_remote_target REMOTE REF...: what the host last fetched says nothing about a remote that does not answer.
 find_remote_target() {
-  local remote="$1" name="$2"
-  shift 2
-  ask_remote "$remote" "$@" && return
-  if target=$(find_commit "refs/remotes/$remote/$name"); then
-    say estimate "$problem, so this is what the host last fetched"
-  else
-    say unavailable "$problem"
-    return 1
-  fi
+  ask_remote "$@" && return
+  say unavailable "$problem, so the new commit is unknown"
+  return 1
 }
 
 describe_commit() {
@@ -92,26 +82,77 @@ say_difference() {
   read_git diff-tree -r --name-status --no-renames "$1" "$2" -- | say_lines '  ' files
 }
 
-# list_pull DIRECTORY BRANCH REMOTE REF: the branch is one that the command checks out first. Each argument can be empty.
+# say_hooks NAME...: the hooks of Git LFS only download the files of the commit.
+say_hooks() {
+  local directory name names=''
+  directory=$(git rev-parse --git-path hooks 2>/dev/null) || return 0
+  for name do
+    if [ -x "$directory/$name" ] && grep -qvE '^(#.*|git lfs [a-z-]+ "\$@"|command -v git-lfs .*|)$' "$directory/$name"; then
+      names=${names:+$names, }$name
+    fi
+  done
+  [ -z "$names" ] || say state "Git also runs the repository's hooks ($names), whose effects are unknown and are not undone."
+}
+
+# say_names TEXT: shows the first names of its input.
+say_names() {
+  tr '\t' ' ' | awk -v text="$1" -v max="$max_shown" '
+    NR <= max { names = names (NR > 1 ? ", " : "") substr($0, 1, 120) }
+    END { if (NR) print "note\t" text ": " names (NR > max ? " and " NR - max " more" : "") }'
+}
+
+# say_local_files [discards]: git replaces an ignored file without a word, and stops at any other local change unless it is told to discard it.
+say_local_files() (
+  tree=$top
+  cd -- "$tree" || exit
+  if [ -n "${1-}" ]; then list_edits | say_names 'Changed at present'; fi
+  find_commit "$target" >/dev/null || exit 0
+  files=$(list_occupants "$head" "$target" | head -n "$max_local_files" | while IFS= read -r name; do
+    if [ -L "$name" ] || [ ! -d "$name" ]; then printf '%s\n' "$name"; fi
+  done)
+  replaced=$files
+  [ -n "${1-}" ] || replaced=$(printf '%s\n' "$files" | grep . | tr '\n' '\0' | list_names check-ignore -z --stdin)
+  printf '%s\n' "$replaced" | drop_listed '' | say_names 'Replaces the local file'
+  [ -z "${1-}" ] || exit 0
+  { printf '%s\n' "$files" | drop_listed "$replaced"; list_edits | keep_listed "$(list_differences "$head" "$target")"; } |
+    say_names 'Git may stop at, or conflict with, the local changes to'
+)
+
+# is_rebasing BRANCH rebase|merge|''
+is_rebasing() {
+  case ${2:-$(read_git config "branch.$1.rebase" || read_git config pull.rebase)} in '' | merge | false | no | off | 0) return 1 ;; esac
+}
+
+# was_rewound BRANCH MODE: a rebase drops the commits that the remote once had, and git finds them in the reflog.
+was_rewound() {
+  local known
+  known=$(read_git merge-base --fork-point "refs/remotes/$remote/${ref#refs/heads/}" "$base") || return
+  is_rebasing "$1" "$2" && ! read_git merge-base --is-ancestor "$known" "$target"
+}
+
+# list_pull DIRECTORY BRANCH REMOTE REF MODE: the branch is one that the command checks out first. Each argument can be empty.
 list_pull() {
-  local branch="$2" remote="$3" ref="$4" upstream fork
+  local branch remote ref fork
   open_repository "$1" || return 0
-  branch=${branch:-$head_name}
-  upstream=$(read_git config "branch.$branch.remote")
-  if [ -n "$2" ] && ! base=$(find_commit "refs/heads/$2"); then base='' upstream=origin ref=${ref:-$2}; fi
-  remote=${remote:-$upstream}
-  if [ -z "$ref" ] && [ "$remote" = "$upstream" ]; then ref=$(read_git config "branch.$branch.merge"); fi
-  if [ -z "$ref" ] || ! has_remote "$remote"; then
+  branch=${2:-$head_name}
+  [ -z "$2" ] || base=$(find_commit "refs/heads/$2")
+  if ! find_upstream "$2" "$head_name" "$3" "$4"; then
     say unavailable 'the branch follows no configured remote'
     return
   fi
-  find_remote_target "$remote" "${ref#refs/heads/}" "$ref" "refs/$ref" "refs/tags/$ref" "refs/heads/$ref" || return 0
+  find_remote_target "$remote" "$ref" "refs/$ref" "refs/tags/$ref" "refs/heads/$ref" || return 0
+  if is_rebasing "$branch" "${5-}"; then say_hooks post-merge pre-rebase post-checkout post-rewrite; else say_hooks post-merge; fi
   say_target "$remote/${ref#refs/heads/}" || return 0
   fork=$(read_git merge-base "${base:-$target}" "$target")
   if [ -z "$base" ] || [ "$fork" = "$base" ]; then
+    say_local_files
     say_difference "$head" "$target"
+  elif was_rewound "$branch" "${5-}"; then
+    say note "The remote has dropped commits that $branch has. A rebase may drop them too, so the result is unknown."
+    return 0
   elif [ "$fork" != "$target" ]; then
     say note "$branch has local commits, so git merges, rebases or refuses."
+    say_local_files
     [ -z "$fork" ] || say_difference "$fork" "$target"
   fi
   [ "$fork" != "$target" ] || [ -z "$base" ] || say note "$branch already contains the target."
@@ -127,25 +168,39 @@ is_commit_id() {
   esac
 }
 
-# find_checkout_target REVISION FETCHED_REMOTE checkout|switch
+# is_fetched REMOTE BRANCH FETCHED_NAMES: whether the command's fetch updates the host's copy of the branch.
+is_fetched() {
+  has_remote "$1" || return
+  case " ${3:-$2} " in *" $2 "* | *" refs/heads/$2 "*) ;; *) return 1 ;; esac
+  read_git config --get-all "remote.$1.fetch" | grep -qF -e '*:' -e "refs/heads/$2:"
+}
+
+# find_checkout_target REVISION FETCHED_REMOTE VERB FETCHED_NAMES
 find_checkout_target() {
-  local remote="${2:-origin}"
+  local remote="${2:-origin}" name="${1#"${2:-origin}"/}"
   target=$(find_commit "refs/heads/$1") && return
-  case $1 in "${2:-/}"/*) has_remote "$2" && { find_remote_target "$2" "${1#*/}" "refs/heads/${1#*/}"; return; } ;; esac
+  if [ -n "$2" ] && [ "$name" != "$1" ] && is_fetched "$2" "$name" "$4"; then
+    find_remote_target "$2" "refs/heads/$name"
+    return
+  fi
   if is_commit_id "$1" "$remote"; then target=$1; return; fi
   target=$(find_commit "$1") && return
   if [ "$3" = checkout ] && read_git ls-files --error-unmatch -- "$1" >/dev/null; then
     say unavailable 'git replaces the named files, and discards their local changes'
     return 1
   fi
-  [ -z "$2" ] && target=$(find_commit "refs/remotes/$remote/$1") && return
+  { [ -z "$2" ] || ! is_fetched "$2" "$1" "$4"; } && target=$(find_commit "refs/remotes/$remote/$1") && return
   has_remote "$remote" || { say unavailable "the repository has no $1"; return 1; }
-  find_remote_target "$remote" "$1" "refs/tags/$1" "refs/heads/${1#"$remote"/}"
+  find_remote_target "$remote" "refs/tags/$1" "refs/heads/$name"
 }
 
-# list_checkout DIRECTORY REVISION FETCHED_REMOTE VERB [discards]: the remote is one that the command fetches first.
+# list_checkout DIRECTORY REVISION FETCHED_REMOTE VERB discards|'' FETCHED_NAMES: the remote is one that the command fetches first.
 list_checkout() {
-  open_repository "$1" && find_checkout_target "$2" "$3" "$4" || return 0
+  local is_known=''
+  open_repository "$1" && find_checkout_target "$2" "$3" "$4" "${6-}" || return 0
+  [ "$4" = reset ] || say_hooks post-checkout
   [ -z "$5" ] || say note 'Local changes are discarded.'
-  if say_target "$2"; then say_difference "$head" "$target"; fi
+  if say_target "$2"; then is_known=yes; fi
+  say_local_files "$5"
+  [ -z "$is_known" ] || say_difference "$head" "$target"
 }

@@ -1,140 +1,169 @@
 # shellcheck shell=dash
-# Returns git working trees to the commits that checkout-save.sh has recorded. It never discards a local change or an unpushed commit.
+# Returns git working trees to their saved commits and local files. It keeps a copy of each local file that it replaces.
 
-# The report of what will happen, the conflicts, and a line "TREE BRANCH COMMIT" for each state that a newer entry will leave.
-checkout_plan='' checkout_conflicts='' planned_heads=''
-
-with_checkouts() {
-  "$@"
-}
-
-list_moves() {
-  if [ -e "$entry/checkouts.after" ]; then
-    cat -- "$entry/checkouts.after"
-  elif [ -e "$entry/checkouts" ]; then
-    for_each describe_move "$(cat -- "$entry/checkouts")"
-  fi
-}
-
-list_names() {
-  read_git "$@" | tr '\0' '\n'
-}
-
-note_restored_path() {
-  if read_change; then restored_paths=$restored_paths$newline$path; fi
-}
-
-# Prints the files that the checkout of a commit would change, and that have local changes or are not tracked.
-list_local_changes() {
-  local name IFS="$newline"
-  # A status can run the filters that the repository configures. The real checkout then makes this check.
-  if ! read_git config --get-regexp '^filter\.' >/dev/null; then
-    { list_names status -z --porcelain -uno --no-renames --ignore-submodules=all | cut -c 4-; echo /; list_names diff-tree -r -z --name-only HEAD "$1"; } |
-      awk '$0 == "/" { is_second = 1; next } !is_second { changed[$0]; next } $0 in changed'
-  fi
-  for name in $(list_names diff-tree -r -z --name-only --no-renames --diff-filter=A HEAD "$1"); do
-    if [ -f "$tree/$name" ] || [ -L "$tree/$name" ]; then printf '%s\n' "$name"; fi
-  done
-}
-
-refuse_local_changes() {
-  local name IFS="$newline"
-  for name in $(list_local_changes "$1"); do
-    contains "$restored_paths" "$tree/$name" && continue
-    fail "the undo would discard the local changes to $(printf %.300s "$tree/$name" | tr '[:cntrl:]' '?'). Move or stash them, and try again"
-  done
-}
-
-# refuse_lost_commits BRANCH COMMIT NEW_COMMIT: the step's own merge or rebase can be dropped. Without a record, nobody knows what that is.
-refuse_lost_commits() {
-  local tips='' own="$3" lost
-  [ -e "$entry/ended" ] || own=$2
-  if [ "$branch" = - ] || [ "$branch" = "$1" ]; then tips=$commit; fi
-  [ "$1" = - ] || [ "$1" = "$branch" ] || tips="$tips $(read_git rev-parse -q --verify "refs/heads/$1")"
-  # shellcheck disable=SC2086
-  lost=$(read_git rev-list -1 --abbrev-commit $tips --not "$2" "$own" --remotes --tags --)
-  [ -z "$lost" ] || fail "the undo would drop the local commit $lost in $tree. Push or tag it, and try again"
-}
-
-# describe_head BRANCH COMMIT
-describe_head() {
-  printf '%s (%s)' "$(read_git rev-list --no-walk --abbrev-commit --oneline "$2" -- | tr -d '[:cntrl:]' | cut -c -100)" "$(echo "$1" | sed 's/^-$/detached/')"
-}
-
-# Replaces `branch` and `commit` with the state that a newer entry will leave, if there is one.
-assume_head() {
-  case $planned_heads in *"$newline$tree$tab"*) ;; *) return 0 ;; esac
-  set -- "${planned_heads#*"$newline$tree$tab"}"
-  branch=${1%%"$tab"*} commit=${1#*"$tab"}
-  commit=${commit%%"$newline"*}
-}
-
-# plan_checkout TREE USER BRANCH COMMIT NEW_BRANCH NEW_COMMIT
-plan_checkout() {
-  local tree tree_user branch commit
-  select_checkout "$1" "$2"
-  read_head || fail "git finds no commit in $tree"
-  ! is_merging || fail "a merge or rebase is in progress in $tree. Finish or abort it, and try again"
-  read_git cat-file -e "$4^{commit}" || fail "the earlier commit $4 was deleted from $tree"
-  assume_head
-  planned_heads=$newline$1$tab$3$tab$4$planned_heads
-  if [ "$branch $commit" = "$3 $4" ] || is_assumed; then return; fi
-  if [ -z "${follows_other_user-}" ]; then refuse_local_changes "$4"; fi
-  refuse_lost_commits "$3" "$4" "$6"
-  if [ "$branch $commit" != "$5 $6" ]; then
-    checkout_conflicts=$checkout_conflicts${newline}differs$tab"$tree was moved to $(describe_head "$branch" "$commit") after the step"
-  fi
-  checkout_plan=$checkout_plan${newline}tree$tab"return $tree from $(describe_head "$branch" "$commit") to $(describe_head "$3" "$4")"
-}
-
-plan_checkouts() {
-  local entry path restored_paths='' assumed="${newer-}"
-  checkout_plan='' checkout_conflicts='' planned_heads=''
-  [ "${requests-}" = survey ] || assumed=''
-  for entry in $assumed $entries; do
-    [ ! -e "$entry/restored" ] || continue
-    for_each_record note_restored_path
-    for_each plan_checkout "$(list_moves)"
-  done
-}
-
-find_checkout_conflicts() {
-  doubts=$doubts$checkout_conflicts
-}
-
-say_checkouts() {
-  [ -n "$checkout_plan" ] || return 0
-  printf '%s\n' "${checkout_plan#?}"
-  say warning 'only tracked files return, so builds, installed packages and migrations stay as they are'
-}
-
-# move_checkout TREE USER BRANCH COMMIT UMASK
-move_checkout() {
-  local tree tree_user mask="$5"
-  select_checkout "$1" "$2"
-  if [ "$3" = - ]; then set -- --detach "$4"; else set -- --no-track -B "$3" "$4"; fi
-  problem=$(umask "$mask"; run_git checkout -q --no-overwrite-ignore "$@" -- 2>&1) && return
+fail_checkout() {
   fail "$tree was not restored: $(printf '%s\n' "$problem" | head -n 2 | tr -s '[:cntrl:]' ' ' | cut -c -300)"
 }
 
-# A file that the same step edited has just returned to its content before the step, which git must not take for a local change.
-stage_restored_path() {
-  read_change || return 0
-  case $path in "$tree"/*) ;; *) return 0 ;; esac
-  [ -z "$(read_git diff-tree -r --name-only HEAD "$earlier_commit" -- "$path")" ] || read_git reset -q "$earlier_commit" -- "$path"
+# feed_names LIST GIT_ARGUMENT...: git gets the step's umask, because it writes the index and the files.
+feed_names() {
+  local lines="$1"
+  shift
+  [ -n "$lines" ] || return 0
+  problem=$(umask "$mask"; printf '%s\n' "$lines" | tr '\n' '\0' | feed_git "$@" 2>&1)
+}
+
+# set_index NAMES ENTRIES
+set_index() {
+  feed_names "$1" update-index -z --force-remove --stdin && feed_names "$2" update-index -z --index-info
+}
+
+remove_local_file() {
+  local allows_shared=yes path="$tree/$1"
+  examine "$path"
+  case $kind in
+    file | link) attempt "$path" run_as_tree_user rm -f -- "$path" </dev/null ;;
+    directory) run_as_tree_user rmdir -- "$path" </dev/null 2>/dev/null ;;
+  esac
+}
+
+remove_empty_directory() {
+  if [ -d "$tree/$1" ] && [ ! -L "$tree/$1" ]; then remove_local_file "$1"; fi
+}
+
+put_local_file() {
+  local allows_shared=yes path
+  read_snapshot "$snapshot" "$1"
+  read_old_state "$saved_state"
+  examine "$path"
+  [ "$saved_kind/$kind" != directory/directory ] || return 0
+  [ "$kind" != blocked ] || [ "$saved_kind" = absent ] || fail "$path was not restored, because $digest"
+  contains "$newline$names" "$1" || [ "$saved_kind/$kind" = directory/absent ] || return 0
+  [ "$saved_kind/$kind" = absent/directory ] || remove_local_file "$1"
+  case $saved_kind in
+    directory)
+      attempt "$path" run_as_tree_user mkdir -m "$old_mode" -- "$path" </dev/null
+      run_as_tree_user chown -h "$old_owner" -- "$path" </dev/null 2>/dev/null
+      ;;
+    file | link) if is_own_checkout; then attempt "$path" cp -a -- "$saved_copy" "$path"; else put_shared "$path" "$saved_copy"; fi ;;
+  esac
+}
+
+# Prints the entries of its input whose content git still has. It may have pruned a change that was only staged.
+drop_pruned_entries() {
+  local line object
+  while IFS= read -r line; do
+    object=${line#* }
+    if read_git cat-file -e "${object%% *}"; then printf '%s\n' "$line"; fi
+  done
+}
+
+# put_snapshot DIRECTORY NAMES
+put_snapshot() {
+  local snapshot="$1" names hidden
+  names=$(list_snapshot "$1" | keep_listed "$2")
+  [ -n "$names" ] || return 0
+  for_each put_local_file "$(printf '%s\n' "$names" | add_parents)"
+  hidden=$(select_by_name ' ' "$names" <"$1/hidden")
+  set_index "$names" "$(select_by_name "$tab" "$names" <"$1/index" | drop_pruned_entries)" || fail_checkout
+  feed_names "$(printf '%s\n' "$hidden" | sed -n 's/^[hs] //p')" update-index -z --assume-unchanged --stdin || fail_checkout
+  feed_names "$(printf '%s\n' "$hidden" | sed -n 's/^[Ss] //p')" update-index -z --skip-worktree --stdin || fail_checkout
+}
+
+# switch_commit BRANCH COMMIT NAMES: git sees the named files as missing, so it has no local change to protect.
+switch_commit() {
+  local names="$3"
+  if [ "$1" = - ]; then set -- --detach "$2"; else set -- --no-track -B "$1" "$2"; fi
+  [ -z "$names" ] || set_index "$names" "$(select_index_entries "$names" ls-tree -r -z HEAD)" || return
+  if is_merging; then (umask "$mask"; read_git rebase --quit >/dev/null); fi
+  problem=$(umask "$mask"; run_git checkout -q --no-overwrite-ignore "$@" -- 2>&1) || return
+  [ -z "$names" ] || feed_names "$(list_names ls-files -z | keep_listed "$names")" checkout-index -f -u -z --stdin
+}
+
+# move_checkout TREE USER BRANCH COMMIT UMASK [KEPT SNAPSHOT]: the snapshot KEPT has the present version of each name in its file `replaced`.
+# Those names get their version from SNAPSHOT, or else from the commit.
+move_checkout() {
+  local tree tree_user mask="$5" replaced='' reason
+  select_checkout "$1" "$2"
+  [ $# -lt 7 ] || replaced=$(cat -- "$6/replaced")
+  for_each remove_local_file "$(printf '%s\n' "$replaced" | sort -r)"
+  if ! switch_commit "$3" "$4" "$replaced"; then
+    reason=$problem
+    [ -z "$replaced" ] || put_snapshot "$6" "$replaced"
+    problem=$reason
+    fail_checkout
+  fi
+  [ -n "$replaced" ] || return 0
+  for_each remove_empty_directory "$(printf '%s\n' "$replaced" | add_parents | drop_listed "$(list_snapshot "$7")" | sort -r)"
+  put_snapshot "$7" "$replaced"
+}
+
+say_restored_file() {
+  local path
+  read_snapshot "$kept" "$1"
+  describe_local "$1"
+  [ "$state" != "$saved_state" ] && [ "$kind" != directory ] || return 0
+  say before "$path" "$saved_state" "$saved_stamp" "$saved_details"
+  say after "$path" "$state" "$stamp" "$details"
+  if [ "$saved_kind" != absent ] && contains "$conflict_paths" "$path"; then say note "kept the replaced version of $path as $saved_copy"; fi
+}
+
+say_unsaved_file() {
+  say note "$tree/$1 $unsaved_reason"
+}
+
+# restore_local_files TREE USER BRANCH COMMIT UMASK
+restore_local_files() {
+  local path="$tree" kept mask="$5"
+  open_kept_directory
+  add_to_snapshot "$kept" "$local_files" copy
+  write_lines "$kept/replaced" "$local_files"
+  log_change tree move_checkout "$1" "$2" "$branch" "$commit" "$5" "$kept" "$kept"
+  move_checkout "$@" "$kept" "$local_state/before"
+  # The earlier commit does not track these.
+  put_snapshot "$kept" "$unsaved_files"
+  feed_names "$unsaved_files" update-index -z --force-remove --stdin
+  for_each say_restored_file "$local_files"
+  for_each say_unsaved_file "$unsaved_files"
+}
+
+# store_stash TREE USER COMMIT UMASK
+store_stash() (
+  select_checkout "$1" "$2"
+  umask "$4"
+  read_git stash store -q -m autostash "$3"
+)
+
+# drop_autostash UMASK: the changes in the stash that the step left are back in the working tree.
+drop_autostash() {
+  local stash
+  stash=$(read_local autostash)
+  [ -n "$stash" ] && [ "$stash" = "$(find_stash)" ] || return 0
+  (umask "$1"; read_git stash drop -q) && log_change tree store_stash "$tree" "$tree_user" "$stash" "$1"
+}
+
+# reopen_submodule UMASK: git keeps the repository of a submodule whose files it has removed.
+reopen_submodule() {
+  local name="${tree##*/}" tree="${tree%/*}"
+  (umask "$1"; read_git submodule -q update --init --no-fetch --checkout -- "$name")
 }
 
 # restore_checkout TREE USER BRANCH COMMIT NEW_BRANCH NEW_COMMIT EARLIER_TIP UMASK
 restore_checkout() {
-  local tree tree_user branch commit earlier_commit="$4"
+  local tree tree_user branch commit local_state local_files unsaved_files
   select_checkout "$1" "$2"
-  read_head || fail "git finds no commit in $tree"
-  if [ "$branch $commit" != "$3 $4" ]; then
-    (umask "$8"; for_each_record stage_restored_path)
+  find_local_state
+  is_top || [ ! -e "$local_state/submodule" ] || reopen_submodule "$8"
+  { is_top && read_head; } || fail "git finds no commit in $tree"
+  find_local_files "$4" "$6"
+  if [ -n "$local_files" ]; then
+    restore_local_files "$1" "$2" "$3" "$4" "$8"
+  elif [ "$branch $commit" != "$3 $4" ] || is_merging; then
     move_checkout "$1" "$2" "$3" "$4" "$8"
     log_change tree move_checkout "$1" "$2" "$branch" "$commit" "$8"
-    say note "returned $tree to $(describe_head "$3" "$4"); builds and migrations stay"
   fi
+  [ "$branch $commit" = "$3 $4" ] || say note "returned $tree to $(describe_head "$3" "$4"); builds and migrations stay"
+  drop_autostash "$8"
   # This fails if the other branch has moved again, which then stays.
   if [ "$5" != "$3" ] && [ "$7" != - ] && [ "$7" != "$6" ]; then (umask "$8"; read_git update-ref "refs/heads/$5" "$7" "$6"); fi
   return 0

@@ -151,6 +151,7 @@ find_conflicts() {
     added=''
     for_each_record check_record
     predictions=$added$predictions
+    with_checkouts predict_checkouts
     for_each_tree check_tree
     [ -e "$entry/ended" ] || doubts=$doubts${newline}interrupted$tab$entry_step
     if [ -e "$entry/uncertain" ] && read -r name <"$entry/uncertain"; then doubts=$doubts${newline}uncertain$tab$name; fi

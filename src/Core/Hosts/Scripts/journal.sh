@@ -64,7 +64,7 @@ read_record() {
 # An entry that lacks a file's content has another name for `step`. Level 8 scripts would delete the only copy, and so cannot find the entry.
 read_step() {
   local name
-  for name in step step.uncopied step.containers step.checkouts; do
+  for name in step step.uncopied step.containers step.checkouts step.local; do
     if read -r entry_step count 2>/dev/null <"$entry/$name"; then return 0; fi
   done
   return 1

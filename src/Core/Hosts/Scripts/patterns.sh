@@ -137,7 +137,7 @@ expand_item() {
     service | user | group) use_path "$item_hint" "$1" "$2" "$3" ;;
     permissions) expand_permissions "$2" flat "$5" ;;
     all-permissions) expand_permissions "$2" deep "$5" ;;
-    checkout) anchor "$2"; save_checkout "$anchored" "${3:-$login}" "$4" ;;
+    checkout) anchor "$2"; save_checkout "$anchored" "${3:-$login}" "$4" "$item_hint" ;;
     extract) anchor "$2"; resolve_tree "$anchored" follow; add_new_directory "$resolved" ;;
     *)
       anchor "$2"

@@ -11,7 +11,7 @@ with_containers() {
   :
 }
 
-# with_checkouts FUNCTION: checkout-restore.sh replaces this in the same way.
+# with_checkouts FUNCTION: checkout-plan.sh replaces this in the same way.
 with_checkouts() {
   :
 }
@@ -125,7 +125,7 @@ prepare_restore() {
 close_entry() {
   mark 'done'
   set +f
-  rm -f -- "$entry"/*.copy "$entry"/*.link
+  rm -f -- "$entry"/*.copy "$entry"/*.link "$entry"/local.*/before/*.copy
   set -f
 }
 

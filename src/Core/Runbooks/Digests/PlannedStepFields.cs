@@ -33,6 +33,7 @@ public static class PlannedStepFields
         PlannedHostChange.ContainerCapability,
         PlannedHostChange.TrailingReadCapability,
         HostChangeItems.FormatProgramCapability(FormatLevel.Eleventh),
+        HostChangeItems.FormatProgramCapability(FormatLevel.Twelfth),
         HostHealth.Capability,
         PlannedInspection.Capability,
         NamedScript.Capability,

@@ -63,7 +63,8 @@ public abstract record PlanningRequest
     {
         { HasTenthFormat: false } => FormatLevel.Ninth,
         { HasEleventhFormat: false } => FormatLevel.Tenth,
-        _ => FormatLevel.Eleventh,
+        { HasTwelfthFormat: false } => FormatLevel.Eleventh,
+        _ => FormatLevel.Twelfth,
     };
 
     /// <summary>Whether a change can get an undo that is <see cref="RollbackAction.IsOnlyOffered"/>, because it could also run without one.</summary>

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.FileEdits;
@@ -124,7 +125,8 @@ public sealed class SshConnector : StepConnector
         var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
         if (call.Command.Edit is { } edit)
             command = FileEditScript.Build(edit, call.Scripts);
-        command = PromptHooks.AddCalls(call.Step, ValueReportScript.AddReports(call, ProgressMarkScript.AddMarks(call, command)));
+        command = PullCheckScript.AddChecks(call, command, plain => ValueReportScript.AddReports(call, ProgressMarkScript.AddMarks(call, plain)));
+        command = PromptHooks.AddCalls(call.Step, command);
         call = call with { SudoCredential = PrivilegeEscalation.FindTypedSudoCredential(call) };
         var adHoc = AdHocShellScript.FromCall(call);
         var input = BuildInputScript(call with { Command = command }, become, marks, adHoc);
