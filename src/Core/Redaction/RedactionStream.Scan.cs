@@ -18,6 +18,8 @@ public sealed partial class RedactionStream
         // Catch up on the current command now, because emitted bytes are discarded before the next chunk.
         ScanForCommandEnd(_text.Length);
         ScanLines(_text.Length, isComplete: false);
+        if (_redactor.HasSecretVariables)
+            MaskVariables(start);
         if (_redactor.IsMaskingEverything)
         {
             FirstFoundCredentialId ??= _redactor.GetCredentialId(int.MaxValue);

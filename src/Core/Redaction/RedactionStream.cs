@@ -169,6 +169,7 @@ public sealed partial class RedactionStream : IDisposable
         _decoded.Deactivate();
         FirstFoundCredentialId = null;
         _programGroups = 0;
+        _isInVariable = false;
         (_secrets, _secretNode, _unwrappedNode, _ruleRow, _bufferOffset, _emittedTo, _maskedTo, _lastValueEnd) = (null, 0, -1, 0, 0, 0, -1, -1);
     }
 

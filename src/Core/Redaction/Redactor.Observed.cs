@@ -1,3 +1,4 @@
+using System.Buffers;
 using Cavra.Actors.Redaction.Secrets;
 
 namespace Cavra.Actors.Redaction;
@@ -5,7 +6,13 @@ namespace Cavra.Actors.Redaction;
 // Masks the values that a step reads while it runs: Kubernetes Secrets, private reads and sourced files.
 public sealed partial class Redactor
 {
+    private static readonly SearchValues<byte> VariableNameBytes =
+        SearchValues.Create("0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_.-"u8);
+
+    private HashSet<string>? _secretVariables;
     private ObservedSecretSet? _observed;
+
+    internal bool HasSecretVariables => _secretVariables is not null;
 
     private string ObservedValueId { get; set; } = "kubernetes-secret";
 
@@ -45,6 +52,13 @@ public sealed partial class Redactor
         }
     }
 
+    /// <summary>Masks the rest of each line after <c>NAME=</c> from now on, whatever the variable's value is.</summary>
+    public void AddSecretVariable(string name)
+    {
+        lock (SyncRoot)
+            (_secretVariables ??= new(StringComparer.Ordinal)).Add(name);
+    }
+
     /// <summary>Masks all further output, because a value to mask is not known.</summary>
     public void MaskEverything()
     {
@@ -75,7 +89,22 @@ public sealed partial class Redactor
         {
             _observed?.Dispose();
             _observed = null;
+            _secretVariables = null;
             InvalidateAutomaton();
         }
+    }
+
+    /// <summary>The caller must hold the lock.</summary>
+    internal bool EndsWithSecretVariable(ReadOnlySpan<byte> text)
+    {
+        text = text[Math.Max(0, text.Length - Settings.LineScanner.MaxLookBehind)..];
+        var name = text[(text.LastIndexOfAnyExcept(VariableNameBytes) + 1)..];
+
+        // The text can be a secret, so it is never copied to the heap.
+        Span<char> characters = stackalloc char[name.Length];
+        Encoding.Latin1.GetChars(name, characters);
+        var isSecret = _secretVariables!.GetAlternateLookup<ReadOnlySpan<char>>().Contains(characters);
+        characters.Clear();
+        return isSecret;
     }
 }

@@ -61,7 +61,7 @@ internal static class BuiltInRedactionRules
         ("github_token", "(?:ghp_|gho_|ghu_|ghs_|ghr_)[A-Za-z0-9]{30,}"),
         ("github_token", "github_pat_[A-Za-z0-9_]{22,}"),
         ("gitlab_token", "(?:glpat-|gldt-|glrt-|glptt-|glcbt-|glsoat-|glffct-|glft-)[A-Za-z0-9_.-]{16,}"),
-        ("slack_token", "(?:xoxa-|xoxb-|xoxe-|xoxo-|xoxp-|xoxr-|xoxs-|xoxe.|xapp-)[A-Za-z0-9-]{10,}"),
+        ("slack_token", "(?:xoxa-|xoxb-|xoxe-|xoxo-|xoxp-|xoxr-|xoxs-|xoxe.|xapp-1-)[A-Za-z0-9-]{10,}"),
         (
             "webhook",
             "(?:hooks.slack.com/services/|discord.com/api/webhooks/|discordapp.com/api/webhooks/|webhook.office.com/webhookb2/)([A-Za-z0-9/@_-]{16,})"
@@ -97,9 +97,10 @@ internal static class BuiltInRedactionRules
         {
             var rule = RedactionPatternParser.Parse(id, pattern);
             // A value of several parts can be incomplete when it ends, and would then be judged although it has not matched.
-            rules.Add(rule with { MayBePlain = id == "keyword" && rule.MaskTo == rule.MaskFrom + 1 });
+            rules.AddRange(TokenRules.RestrictInsideWords(rule with { MayBePlain = id == "keyword" && rule.MaskTo == rule.MaskFrom + 1 }));
         }
 
+        rules.Add(TokenRules.CreateUrlRule());
         rules.AddRange(PasswordArgumentRules.CreateRules());
         rules.AddRange(SettingRedactionRules.CreateRules());
         rules.AddRange(CredentialFileRedactionRules.CreateRules());

@@ -12,7 +12,7 @@ internal static class SecretFalsePositiveFilter
     private static readonly string[] CommandSeparators = [";", "&&", "| ", "\n", "$(", "-exec"];
     private static readonly string[] Schemes = ["bearer ", "basic ", "token "];
     private static readonly string[] PatternStarts = [".", "[", "\\", "(", "|", "^", "*", "/", "+", "?"];
-    private static readonly string[] SecretNames = ["--secret", ":secret", "existingsecret", "pullsecret"];
+    private static readonly string[] SecretNames = ["--secret", ":secret", "existingsecret", "pullsecret", "tlssecret", "tls.secret", "fromsecret"];
     private static readonly HashSet<string> SearchPrograms = CreateSet("grep egrep fgrep zgrep zegrep xzgrep bzgrep pgrep rg ag journalctl find");
     private static readonly HashSet<string> EditorPrograms = CreateSet("sed awk gawk mawk perl jq yq");
 

@@ -70,7 +70,7 @@ internal sealed class CredentialFieldSelector : IDisposable
     private static bool LooksRandom(ReadOnlySpan<byte> text) =>
         RandomTextDetector.HasAlphanumericRun(text, MinRandomRun) && text.ContainsAnyInRange((byte)'0', (byte)'9');
 
-    private static bool IsPublicValue(ReadOnlySpan<byte> value)
+    internal static bool IsPublicValue(ReadOnlySpan<byte> value)
     {
         if (value.ContainsAny(NonNameBytes)) return false;
         var atSignIndex = value.IndexOf((byte)'@');

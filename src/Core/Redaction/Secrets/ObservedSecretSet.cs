@@ -44,7 +44,14 @@ internal sealed class ObservedSecretSet : IDisposable
         {
             using var forms = new SecretFormGenerator(AddPattern);
             AddPattern(text);
-            CredentialFieldSelector.SelectSecrets(text, forms.EmitCommonForms);
+            CredentialFieldSelector.SelectSecrets(text, secret =>
+            {
+                forms.EmitCommonForms(secret);
+
+                // A chart can encode a value as part of a whole file, and so does `env | base64`.
+                if (secret.Length >= MinPasswordLength && HasRoomForAllForms(secret))
+                    forms.EmitBase64Forms(secret);
+            });
         }
 
         return _patterns.Count > count;
@@ -55,7 +62,7 @@ internal sealed class ObservedSecretSet : IDisposable
     {
         var count = _patterns.Count;
         using var forms = new SecretFormGenerator(AddPattern);
-        if (_bytes.Length < MaxBytesForAllForms && value.Length < MaxValueBytesForAllForms)
+        if (HasRoomForAllForms(value))
             forms.EmitAllForms(value);
         else
             forms.EmitCommonForms(value);
@@ -82,6 +89,8 @@ internal sealed class ObservedSecretSet : IDisposable
         var isSmallNumber = value.Length <= MaxPortLength && !value.ContainsAnyExceptInRange((byte)'0', (byte)'9');
         return kind != CredentialFieldKind.Secret && (isWord || isSmallNumber);
     }
+
+    private bool HasRoomForAllForms(ReadOnlySpan<byte> value) => _bytes.Length < MaxBytesForAllForms && value.Length < MaxValueBytesForAllForms;
 
     private void AddPattern(ReadOnlySpan<byte> pattern)
     {

@@ -85,7 +85,7 @@ internal sealed class SecretFormGenerator(SecretFormGenerator.SecretFormHandler 
         }
     }
 
-    private void EmitBase64Forms(ReadOnlySpan<byte> value)
+    internal void EmitBase64Forms(ReadOnlySpan<byte> value)
     {
         foreach (var isUrl in (ReadOnlySpan<bool>)[false, true])
         {
