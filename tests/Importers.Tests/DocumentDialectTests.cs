@@ -1,4 +1,6 @@
+using Cavra.Actors.Importers.Awx;
 using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Importers.Rundeck;
 using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Tests;
@@ -38,6 +40,33 @@ public sealed class DocumentDialectTests
     {
         var results = ReadWithAllDialects("a: " + new string('[', depth) + new string(']', depth), isJson: false);
         results.Select(result => result.Contains("nested deeper")).ShouldBe([rejections > 0, rejections > 1, rejections > 2]);
+    }
+
+    [Fact]
+    public void ReadYaml_AliasesAddDepthOrText_IsRejected()
+    {
+        var chain = Enumerable.Range(1, 60).Select(n => $"l{n}: &l{n} [*l{n - 1} ]").Prepend("l0: &l0 x");
+        var repeated = $"a: &a {new string('x', 100_000)}\nb: [{string.Join(", ", Enumerable.Repeat("*a", 1000))}]";
+
+        ReadWithAllDialects(string.Join('\n', chain), isJson: false).ShouldAllBe(result => result.Contains("nested deeper"));
+        ReadWithAllDialects(repeated, isJson: false).ShouldAllBe(result => result.Contains("too large"));
+    }
+
+    [Fact]
+    public void ReadEmbeddedYaml_GrowsFarBeyondItsText_IsRejected()
+    {
+        var levels = Enumerable.Range(1, 5).Select(n => $"l{n}: &l{n} [{string.Join(", ", Enumerable.Repeat($"*l{n - 1}", 10))}]").ToList();
+
+        AwxVariableParser.ParseVariables(new RawScalar(1, string.Join('\n', levels.Prepend("l0: &l0 x")))).ShouldBeNull();
+        AwxVariableParser.ParseVariables(new RawScalar(1, $"l0: &l0 x\n{levels[0]}")).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public void ReadXml_DeepNestingInAnyElement_IsRejected()
+    {
+        var nested = string.Concat(Enumerable.Repeat("<a>", 200_000)) + string.Concat(Enumerable.Repeat("</a>", 200_000));
+
+        Should.Throw<ImportException>(() => RundeckXmlParser.ParseJobs($"<joblist>{nested}</joblist>")).Message.ShouldContain("nested deeper");
     }
 
     [Fact]

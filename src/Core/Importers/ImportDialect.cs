@@ -9,6 +9,7 @@ internal static class ImportDialect
 {
     private const int MaxDepth = 50;
     private const int MaxYamlNodes = 200_000;
+    private const int MaxEmbeddedGrowth = 20;
 
     private static readonly YamlTreeOptions YamlOptions = new(MaxDepth, MaxYamlNodes, ResolveScalar) { AllowTags = true };
 
@@ -21,12 +22,22 @@ internal static class ImportDialect
 
     /// <summary>Returns the root node, or null if the text contains no document.</summary>
     /// <exception cref="ImportException">The document is invalid or exceeds a limit.</exception>
-    internal static RawNode? Read(string text)
+    internal static RawNode? Read(string text) => Read(text, YamlOptions);
+
+    /// <summary>Reads a document that is a string in another one. There can be thousands, so each gets limits in proportion to its length.</summary>
+    /// <exception cref="ImportException">The document is invalid or exceeds a limit.</exception>
+    internal static RawNode? ReadEmbedded(string text)
+    {
+        var size = MaxEmbeddedGrowth * text.Length;
+        return Read(text, YamlOptions with { MaxNodes = Math.Min(MaxYamlNodes, size), MaxRepeatedLength = size });
+    }
+
+    private static RawNode? Read(string text, YamlTreeOptions options)
     {
         var isJson = IsJson(text);
         try
         {
-            return isJson ? JsonTreeReader.Parse(text, JsonOptions) : YamlTreeReader.Parse(text, YamlOptions);
+            return isJson ? JsonTreeReader.Parse(text, JsonOptions) : YamlTreeReader.Parse(text, options);
         }
         catch (TreeReadException error) when (isJson)
         {
@@ -41,12 +52,14 @@ internal static class ImportDialect
 
     private static ImportException ConvertStructureError(TreeReadException error)
     {
-        var code = error.Error is TreeReadError.TooDeep or TreeReadError.TooManyNodes ? ImportException.TooLarge : ImportException.Malformed;
+        var isTooLarge = error.Error is TreeReadError.TooDeep or TreeReadError.TooManyNodes or TreeReadError.TooLarge;
+        var code = isTooLarge ? ImportException.TooLarge : ImportException.Malformed;
         return new ImportException(code, error.Mark.Line, error.Error switch
         {
             TreeReadError.MultipleDocuments => "only one YAML document is allowed; move the second document to its own file",
             TreeReadError.TooDeep => $"nested deeper than {MaxDepth} levels",
             TreeReadError.TooManyNodes => $"more than {MaxYamlNodes} values after aliases are expanded",
+            TreeReadError.TooLarge => "too large after aliases are expanded",
             TreeReadError.NonScalarKey => "a key must be plain text",
             TreeReadError.DuplicateKey => $"duplicate field {error.Detail}",
             TreeReadError.UndefinedAlias => $"the alias *{error.Detail} refers to an undefined anchor",

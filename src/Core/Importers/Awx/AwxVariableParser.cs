@@ -18,7 +18,7 @@ internal static partial class AwxVariableParser
             return [];
         try
         {
-            return ImportDialect.Read(text) switch
+            return ImportDialect.ReadEmbedded(text) switch
             {
                 RawMap map => map.Fields,
                 null or RawScalar { Text: "" } => [],

@@ -56,6 +56,7 @@ internal static class InventoryDialect
         TreeReadError.MultipleDocuments => "Only one YAML document is allowed in a file.",
         TreeReadError.TooDeep => $"The YAML is nested deeper than {MaxDepth} levels.",
         TreeReadError.TooManyNodes => $"The file has more than {MaxNodes} values after aliases are expanded.",
+        TreeReadError.TooLarge => "The file is too large after aliases are expanded.",
         TreeReadError.NonScalarKey => "A key must be plain text.",
         TreeReadError.DuplicateKey => $"Duplicate key '{HostSelector.SanitizeForMessage(error.Detail)}'.",
         TreeReadError.UndefinedAlias => $"The alias *{HostSelector.SanitizeForMessage(error.Detail)} refers to an undefined anchor.",

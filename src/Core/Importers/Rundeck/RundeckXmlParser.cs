@@ -29,6 +29,7 @@ internal static class RundeckXmlParser
         var settings = new XmlReaderSettings { DtdProcessing = DtdProcessing.Prohibit, XmlResolver = null };
         try
         {
+            CheckDepth(text, settings);
             using var reader = XmlReader.Create(new StringReader(text), settings);
             var root = XDocument.Load(reader, LoadOptions.SetLineInfo | LoadOptions.PreserveWhitespace).Root!;
             return root;
@@ -36,6 +37,17 @@ internal static class RundeckXmlParser
         catch (XmlException e)
         {
             throw new ImportException(ImportException.Malformed, e.LineNumber, $"the XML is invalid or contains a DTD: {e.Message}");
+        }
+    }
+
+    /// <summary>Loading a tree takes time in proportion to the square of its depth, and reading its text is recursive.</summary>
+    private static void CheckDepth(string text, XmlReaderSettings settings)
+    {
+        using var reader = XmlReader.Create(new StringReader(text), settings);
+        while (reader.Read())
+        {
+            if (reader.Depth > 2 * MaxDepth)
+                throw new ImportException(ImportException.TooLarge, ((IXmlLineInfo)reader).LineNumber, $"nested deeper than {MaxDepth} levels");
         }
     }
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
 
@@ -11,27 +10,9 @@ namespace Cavra.Actors.Runbooks.Kubernetes;
 /// </summary>
 public static class ObjectPatchBuilder
 {
-    private const int MaxDepth = 100;
-    private const int MaxNodes = 500_000;
-
     /// <exception cref="FormatException">The text is not one YAML mapping.</exception>
-    public static JsonObject ParseYaml(string text)
-    {
-        var stream = new YamlStream();
-        try
-        {
-            stream.Load(new StringReader(text));
-        }
-        catch (Exception error) when (error is YamlException or InvalidOperationException)
-        {
-            throw new FormatException(error is YamlException yaml ? $"line {yaml.Start.Line}: {yaml.Message}" : error.Message, error);
-        }
-
-        var remaining = MaxNodes;
-        return stream.Documents is [{ RootNode: YamlMappingNode root }]
-            ? ToJson(root, 0, ref remaining)!.AsObject()
-            : throw new FormatException("the text must be one object");
-    }
+    public static JsonObject ParseYaml(string text) =>
+        KubeYamlReader.Read(text) is RawMap root ? ToJson(root)!.AsObject() : throw new FormatException("the text must be one object");
 
     /// <summary>Returns the patch, or null if nothing was changed.</summary>
     /// <exception cref="FormatException">A text is invalid, or a changed field contains a mask.</exception>
@@ -106,25 +87,13 @@ public static class ObjectPatchBuilder
         operations.Add((JsonNode)operation);
     }
 
-    private static JsonNode? ToJson(YamlNode node, int depth, ref int remaining)
+    private static JsonNode? ToJson(RawNode node) => node switch
     {
-        if (depth > MaxDepth || --remaining < 0)
-            throw new FormatException("the object is too large or too deeply nested");
-        if (node is YamlScalarNode scalar)
-            return scalar.Style == ScalarStyle.Plain && scalar.Tag.IsEmpty ? ReadPlain(scalar.Value ?? "") : JsonValue.Create(scalar.Value);
-        if (node is YamlSequenceNode sequence)
-        {
-            var items = new JsonArray();
-            foreach (var item in sequence)
-                items.Add(ToJson(item, depth + 1, ref remaining));
-            return items;
-        }
-
-        var fields = new JsonObject();
-        foreach (var (key, value) in (YamlMappingNode)node)
-            fields[(key as YamlScalarNode)?.Value ?? throw new FormatException("a key must be text")] = ToJson(value, depth + 1, ref remaining);
-        return fields;
-    }
+        RawMap map => new JsonObject(map.Fields.Select(field => KeyValuePair.Create(field.Name, ToJson(field.Value)))),
+        RawList list => new JsonArray([.. list.Items.Select(ToJson)]),
+        RawScalar { IsPlain: true, Tag: "", HasNonSpecificTag: false } plain => ReadPlain(plain.Text),
+        _ => JsonValue.Create(((RawScalar)node).Text),
+    };
 
     /// <summary>kubectl reads YAML 1.1, which has more Booleans, and octal numbers such as a file's mode.</summary>
     private static JsonNode? ReadPlain(string text) => text switch

@@ -22,8 +22,11 @@ internal static class MarkdownRunbookParser
     // Limits the work, which is quadratic because steps are compared with each other. A runbook has at most 200 steps anyway.
     public const int MaxBlocks = 1000;
 
+    // Markdig's time is also quadratic in the number of these.
+    private const int MaxLinkDefinitions = 10_000;
+
     // Track precise source positions and enable no extensions to CommonMark, so that parsing matches what GitHub displays.
-    private static readonly MarkdownPipeline Pipeline = new MarkdownPipelineBuilder().UsePreciseSourceLocation().Build();
+    private static readonly MarkdownPipeline Pipeline = CreatePipeline();
 
     /// <summary>
     /// Returns whether the text is Markdown rather than YAML, meaning that content follows its front matter. This is unambiguous because a
@@ -69,13 +72,29 @@ internal static class MarkdownRunbookParser
         var body = new string('\n', frontText.Count(c => c == '\n')) + text[frontText.Length..];
         try
         {
-            var document = Markdown.Parse(body, Pipeline);
+            var document = Parse(body);
             return HasTooManyBlocks(document) ? null : (body, document);
         }
         catch (ArgumentException)
         {
             return null;
         }
+    }
+
+    /// <exception cref="ArgumentException">The document is nested too deeply, or would take too long to parse.</exception>
+    private static MarkdownDocument Parse(string body)
+    {
+        var definitions = body.Split('\n').Count(line => line.TrimStart(' ', '>') is ['[', ..] && line.Contains("]:", StringComparison.Ordinal));
+        return definitions <= MaxLinkDefinitions
+            ? Markdown.Parse(body, Pipeline)
+            : throw new ArgumentException("The Markdown has too many link definitions.", nameof(body));
+    }
+
+    private static MarkdownPipeline CreatePipeline()
+    {
+        var builder = new MarkdownPipelineBuilder().UsePreciseSourceLocation();
+        builder.InlineParsers.Insert(0, new InlineWorkLimiter());
+        return builder.Build();
     }
 
     private static bool HasTooManyBlocks(MarkdownDocument document) =>
@@ -100,7 +119,7 @@ internal static class MarkdownRunbookParser
         var body = new string('\n', lines) + text[(end + FrontMatterDelimiter.Length + 2)..];
         try
         {
-            var parsed = Markdown.Parse(body, Pipeline);
+            var parsed = Parse(body);
             if (HasTooManyBlocks(parsed) || MarkdownPageReader.Read(body, parsed, runbookFields, problems) is not { } page)
             {
                 problems.Add(

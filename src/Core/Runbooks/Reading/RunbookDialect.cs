@@ -52,6 +52,7 @@ internal static class RunbookDialect
         TreeReadError.MultipleDocuments => "Only one document is allowed in a file.",
         TreeReadError.TooDeep => $"The document is nested deeper than {RunbookDocumentLimits.MaxNestingDepth} levels.",
         TreeReadError.TooManyNodes => $"The document has more than {RunbookDocumentLimits.MaxNodes} values after aliases are expanded.",
+        TreeReadError.TooLarge => "The document is too large after aliases are expanded.",
         TreeReadError.NonScalarKey => "A key must be plain text.",
         TreeReadError.UndefinedAlias => $"The alias *{error.Detail} does not refer to an earlier anchor.",
         TreeReadError.TagNotAllowed => $"YAML tags are not allowed: {error.Detail}",

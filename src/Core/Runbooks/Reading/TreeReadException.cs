@@ -10,6 +10,9 @@ internal enum TreeReadError
     MultipleDocuments,
     TooDeep,
     TooManyNodes,
+
+    /// <summary>Aliases repeat too much text.</summary>
+    TooLarge,
     NonScalarKey,
 
     /// <summary>A mapping has a duplicate key. <see cref="TreeReadException.Detail"/> contains the key.</summary>

@@ -10,6 +10,11 @@ internal sealed record YamlTreeOptions(int MaxDepth, int MaxNodes, Func<RawScala
 {
     public bool AllowTags { get; init; }
 
+    /// <summary>The maximum number of characters that aliases add to the document.</summary>
+    public int MaxRepeatedLength { get; init; } = 32 * 1024 * 1024;
+
+    public CancellationToken CancellationToken { get; init; }
+
     /// <summary>
     /// If set, the reader adds duplicate keys and common authoring mistakes to this list and continues. If null, a duplicate key throws an
     /// exception.
@@ -20,11 +25,16 @@ internal sealed record YamlTreeOptions(int MaxDepth, int MaxNodes, Func<RawScala
 /// <summary>Reads one YAML document into raw nodes. Aliases are resolved. A merge key (<c>&lt;&lt;</c>) is an ordinary key.</summary>
 internal sealed class YamlTreeReader
 {
-    private readonly Dictionary<string, (RawNode Node, int Count)> _anchors = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (RawNode Node, int Count, long Length, int Height)> _anchors = new(StringComparer.Ordinal);
     private readonly YamlTreeOptions _options;
     private readonly Scanner _scanner;
     private readonly Parser _parser;
     private int _nodeCount;
+    private long _length;
+    private long _repeatedLength;
+
+    // The greatest depth below the node that is being read, with aliases expanded.
+    private int _deepest;
 
     private YamlTreeReader(string text, YamlTreeOptions options)
     {
@@ -67,10 +77,10 @@ internal sealed class YamlTreeReader
     private RawNode ReadNode(int depth)
     {
         var position = ToSourcePosition(_parser.Current!.Start);
-        if (depth > _options.MaxDepth)
-            throw new TreeReadException(TreeReadError.TooDeep, position);
+        _options.CancellationToken.ThrowIfCancellationRequested();
+        ReachDepth(depth, position);
         if (_parser.TryConsume<AnchorAlias>(out var alias))
-            return ResolveAlias(alias, position);
+            return ResolveAlias(alias, position, depth);
         if (_parser.Current is not NodeEvent node)
             throw new TreeReadException(TreeReadError.UnexpectedContent, position);
         var tag = node.Tag.IsEmpty || node.Tag.IsNonSpecific ? "" : node.Tag.Value;
@@ -78,6 +88,9 @@ internal sealed class YamlTreeReader
             throw new TreeReadException(TreeReadError.TagNotAllowed, position, tag);
 
         var nodesBefore = _nodeCount;
+        var lengthBefore = _length;
+        var deepestBefore = _deepest;
+        _deepest = depth;
         AddToNodeCount(1, position);
         var result = node switch
         {
@@ -86,16 +99,27 @@ internal sealed class YamlTreeReader
             _ => ReadMap(position, depth),
         };
         if (!node.Anchor.IsEmpty)
-            _anchors[node.Anchor.Value] = (result, _nodeCount - nodesBefore);
+            _anchors[node.Anchor.Value] = (result, _nodeCount - nodesBefore, _length - lengthBefore, _deepest - depth);
+        _deepest = Math.Max(_deepest, deepestBefore);
         return result;
     }
 
-    private RawNode ResolveAlias(AnchorAlias alias, SourcePosition position)
+    private RawNode ResolveAlias(AnchorAlias alias, SourcePosition position, int depth)
     {
         if (!_anchors.TryGetValue(alias.Value.Value, out var target))
             throw new TreeReadException(TreeReadError.UndefinedAlias, position, alias.Value.Value);
         AddToNodeCount(target.Count, position);
-        return target.Node;
+        ReachDepth(depth + target.Height, position);
+        _length += target.Length;
+        _repeatedLength += target.Length;
+        return _repeatedLength > _options.MaxRepeatedLength ? throw new TreeReadException(TreeReadError.TooLarge, position) : target.Node;
+    }
+
+    private void ReachDepth(int depth, SourcePosition position)
+    {
+        if (depth > _options.MaxDepth)
+            throw new TreeReadException(TreeReadError.TooDeep, position);
+        _deepest = Math.Max(_deepest, depth);
     }
 
     private void AddToNodeCount(int nodes, SourcePosition position)
@@ -148,6 +172,7 @@ internal sealed class YamlTreeReader
     private RawNode ReadScalar(SourcePosition position, string tag)
     {
         var scalar = _parser.Consume<Scalar>();
+        _length += scalar.Value.Length;
         return _options.ResolveScalar(new RawScalar(position, ScalarKind.Text, scalar.Value)
         {
             Tag = tag,
