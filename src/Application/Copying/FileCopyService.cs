@@ -49,6 +49,10 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
         return null;
     }
 
+    /// <summary>Returns the archive that the actor has uploaded for a command, or null if it is missing.</summary>
+    public async Task<byte[]?> FindLocalFilesAsync(Actor actor, Actors.Kubernetes.LocalFiles files, CancellationToken cancellationToken) =>
+        (await _chunks.LoadAsync(GetUploadId(actor.Tenant, actor.Subject, files.Id), 1, cancellationToken)).Item;
+
     /// <summary>Returns a chunk of a run's download to its requester. Every request for content is audited.</summary>
     public async Task<EditResult<byte[]>> ReadDownloadAsync(ChangeAuthor reader, SessionView run, int number, CancellationToken cancellationToken)
     {

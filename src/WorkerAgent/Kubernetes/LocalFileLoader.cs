@@ -2,10 +2,11 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
@@ -17,6 +18,7 @@ internal static class LocalFileLoader
     private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     /// <exception cref="StepStartException">The archive is missing, differs or has anything but plain files.</exception>
+    /// <exception cref="KubernetesRefusalException">A document is too large or too deeply nested.</exception>
     internal static async Task<byte[]> LoadAsync(LocalFiles files, StepExecution step, CancellationToken cancellationToken)
     {
         try
@@ -24,21 +26,26 @@ internal static class LocalFileLoader
             var archive = await step.CopyChunks!.LoadChunkAsync(1, cancellationToken);
             if (Convert.ToHexStringLower(SHA256.HashData(archive)) != files.Sha256)
                 throw new StepStartException(StepReason.DigestMismatch, "the local files are not the ones in the request. Submit the command again");
-            await CheckEntriesAsync(archive, step.Redactor);
+            MaskSecrets(archive, await ReadEntriesAsync(archive, cancellationToken), step, cancellationToken);
             return archive;
         }
         catch (Exception error) when (error is OrchestratorClientException or InvalidDataException or IOException or FormatException)
         {
             throw new StepStartException(StepReason.SandboxError, $"cannot use the local files: {error.Message}");
         }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new StepStartException(StepReason.Cancelled, "the step was stopped before it ran");
+        }
     }
 
-    private static async Task CheckEntriesAsync(byte[] archive, Redactor redactor)
+    private static async Task<Dictionary<string, byte[]>> ReadEntriesAsync(byte[] archive, CancellationToken cancellationToken)
     {
+        var files = new Dictionary<string, byte[]>(StringComparer.Ordinal);
         await using var reader = new TarReader(new GZipStream(new MemoryStream(archive), CompressionMode.Decompress));
         var count = 0;
         var size = 0L;
-        while (await reader.GetNextEntryAsync(copyData: false, CancellationToken.None) is { } entry)
+        while (await reader.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
         {
             var isInside = entry.Name.Split('/').All(name => name is not ("" or ".."));
             if (entry.EntryType != TarEntryType.RegularFile || !isInside || (entry.Mode & Executable) != UnixFileMode.None)
@@ -48,17 +55,32 @@ internal static class LocalFileLoader
                 throw new InvalidDataException($"the limit is {LocalFiles.MaxFiles} files and {LocalFiles.MaxUnpackedBytes >> 20} MiB");
             var content = new byte[entry.Length];
             if (entry.DataStream is { } data)
-                await data.ReadExactlyAsync(content, CancellationToken.None);
-            foreach (var (key, value) in ListSecrets(entry.Name, content))
-                redactor.AddObservedValue(key, value);
+                await data.ReadExactlyAsync(content, cancellationToken);
+            files[entry.Name] = content;
+        }
+
+        return files;
+    }
+
+    private static void MaskSecrets(byte[] archive, Dictionary<string, byte[]> files, StepExecution step, CancellationToken cancellationToken)
+    {
+        foreach (var (key, value) in files.SelectMany(file => ListSecrets(file.Key, file.Value, cancellationToken)))
+            step.Redactor.AddObservedValue(key, value);
+        try
+        {
+            foreach (var value in KubeSecretFinder.ListFileSecrets(KubeCommandText.Format(step.Command), archive, files, cancellationToken))
+                step.Redactor.AddObservedValue(value.Name, Encoding.UTF8.GetBytes(value.Text));
+        }
+        catch (FormatException error)
+        {
+            throw KubernetesRefusalException.ForBadRequest(error.Message);
         }
     }
 
-    private static IEnumerable<SecretValue> ListSecrets(string name, byte[] content)
+    private static IEnumerable<SecretValue> ListSecrets(string name, byte[] content, CancellationToken cancellationToken)
     {
         var text = Encoding.UTF8.GetString(content);
-        var values = text.Split("\n---").Where(document => document.Contains("Secret", StringComparison.Ordinal))
-            .SelectMany(SecretValueReader.ReadYaml);
+        var values = SecretValueReader.ReadManifests(text, cancellationToken);
         if (!name.StartsWith(LocalFiles.SecretPrefix, StringComparison.Ordinal))
             return values;
 

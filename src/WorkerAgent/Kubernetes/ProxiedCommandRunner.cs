@@ -37,7 +37,7 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
         var report = proxy.Preview!.Report;
         var findings = result.Outcome == StepOutcome.Succeeded
             ? proxy.Preview.Notes?.Findings.ToFindings(step.Redactor.MaskText)
-            : await FindRefusalAsync(step, session, proxy, cancellationToken);
+            : result.Findings ?? await FindRefusalAsync(step, session, proxy, cancellationToken);
         return result with { Preview = report, HasPreviewGap = report.HasGap, Findings = findings };
     }
 
@@ -45,7 +45,17 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
         CommandInvocation invocation, KubernetesSession session, KubernetesProxy proxy, CancellationToken cancellationToken)
     {
         var step = invocation.Step;
-        var archive = session.Cluster.Files is { } files ? await LocalFileLoader.LoadAsync(files, step, cancellationToken) : null;
+        byte[]? archive;
+        try
+        {
+            archive = session.Cluster.Files is { } files ? await LocalFileLoader.LoadAsync(files, step, cancellationToken) : null;
+        }
+        catch (KubernetesRefusalException error)
+        {
+            var refusal = $"cannot use the local files: {error.Message}";
+            return new() { Outcome = StepOutcome.NotRun, Reason = StepReason.SandboxError, Detail = refusal, Findings = new() { Refusal = refusal } };
+        }
+
         var proxied = invocation with
         {
             ConfigureSandbox = request =>
@@ -55,7 +65,10 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
             },
         };
         var result = await commands.RunAsync(proxied, cancellationToken);
-        if (step.Redactor.IsMaskingEverything)
+        if (proxy.HasUnknownPodSecret)
+            await invocation.Pump.WriteStatusAsync(
+                "the output is hidden, because the command prints a secret of the pod whose value Cavra cannot read, and so cannot mask\n");
+        else if (step.Redactor.IsMaskingEverything)
             await invocation.Pump.WriteStatusAsync(
                 "the step handled more Secret values than Cavra can mask, so the rest of its output is hidden. Select fewer Secrets\n");
         return session.AddToResult(CheckResult(result, step, proxy, session), step.Redactor);

@@ -174,6 +174,20 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
         }
     }
 
+    [RealKubernetesTheory]
+    [InlineData("get")]
+    [InlineData("apply")]
+    public async Task LocalFile_NestedWithoutEnd_IsRefusedBeforeAnyoneIsAsked(string verb)
+    {
+        fixture.SkipUnlessProdCanRun();
+        await File.WriteAllTextAsync(Path.Combine(_folder, "deep.yaml"), $"kind: Secret\na: {new string('[', 200_000)}{new string(']', 200_000)}");
+
+        var job = await fixture.RunShellAsync(_folder, $"kubectl {verb} -f deep.yaml\n:submit");
+
+        job.Output.ShouldContain("nested deeper than 256 levels");
+        job.Reviews.ShouldBeEmpty();
+    }
+
     [RealKubernetesFact]
     public async Task Exec_RoleNamesOnePod_IsSentForApproval()
     {

@@ -12,7 +12,7 @@ namespace Cavra.Actors.SystemTests.Privacy;
 /// A host whose private files and rows contain <see cref="Word"/>, which no redaction rule recognizes, and a channel of each chat kind. The host
 /// is <c>web-1</c> and <c>web-2</c> in prod, and <c>stage</c> in staging, where requests are overdue after seconds.
 /// </summary>
-public sealed class PlantedSecretFixture : IAsyncLifetime
+public sealed partial class PlantedSecretFixture : IAsyncLifetime
 {
     internal const string Word = "walrus";
 
@@ -54,6 +54,8 @@ public sealed class PlantedSecretFixture : IAsyncLifetime
         {
             ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
             ["CAVRA_CONNECTORS__ALLOW_PRIVATE"] = $"{Slack.Target},{Receiver.Target}",
+            ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
+            ["PATH"] = SearchPath,
             ["CAVRA_APPROVALS__SLA__STAGING"] = "4s",
             ["CAVRA_APPROVALS__REMIND_BEFORE"] = "2s",
         };
@@ -77,6 +79,7 @@ public sealed class PlantedSecretFixture : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await (Installation?.DisposeAsync() ?? default);
+        await (_kubelet?.DisposeAsync() ?? default);
         await (Receiver?.DisposeAsync() ?? default);
         await (Slack?.DisposeAsync() ?? default);
         await (Hosts?.DisposeAsync() ?? default);

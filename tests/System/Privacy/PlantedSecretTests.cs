@@ -10,10 +10,13 @@ namespace Cavra.Actors.SystemTests.Privacy;
 /// Works with planted values, and searches what viewers, channels and evidence bundles receive. <c>./migrate</c> prints what it gets, and records
 /// it on the host, which shows that the real values arrived.
 /// </summary>
-public sealed class PlantedSecretTests : IClassFixture<PlantedSecretFixture>
+public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixture>
 {
     private const string Word = PlantedSecretFixture.Word;
     private const string Query = "psql -h /tmp postgres -Atc 'select * from people'";
+
+    // Base64 encodes a word in three ways, depending on its offset. The characters that also depend on its neighbors are left out.
+    private static readonly string[] WordForms = [Word, "d2FscnVz", "dhbHJ1c", "3YWxydX"];
 
     private static readonly Poller Poller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200));
     private static int _testCount = 100;
@@ -182,7 +185,7 @@ public sealed class PlantedSecretTests : IClassFixture<PlantedSecretFixture>
 
     private static void AssertHasNoWord(string place, string text)
     {
-        var index = text.IndexOf(Word, StringComparison.OrdinalIgnoreCase);
+        var index = WordForms.Max(form => text.IndexOf(form, StringComparison.OrdinalIgnoreCase));
         index.ShouldBe(-1, $"{place}: {text[Math.Max(0, index - 300)..(index + 1)]}");
     }
 
@@ -216,7 +219,12 @@ public sealed class PlantedSecretTests : IClassFixture<PlantedSecretFixture>
             Out = output,
             Error = output,
             In = new StringReader(input),
-            GetVariable = name => name is "CAVRA_DATA" or "HOME" ? root : null,
+            GetVariable = name => name switch
+            {
+                "CAVRA_DATA" or "HOME" => root,
+                "PATH" => PlantedSecretFixture.SearchPath,
+                _ => null,
+            },
             CurrentDirectory = root,
         };
         var cli = CliApplication.RunAsync(arguments[0] == "run" ? arguments : [arguments[0], "--ticket", _ticket, .. arguments[1..]], context);

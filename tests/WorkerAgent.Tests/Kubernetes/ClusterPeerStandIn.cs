@@ -26,6 +26,9 @@ internal sealed class ClusterPeerStandIn(WebApplication app, string certificateP
     /// <summary>A followed log prints its second line, and ends, when this completes.</summary>
     internal TaskCompletionSource ContinueLog { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Returns the output of a command in a pod. By default, the output is the command itself.</summary>
+    internal Func<string[], Task<string>> RunCommand { get; set; } = command => Task.FromResult(string.Join(' ', command) + ": ");
+
     internal static async Task<ClusterPeerStandIn> StartAsync()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -50,15 +53,17 @@ internal sealed class ClusterPeerStandIn(WebApplication app, string certificateP
 
     public ValueTask DisposeAsync() => app.DisposeAsync();
 
-    /// <summary>Speaks just enough SPDY/3.1 to print the command and copy standard input to standard output.</summary>
-    private static async Task ExecAsync(HttpContext context)
+    /// <summary>Speaks just enough SPDY/3.1 to run the command and copy standard input to standard output.</summary>
+    private async Task ExecAsync(HttpContext context)
     {
         context.Response.Headers.Upgrade = "SPDY/3.1";
         context.Response.Headers["X-Stream-Protocol-Version"] = "v4.channel.k8s.io";
         var connection = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync();
-        // With `exec -i`, the client opens the error, input, output and error output streams, in this order.
-        uint[] streams = [1, 3, 5, 7];
-        var (output, header) = (new List<byte>(Encoding.UTF8.GetBytes(string.Join(' ', context.Request.Query["command"]!) + ": ")), new byte[8]);
+        // The client opens the error, input, output and error output streams, in this order. Only `exec -i` has the input.
+        var hasInput = context.Request.Query.ContainsKey("input");
+        uint[] streams = hasInput ? [1, 3, 5, 7] : [1, 3, 5];
+        var output = new List<byte>(Encoding.UTF8.GetBytes(await RunCommand([.. context.Request.Query["command"].OfType<string>()])));
+        var header = new byte[8];
         while (true)
         {
             await connection.ReadExactlyAsync(header);
@@ -70,11 +75,11 @@ internal sealed class ClusterPeerStandIn(WebApplication app, string certificateP
                     [.. payload[..4], .. payload[3] == 1 ? [0x78, 1] : Array.Empty<byte>(), 0, 4, 0, 0xfb, 0xff, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff]);
             if (header is [0, 0, 0, 3, ..])
                 output.AddRange(payload);
-            if (header is [0, 0, 0, 3, 1, ..])
+            if (hasInput ? header is [0, 0, 0, 3, 1, ..] : header is [0x80, 3, 0, 1, ..] && payload[3] == streams[^1])
                 break;
         }
 
-        await WriteFrameAsync(5, 0, [.. output]);
+        await WriteFrameAsync(streams[^2], 0, [.. output]);
         foreach (var stream in streams)
             await WriteFrameAsync(stream, 1, []);
         await connection.CopyToAsync(Stream.Null);

@@ -67,6 +67,45 @@ public sealed class KubernetesSecretTests(SandboxFixture sandbox) : IClassFixtur
     }
 
     [RealKubernetesFact]
+    public async Task DeeplyNestedSecret_IsRefusedWithoutBeingParsed()
+    {
+        var space = await CreateAsync();
+        await using var proxy = await LoopbackKubernetesProxy.StartAsync(space.CreateAccess(), ReadWrite);
+        var manifest = "kind: Secret\na: " + new string('[', 200_000) + new string(']', 200_000);
+
+        var response = await proxy.SendAsync("POST", space.CorePath + "/secrets", manifest, DryRunEnforcer.YamlType);
+
+        response.Body.ShouldContain("nested deeper than 256 levels");
+    }
+
+    [RealKubernetesFact]
+    public async Task Exec_AccountCannotReadThePodsSecrets_HidesOnlyOutputThatPrintsThem()
+    {
+        var space = await CreateAsync();
+        await using var kubelet = await ClusterPeerStandIn.StartAsync();
+        kubelet.RunCommand = _ => Task.FromResult("MODE=fast\nLOGIN=planted\n");
+        await space.Cluster.CreateAsync("/api/v1/nodes", $$"""
+            {"metadata":{"name":"{{space.Name}}"},
+             "status":{"addresses":[{"type":"InternalIP","address":"127.0.0.1"}],"daemonEndpoints":{"kubeletEndpoint":{"Port":{{kubelet.Address.Port}} } } } }
+            """);
+        await space.Cluster.CreateAsync(space.CorePath + "/pods", $$"""
+            {"metadata":{"name":"api"},"spec":{"nodeName":"{{space.Name}}","volumes":[{"name":"db","projected":{"sources":[{"secret":{"name":"db"} }]} }],
+             "containers":[{"name":"app","image":"web:1","volumeMounts":[{"name":"db","mountPath":"/etc/db"}],
+              "env":[{"name":"LOGIN","valueFrom":{"secretKeyRef":{"name":"db","key":"login"} } }]}]} }
+            """);
+        var token = await space.Cluster.CreateServiceAccountTokenAsync(
+            space.Name, "exec", """[{"apiGroups":[""],"resources":["pods","pods/exec"],"verbs":["get","create"]}]""");
+        string[] hidden = ["printenv LOGIN", "sh -c 'echo $LOGIN'", "cat /etc/db/login", "printenv IMAGE_PASSWORD"];
+        string[] shown = ["env", "printenv MODE", "ls /etc/db", "cat /etc/dbus.conf", "sh -c 'app --login $LOGIN'"];
+
+        foreach (var command in hidden.Concat(shown))
+        {
+            var run = await space.RunAsync(sandbox, ReadWrite, $"kubectl exec api -- {command}", space.CreateAccess(credential: token));
+            run.ShouldSucceed().Output.ShouldBe(hidden.Contains(command) ? "***" : "MODE=fast\nLOGIN=***\n", command);
+        }
+    }
+
+    [RealKubernetesFact]
     public async Task OutputThatHoldsASecretValue_FailsTheStepInsteadOfPassingOnAMask()
     {
         var space = await CreateAsync();

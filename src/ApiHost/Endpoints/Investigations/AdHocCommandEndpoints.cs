@@ -235,9 +235,11 @@ internal sealed partial class AdHocCommandEndpoints(
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction) ?? InteractiveCommandRules.Check(command);
         if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.Copy is not null))
             refusal ??= FileCopyService.UpgradeRefusal;
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        refusal ??= await KubeSecretValidator.CheckAsync(actor, command, copies, context.RequestAborted);
         // A client previews an upload before it sends the content.
         if (!isPreview)
-            refusal ??= await copies.CheckUploadsAsync(AuthenticatedCaller.FromContext(context).Actor, command, context.RequestAborted);
+            refusal ??= await copies.CheckUploadsAsync(actor, command, context.RequestAborted);
         if (refusal is null) return false;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return true;

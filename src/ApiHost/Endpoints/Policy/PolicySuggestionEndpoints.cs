@@ -97,7 +97,9 @@ internal sealed class PolicySuggestionEndpoints(
     private async Task<PlanReply> PlanAdHocAsync(PlanRequest request, AdHocCommand command)
     {
         // The command's arguments become part of the policy text.
-        if (CommandSecretValidator.CheckForSecrets(command, redaction) is { } secret) return new() { Problems = [secret] };
+        var secret = CommandSecretValidator.CheckForSecrets(command, redaction)
+            ?? KubeSecretValidator.CheckField("command", command.Text, archive: null, CancellationToken.None);
+        if (secret is not null) return new() { Problems = [secret] };
         var reply = await grains.GetGrain<IRunbookCatalog>(request.Actor.Tenant.Value)
             .PlanSessionAsync(request with { Draft = null, Command = command, InputsJson = request.InputsJson.Clear() });
         // Whoever runs the command gives its rollback then.

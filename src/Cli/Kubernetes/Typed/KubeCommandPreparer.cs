@@ -6,6 +6,7 @@ using Cavra.Actors.Client.Models;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Kubernetes.Typed;
@@ -27,7 +28,7 @@ internal sealed class KubeCommandPreparer(ApiCommandContext call)
     internal static bool NeedsFile(string command, byte[] input)
     {
         var text = Encoding.UTF8.GetString(input);
-        return IsAboutSecret(command) || HasSecretManifest(text) || HardcodedSecretFinding.FindSecrets(text).Any()
+        return IsAboutSecret(command) || PipesHelmValues(command) || HasSecretManifest(text) || HardcodedSecretFinding.FindSecrets(text).Any()
             || input.Length > PipedInputReader.MaxBytes || input.Contains((byte)0);
     }
 
@@ -47,7 +48,8 @@ internal sealed class KubeCommandPreparer(ApiCommandContext call)
 
         text = KubeFileFinder.SplitLists(text);
         var edits = new TextEdits(text);
-        await AddFilesAsync(text, edits);
+        var charts = await AddFilesAsync(text, edits);
+        await MoveHelmSecretsAsync(text, edits, charts, input);
         text = edits.Apply();
         request.Command = input is null ? text : Redirect(text.Trim(), AddInput(text, input));
         return true;
@@ -67,6 +69,10 @@ internal sealed class KubeCommandPreparer(ApiCommandContext call)
 
     private static bool ReadsInput(KubeOption option) => option.Last.IsLiteral
         && (option is { Name: "-f" or "--filename" or "--values", Value: "-" } || option.Value?.Split('=')[^1] == StandardInput);
+
+    private static bool PipesHelmValues(string text) => KubeCall.FindAll(new(text)).Exists(kube => kube.IsHelm && kube.Options.Exists(ReadsValues));
+
+    private static bool ReadsValues(KubeOption option) => option.Name is "-f" or "--values" && ReadsInput(option);
 
     internal static bool IsAboutSecret(string text) => KubeCall.FindAll(new(text)).Exists(IsAboutSecret);
 
@@ -100,13 +106,26 @@ internal sealed class KubeCommandPreparer(ApiCommandContext call)
         return directory;
     }
 
-    /// <summary>The worker finds the Secrets in a manifest, and the rest of it must stay readable in the diff.</summary>
-    private string AddInput(string text, byte[] input) => !IsAboutSecret(text) && input.AsSpan().IndexOf("apiVersion"u8) >= 0
-        ? _archive.Add("stdin.yaml", input)
-        : _archive.AddSecret("stdin", input);
-
-    private async Task AddFilesAsync(string text, TextEdits edits)
+    /// <summary>The worker finds the secrets in a manifest or in Helm's values, and the rest must stay readable in the diff.</summary>
+    private string AddInput(string text, byte[] input)
     {
+        var isDocument = input.AsSpan().IndexOf("apiVersion"u8) >= 0 || PipesHelmValues(text);
+        return isDocument && !IsAboutSecret(text) ? _archive.Add("stdin.yaml", input) : _archive.AddSecret("stdin", input);
+    }
+
+    private async Task MoveHelmSecretsAsync(string text, TextEdits edits, Dictionary<int, byte[]> charts, byte[]? input)
+    {
+        foreach (var helm in KubeCall.FindAll(new(text)).Where(KubeSecretFinder.TakesValues))
+        {
+            var chart = charts.GetValueOrDefault(helm.Call.Words[0].Start);
+            await new HelmSecretMover(call, _archive).MoveAsync(helm, text, edits, chart, helm.Options.Exists(ReadsValues) ? input : null);
+        }
+    }
+
+    /// <summary>Returns the archives of the charts, by the position of their call.</summary>
+    private async Task<Dictionary<int, byte[]>> AddFilesAsync(string text, TextEdits edits)
+    {
+        var charts = new Dictionary<int, byte[]>();
         var line = new TypedLine(text);
         var found = new List<(KubeFileArgument Argument, string Path, List<string> Files)>();
         var calls = KubeCall.FindAll(line);
@@ -123,6 +142,7 @@ internal sealed class KubeCommandPreparer(ApiCommandContext call)
             {
                 var (name, content) = await ChartPacker.PackAsync(call, kube, file.Path, edits);
                 Replace(edits, file, _archive.Add(name, content));
+                charts[kube.Call.Words[0].Start] = content;
             }
             else if (!Path.Exists(path))
             {
@@ -136,11 +156,14 @@ internal sealed class KubeCommandPreparer(ApiCommandContext call)
             else
             {
                 found.Add((file, path, LocalFileLister.List(path, file.Kind, kube.Has("-R", "--recursive"))));
+                if (file.Kind == KubeFileKind.Chart && new FileInfo(path).Length is > 0 and <= Actors.Kubernetes.LocalFiles.MaxBytes)
+                    charts[kube.Call.Words[0].Start] = await File.ReadAllBytesAsync(path, call.CancellationToken);
             }
         }
 
         if (found.Count > 0)
             AddTree(found, "", edits);
+        return charts;
     }
 
     /// <summary>The command may write the file itself, or mean one that is installed on the worker.</summary>

@@ -28,7 +28,7 @@ internal sealed class ShellHistory
             return;
         Entries.Add(text);
         if (text.Contains('\n', StringComparison.Ordinal) || CommandSecretFinding.FindFirstSecret(text, RedactionRules.BuiltIn) is not null
-            || KubeCommandPreparer.IsAboutSecret(ClusterShell.ExpandAlias(text)))
+            || KubeCommandPreparer.IsAboutSecret(ClusterShell.ExpandAlias(text)) || HelmSecretMover.MayHaveSecret(text))
             return;
         UseFile(path =>
         {

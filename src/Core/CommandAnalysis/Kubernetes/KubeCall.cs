@@ -69,6 +69,10 @@ public sealed class KubeCall
 
     public static List<KubeCall> FindAll(TypedLine line) => [.. line.Calls.Where(call => IsClient(call.Program)).Select(call => new KubeCall(call))];
 
+    /// <summary>Creates a call whose words have no position in a line.</summary>
+    public static KubeCall FromWords(IEnumerable<string> words) =>
+        new(new TypedCall([.. words.Select(word => new TypedWord(word, IsLiteral: true, 0, 0))], SudoUser: null, HasInput: false));
+
     /// <summary>Returns the call if the text consists of it alone, in plain words.</summary>
     public static KubeCall? ParsePlain(string text) => PlainCommandParser.Parse(text) is not null && FindAll(new(text)) is [var only] ? only : null;
 

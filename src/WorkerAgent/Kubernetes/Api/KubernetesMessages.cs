@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.Kubernetes;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
@@ -27,7 +28,7 @@ internal sealed record KubernetesResponse(int StatusCode, ReadOnlyMemory<byte> B
     private const int MaxMessageLength = 2000;
 
     /// <summary>The nesting limit for objects. The schemas in custom resource definitions exceed the default of 64.</summary>
-    internal const int MaxJsonDepth = 256;
+    internal const int MaxJsonDepth = KubeYamlReader.MaxDepth;
 
     internal string ContentType { get; init; } = "application/json";
 

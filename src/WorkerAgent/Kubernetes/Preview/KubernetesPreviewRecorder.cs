@@ -46,7 +46,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
             return _newTypes.ApplyToDiscovery(info, response);
         if (info.Verb == "list" && _pretended.Affects(info))
             response = _pretended.ApplyToList(info, response);
-        return info.IsSecret ? _masker.MaskResponse(response, KubernetesAccessRules.IsHelmRead(info)) : response;
+        return info.IsSecret ? _masker.MaskResponse(response, KubernetesAccessRules.IsHelmRead(info), cancellationToken) : response;
     }
 
     /// <summary>Sends a dry run, records its effect and returns the response for the client.</summary>
@@ -63,7 +63,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
             : info.Method == HttpMethod.Delete || info.Subresource == "eviction" ? await DeleteAsync(request, cancellationToken)
             : info.Verb == "create" || isPretended ? await CreateAsync(request, cancellationToken)
             : await UpdateAsync(request, cancellationToken);
-        return info.IsSecret ? _masker.MaskResponse(response, keepHelmReleases: false) : response;
+        return info.IsSecret ? _masker.MaskResponse(response, keepHelmReleases: false, cancellationToken) : response;
     }
 
     private static KubernetesResponse CreateNotFound(KubernetesRequestInfo info) =>

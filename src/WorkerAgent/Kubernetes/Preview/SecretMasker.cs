@@ -31,14 +31,14 @@ internal sealed class SecretMasker
     /// of a Helm release stays, so that a chart's <c>lookup</c> and the checksums that depend on it give their real results.
     /// </summary>
     /// <param name="keepHelmReleases">Whether Helm's release Secrets stay readable.</param>
-    internal KubernetesResponse MaskResponse(KubernetesResponse response, bool keepHelmReleases)
+    internal KubernetesResponse MaskResponse(KubernetesResponse response, bool keepHelmReleases, CancellationToken cancellationToken)
     {
         if (response.ParseObject() is not { } body)
             return KubernetesResponse.FromError(503, $"the API server's response (HTTP {response.StatusCode}) is not JSON, so Cavra cannot mask it");
         foreach (var secret in body.EnumerateObjects())
         {
             if (keepHelmReleases && IsHelmRelease(secret))
-                _releasedHashes.UnionWith(HelmReleaseReader.ReadSecretValues(secret).Select(value => Hash(Convert.ToBase64String(value.Bytes))));
+                _releasedHashes.UnionWith(HelmReleaseReader.ReadSecretValues(secret, cancellationToken).Select(Hash));
             else
                 MaskForClient(secret, (key, value) => CreatePlaceholder(secret, key, value));
         }
@@ -68,6 +68,8 @@ internal sealed class SecretMasker
 
     private static bool IsPrivateAnnotation(string name) =>
         !PublicAnnotationPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+
+    private static string Hash(SecretValue value) => Hash(Convert.ToBase64String(value.Bytes));
 
     private static string Hash(string value) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(value)));
 

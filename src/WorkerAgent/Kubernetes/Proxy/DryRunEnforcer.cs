@@ -56,7 +56,8 @@ internal static class DryRunEnforcer
     {
         try
         {
-            var node = JsonNode.Parse(body.Span, documentOptions: new() { AllowDuplicateProperties = false });
+            var options = new JsonDocumentOptions { MaxDepth = KubernetesResponse.MaxJsonDepth, AllowDuplicateProperties = false };
+            var node = JsonNode.Parse(body.Span, documentOptions: options);
             // Strings are decoded lazily, so write the document once to find invalid Unicode.
             _ = node?.ToJsonString();
             return node;

@@ -1,5 +1,6 @@
 using Cavra.Actors.Redaction;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
 using Microsoft.AspNetCore.Http;
@@ -56,6 +57,9 @@ internal sealed class KubernetesProxy(
 
     /// <summary>Whether a request failed for a reason other than an object that is missing or already exists.</summary>
     internal bool HasFailedRequest { get; private set; }
+
+    /// <summary>Whether the step's output is hidden, because a command in a pod prints a secret that cannot be masked.</summary>
+    internal bool HasUnknownPodSecret { get; private set; }
 
     public void Dispose()
     {
@@ -194,7 +198,7 @@ internal sealed class KubernetesProxy(
         };
         using var response = await OpenStreamAsync(context, request, ForwardedHeaders, cancellationToken);
         await KubernetesResponseWriter.RelayAsync(
-            context, response, info.IsSecret ? line => _secrets.FilterEvent(request, line) : null, cancellationToken);
+            context, response, info.IsSecret ? line => _secrets.FilterEvent(request, line, cancellationToken) : null, cancellationToken);
     }
 
     private async Task<KubernetesRequestInfo> AuthorizeAsync(KubernetesRequestInfo info, CancellationToken cancellationToken)
@@ -222,7 +226,7 @@ internal sealed class KubernetesProxy(
             var response = await SendAuthorizedAsync(request, cancellationToken);
             if (info.Subresource == "token")
                 _secrets.ObserveToken(response);
-            return info.IsSecret ? _secrets.FilterResponse(request, response) : response;
+            return info.IsSecret ? _secrets.FilterResponse(request, response, cancellationToken) : response;
         }
         finally
         {
@@ -255,6 +259,13 @@ internal sealed class KubernetesProxy(
         if (_guard is not null)
             throw _guard.Refuse(info);
         interceptor?.CheckConnect(info);
+        var entersPod = info is { Resource: "pods", Subresource: "exec" or "attach", ObjectPath: not null };
+        if (entersPod && !await new PodSecretObserver(session.Client, redactor, info).TryObserveAsync(cancellationToken))
+        {
+            HasUnknownPodSecret = true;
+            redactor.MaskEverything();
+        }
+
         HttpResponseMessage response;
         await _bufferedRequestLock.WaitAsync(cancellationToken);
         try

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.Kubernetes.Helm;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
@@ -10,15 +11,22 @@ internal static class HelmReleaseReader
     internal const string ReleaseKey = "release";
     private const int MaxReleaseBytes = 64 * 1024 * 1024;
 
-    /// <summary>Returns the values of the Secrets that the release and its hooks define.</summary>
-    /// <exception cref="KubernetesRefusalException">The release is too large to read.</exception>
-    internal static IEnumerable<SecretValue> ReadSecretValues(JsonObject secret)
+    private static readonly JsonSerializerOptions ConfigOptions = new() { MaxDepth = KubernetesResponse.MaxJsonDepth };
+
+    /// <summary>Returns the values of the Secrets that the release and its hooks define, and the secrets among its own values.</summary>
+    /// <exception cref="KubernetesRefusalException">The release is too large or too deeply nested to read.</exception>
+    internal static List<SecretValue> ReadSecretValues(JsonObject secret, CancellationToken cancellationToken)
     {
         var release = ReadRelease(secret);
-        return (release.Find("hooks") as JsonArray ?? []).Append(release)
-            .SelectMany(part => (part.FindText("manifest") ?? "").Split("\n---"))
-            .Where(document => document.Contains("Secret", StringComparison.Ordinal))
-            .SelectMany(SecretValueReader.ReadYaml);
+        var manifests = string.Join("\n---\n", (release.Find("hooks") as JsonArray ?? []).Append(release).Select(part => part.FindText("manifest")));
+        try
+        {
+            return [.. SecretValueReader.ReadManifests(manifests, cancellationToken), .. ReadGivenSecrets(release, manifests, cancellationToken)];
+        }
+        catch (FormatException error)
+        {
+            throw new KubernetesRefusalException($"Cavra cannot mask the Secrets of a Helm release: {error.Message}");
+        }
     }
 
     /// <summary>Names the hooks that a rollback to the release runs.</summary>
@@ -27,6 +35,19 @@ internal static class HelmReleaseReader
         from name in hook.Find("events") as JsonArray ?? []
         where $"{name}" is "pre-rollback" or "post-rollback"
         select $"{hook.FindText("kind")}/{hook.FindText("name")} ({name})";
+
+    /// <summary><c>helm get values</c> prints a password by itself, although its Secret may have it inside a URL or a file.</summary>
+    private static IEnumerable<SecretValue> ReadGivenSecrets(JsonObject? release, string manifests, CancellationToken cancellationToken)
+    {
+        var rendered = new Lazy<RenderedChart>(() => new(manifests, cancellationToken));
+        foreach (var value in HelmValue.ReadAll(release.Find("config")?.ToJsonString(ConfigOptions) ?? "", cancellationToken))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var isCandidate = HelmSecretClassifier.IsSecret(value, HelmValueUse.Secret);
+            if (isCandidate && HelmSecretClassifier.IsSecret(value, rendered.Value.FindUse(value) ?? HelmValueUse.Other))
+                yield return new(value.Name, Encoding.UTF8.GetBytes(value.Text));
+        }
+    }
 
     private static JsonObject? ReadRelease(JsonObject secret) => Decompress(
         SecretValueReader.DecodeData(Encoding.UTF8.GetString(SecretValueReader.DecodeData(secret.FindText("data", ReleaseKey) ?? ""))));

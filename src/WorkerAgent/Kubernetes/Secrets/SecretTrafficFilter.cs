@@ -20,7 +20,8 @@ internal sealed class SecretTrafficFilter(KubernetesSession session, Redactor re
         if (OwnCredentialGuard.ContainsPlaceholder(request.Body.Span))
             throw new KubernetesRefusalException($"'{request.Info}' would store the placeholder for the cluster's own credential. Leave that Secret out");
         // Helm writes a new record of the release several times, and never prints it.
-        Observe(SecretValueReader.ReadRequest(request).Where(value => !(request.IsFromHelm && value.Key == HelmReleaseReader.ReleaseKey)));
+        var values = SecretValueReader.ReadRequest(request, cancellationToken);
+        Observe(values.Where(value => !(request.IsFromHelm && value.Key == HelmReleaseReader.ReleaseKey)));
         if (SecretMasker.CanPatchRevealValues(request) && request.Info.ObjectPath is { } path)
         {
             var live = await session.Client.GetAsync(path, cancellationToken);
@@ -33,13 +34,13 @@ internal sealed class SecretTrafficFilter(KubernetesSession session, Redactor re
 
     /// <summary>Returns the response that the step may receive for a request about Secrets.</summary>
     /// <exception cref="KubernetesRefusalException">The step asked for the Secret with the cluster's credential.</exception>
-    internal KubernetesResponse FilterResponse(KubernetesRequest request, KubernetesResponse response)
+    internal KubernetesResponse FilterResponse(KubernetesRequest request, KubernetesResponse response, CancellationToken cancellationToken)
     {
         if (response.Body.IsEmpty || !response.IsSuccess)
             return response;
         var body = response.ParseObject()
             ?? throw new KubernetesRefusalException($"the response to '{request.Info}' is not JSON, so Cavra cannot mask its values", 503);
-        if (!Filter(request, body))
+        if (!Filter(request, body, cancellationToken))
             return response;
         return request.Info.Verb == "get"
             ? throw new KubernetesRefusalException($"a step cannot read Secret {request.Info.Namespace}/{request.Info.Name}, because it {OwnCredential}")
@@ -52,11 +53,11 @@ internal sealed class SecretTrafficFilter(KubernetesSession session, Redactor re
 
     /// <summary>Returns the line that the step may receive for one event of a watch.</summary>
     /// <exception cref="IOException">The line is not JSON.</exception>
-    internal string FilterEvent(KubernetesRequest request, string line)
+    internal string FilterEvent(KubernetesRequest request, string line, CancellationToken cancellationToken)
     {
         var body = new KubernetesResponse(200, Encoding.UTF8.GetBytes(line)).ParseObject()
             ?? throw new IOException("an event about a Secret is not JSON, so Cavra cannot mask its values");
-        return Filter(request, body) ? body.ToJsonString() : line;
+        return Filter(request, body, cancellationToken) ? body.ToJsonString() : line;
     }
 
     /// <summary>Masks the token in the response to a token request.</summary>
@@ -64,7 +65,7 @@ internal sealed class SecretTrafficFilter(KubernetesSession session, Redactor re
         redactor.AddObservedValue("token", Encoding.UTF8.GetBytes(response.ParseObject().FindText("status", "token") ?? ""));
 
     /// <summary>Returns whether the body was changed.</summary>
-    private bool Filter(KubernetesRequest request, JsonObject body)
+    private bool Filter(KubernetesRequest request, JsonObject body, CancellationToken cancellationToken)
     {
         var isChanged = false;
         // `helm list` reads every release, but prints none of their contents.
@@ -74,7 +75,7 @@ internal sealed class SecretTrafficFilter(KubernetesSession session, Redactor re
             isChanged |= session.OwnCredential.TryWithhold(secret);
             var isRelease = SecretMasker.IsHelmRelease(secret);
             if (isRelease && !(request.IsFromHelm && isHelmList))
-                Observe(HelmReleaseReader.ReadSecretValues(secret));
+                Observe(HelmReleaseReader.ReadSecretValues(secret, cancellationToken));
             if (!(isRelease && request.IsFromHelm))
                 Observe(SecretValueReader.ReadObject(secret));
         }

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 using YamlDotNet.Core;
@@ -23,17 +24,23 @@ internal static class SecretValueReader
         .SelectMany(annotation => ReadFields(DryRunEnforcer.ParseJson(Encoding.UTF8.GetBytes(annotation.Value)))));
 
     /// <summary>Returns the values that a request writes to a Secret.</summary>
-    internal static IEnumerable<SecretValue> ReadRequest(KubernetesRequest request)
+    internal static IEnumerable<SecretValue> ReadRequest(KubernetesRequest request, CancellationToken cancellationToken)
     {
         if (request.ContentType == DryRunEnforcer.JsonPatchType)
             return (DryRunEnforcer.ParseJson(request.Body) as JsonArray ?? []).SelectMany(ReadPatchOperation);
-        return SentObjectReader.Read(request) is { } sent ? ReadObject(sent)
-            : request.ContentType is DryRunEnforcer.YamlType or DryRunEnforcer.ApplyType ? ReadYaml(Encoding.UTF8.GetString(request.Body.Span))
-            : [];
+        if (SentObjectReader.Read(request) is { } sent)
+            return ReadObject(sent);
+        var isYaml = request.ContentType is DryRunEnforcer.YamlType or DryRunEnforcer.ApplyType;
+        return isYaml ? ReadYaml(Encoding.UTF8.GetString(request.Body.Span), cancellationToken) : [];
     }
 
+    /// <summary>Returns the values of the Secrets among the documents of a text.</summary>
+    /// <exception cref="KubernetesRefusalException">A document is nested too deeply.</exception>
+    internal static IEnumerable<SecretValue> ReadManifests(string text, CancellationToken cancellationToken) => text.Split("\n---")
+        .Where(document => document.Contains("Secret", StringComparison.Ordinal)).SelectMany(document => ReadYaml(document, cancellationToken));
+
     /// <summary>Returns the values in one YAML document, or nothing if it is not a Secret.</summary>
-    internal static List<SecretValue> ReadYaml(string document)
+    private static List<SecretValue> ReadYaml(string document, CancellationToken cancellationToken)
     {
         var values = new List<SecretValue>();
         var isSecret = true;
@@ -43,8 +50,12 @@ internal static class SecretValueReader
         {
             for (var parser = new Parser(new StringReader(document)); parser.MoveNext();)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 switch (parser.Current)
                 {
+                    // The parser's time grows with the square of the depth.
+                    case MappingStart or SequenceStart when keys.Count > KubeYamlReader.MaxDepth:
+                        throw KubernetesRefusalException.ForBadRequest($"the YAML is nested deeper than {KubeYamlReader.MaxDepth} levels");
                     case MappingStart or SequenceStart:
                         keys.Add(null);
                         continue;
