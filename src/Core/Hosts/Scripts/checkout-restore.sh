@@ -45,7 +45,7 @@ put_local_file() {
       attempt "$path" run_as_tree_user mkdir -m "$old_mode" -- "$path" </dev/null
       run_as_tree_user chown -h "$old_owner" -- "$path" </dev/null 2>/dev/null
       ;;
-    file | link) if is_own_checkout; then attempt "$path" cp -a -- "$saved_copy" "$path"; else put_shared "$path" "$saved_copy"; fi ;;
+    file | link) if [ -z "$shared_path" ]; then attempt "$path" cp -a -- "$saved_copy" "$path"; else put_shared "$path" "$saved_copy"; fi ;;
   esac
 }
 

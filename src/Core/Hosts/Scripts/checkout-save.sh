@@ -83,10 +83,12 @@ find_stash() {
 
 # An unfinished merge or rebase holds its stash outside the list.
 find_autostash() {
-  local name
-  for name in MERGE_AUTOSTASH rebase-merge/autostash rebase-apply/autostash; do
-    if read_git rev-parse -q --verify "$name"; then return; fi
+  local name directory
+  directory=$(read_git rev-parse --absolute-git-dir)
+  for name in rebase-merge rebase-apply; do
+    if run_as_tree_user grep -m 1 -xE '[0-9a-f]{40,64}' "$directory/$name/autostash" </dev/null 2>/dev/null; then return; fi
   done
+  if read_git rev-parse -q --verify MERGE_AUTOSTASH; then return; fi
   [ "$(read_git log -g -1 --format=%gs refs/stash --)" != autostash ] || find_stash | drop_listed "$(read_local stash)"
 }
 

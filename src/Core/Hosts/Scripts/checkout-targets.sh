@@ -15,9 +15,11 @@ has_flag() {
   return 1
 }
 
+# A partial clone may have a commit without its directories.
 add_target() {
   set -- "$(read_git rev-parse -q --verify "$1^{commit}")"
-  [ -n "$1" ] && targets=$targets$newline$1
+  [ -n "$1" ] || return
+  if read_git ls-tree -r -d "$1" >/dev/null; then targets=$targets$newline$1; else is_target_known=''; fi
 }
 
 # fetch_objects REMOTE REF...: changes no branch or tag, so the command itself still does and prints what it would have.
