@@ -1,8 +1,8 @@
-"""Selects the slow tests for `./cavra test --changed`, by the features in features.ini.
+"""Selects the slow tests for `./cavra test --changed`, by the features in features.ini and the acceptance set in acceptance.txt.
 
 Usage, from the repository's root:
-  changed.py [COMMIT]  Prints a test filter, `all` or `none` for the changes since the branch left COMMIT. The reasons go to stderr.
-  changed.py --check   Exits with 1 if a pattern in features.ini matches nothing.
+  changed.py [COMMIT]  Prints a test filter or `none` for the changes since the branch left COMMIT. The reasons go to stderr.
+  changed.py --check   Exits with 1 if a line of either file matches nothing.
 """
 import re
 import subprocess
@@ -10,6 +10,8 @@ import sys
 from configparser import ConfigParser
 from pathlib import Path
 from typing import NamedTuple
+
+LEFT_OUT = "left out all other slow tests. CI runs them, and so does ./cavra test --slow"
 
 
 class Feature(NamedTuple):
@@ -39,6 +41,15 @@ def read_features() -> list[Feature]:
 def read_tests() -> list[str]:
     """Returns the path, followed by the content, of each C# file under tests."""
     return [f"{path}\n{path.read_text(encoding='utf-8')}" for path in Path("tests").rglob("*.cs")]
+
+
+def read_acceptance_set() -> set[str]:
+    lines = Path(".ci/acceptance.txt").read_text(encoding="utf-8").splitlines()
+    return {line for line in lines if line and not line.startswith("#")}
+
+
+def format_filter(names: set[str]) -> str:
+    return "|".join(f"FullyQualifiedName~.{name}" for name in sorted(names))
 
 
 def find_test_classes(code: str) -> set[str]:
@@ -73,6 +84,7 @@ def select_tests(changes: list[str]) -> str:
     tests = read_tests()
     classes: set[str] = set()
     reasons: dict[str, str] = {}
+    unmapped: list[str] = []
     for path in changes:
         users = find_users(path, tests)
         owners = [feature.name for feature in features if matches(feature.sources, path)]
@@ -82,17 +94,21 @@ def select_tests(changes: list[str]) -> str:
         elif owners:
             reasons |= dict.fromkeys(owners, path)
         else:
-            say(f"selected the whole slow tier, because {path} belongs to no feature in .ci/features.ini")
-            return "all"
+            unmapped.append(path)
 
     for feature in features:
         if feature.name in reasons:
             say(f"selected the feature {feature.name}, because of {reasons[feature.name]}")
             classes.update(*(find_test_classes(code) for code in tests if matches(feature.tests, code)))
+    if unmapped:
+        others = f" and {len(unmapped) - 1} more" if len(unmapped) > 1 else ""
+        say(f"selected the acceptance set, because .ci/features.ini has no feature for {unmapped[0]}{others}")
+        classes |= read_acceptance_set()
     if not classes:
         say("selected no slow tests")
         return "none"
-    return "|".join(f"FullyQualifiedName~.{name}" for name in sorted(classes))
+    say(LEFT_OUT)
+    return format_filter(classes)
 
 
 def check_features() -> int:
@@ -105,6 +121,10 @@ def check_features() -> int:
                 if not any(re.search(pattern, text) for text in texts):
                     say(f"{pattern} of the feature {feature.name} matches nothing. Update .ci/features.ini.")
                     status = 1
+    for name in read_acceptance_set():
+        if not any(all(part in code for part in name.split(".")) for code in tests):
+            say(f"{name} is no test. Update .ci/acceptance.txt.")
+            status = 1
     return status
 
 
@@ -114,8 +134,9 @@ def main(argument: str = "") -> int:
     try:
         print(select_tests(list_changes(argument)))
     except subprocess.CalledProcessError:
-        say("selected the whole slow tier, because Git cannot list the changes")
-        print("all")
+        say("selected the acceptance set, because Git cannot list the changes")
+        say(LEFT_OUT)
+        print(format_filter(read_acceptance_set()))
     return 0
 
 
