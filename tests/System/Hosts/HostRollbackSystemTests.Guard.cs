@@ -26,7 +26,7 @@ public sealed partial class HostRollbackSystemTests
         ["other sudoers"] = ("echo 'robin ALL=(' >/etc/sudoers.d/robin", null),
     };
 
-    public static TheoryData<string> LockoutNames => NightlyRun.IsActive ? [.. Lockouts.Keys] : ["configuration"];
+    public static TheoryData<string> LockoutNames => NightlyRun.IsActive ? [.. Lockouts.Keys] : ["configuration", "nft"];
 
     public static TheoryData<string, bool> Interruptions => NightlyRun.IsActive
         ? [.. Lockouts.Keys.Take(10).Select(name => (name, false)), ("users", true), ("keys", true), ("route", true)]

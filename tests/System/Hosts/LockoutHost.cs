@@ -66,8 +66,7 @@ public sealed class LockoutHost : IAsyncDisposable
             new SshHostOptions(Name) { Password = Password, Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" });
         var script = Path.Combine(WorkingCopy.Root, "tests/System/Hosts/lockout-host.sh");
         await SetupProgramRunner.RunAsync(Root, script, "install", await site.RunOnWebAsync("cat /etc/ssh/ca.pub"));
-        if (NightlyRun.IsActive)
-            await SetupProgramRunner.RunAsync(Root, script, "firewalls");
+        await SetupProgramRunner.RunAsync(Root, script, "firewalls");
         await BootAsync();
         if (NightlyRun.IsActive)
             await RunAsync("ufw default allow incoming && ufw --force enable && iptables -F ufw-track-input");

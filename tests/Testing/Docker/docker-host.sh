@@ -28,10 +28,7 @@ if { echo docker >proc/sys/kernel/hostname; } 2>/dev/null; then echo 'kernel set
 mount -t sysfs -o ro sysfs sys
 mount -t cgroup2 cgroup2 sys/fs/cgroup
 for folder in dev run var/lib/docker var/lib/registry; do mount -t tmpfs -o mode=0755 tmpfs "$folder"; done
-for device in null zero random urandom; do
-  touch "dev/$device"
-  mount --bind "/dev/$device" "dev/$device"
-done
+cp -a /dev/{null,zero,random,urandom} dev/
 mkdir -m 1777 dev/shm
 mkdir run/sshd
 ln -s /proc/self/fd dev/fd

@@ -23,7 +23,10 @@ public sealed class HostSystemd : IAsyncDisposable
         })!;
     }
 
-    public static bool IsAvailable => File.Exists("/lib/systemd/systemd") && Directory.Exists("/sys/fs/cgroup/systemd");
+    public static bool IsAvailable => File.Exists("/lib/systemd/systemd") && HasControlGroups;
+
+    /// <summary>Whether the machine has control groups of version 1 or 2.</summary>
+    public static bool HasControlGroups => Directory.Exists("/sys/fs/cgroup/systemd") || File.Exists("/sys/fs/cgroup/cgroup.controllers");
 
     public static async Task<HostSystemd> BootAsync(SshHostFixture hosts, string name)
     {

@@ -20,8 +20,8 @@ public sealed class LiveHost : IAsyncDisposable
     /// <summary>Resets the host's files and services.</summary>
     internal async Task<HostChangeRig> CreateRigAsync(SandboxFixture sandbox)
     {
-        string[] needed = ["/lib/systemd/systemd", "/usr/sbin/nginx", "/usr/bin/dbus-daemon", "/sys/fs/cgroup/systemd"];
-        Assert.SkipUnless(needed.All(Path.Exists), "needs nginx, systemd, D-Bus and control groups of version 1");
+        string[] needed = ["/usr/sbin/nginx", "/usr/bin/dbus-daemon"];
+        Assert.SkipUnless(HostSystemd.IsAvailable && needed.All(Path.Exists), "needs nginx, systemd, D-Bus and control groups");
         if (_hosts is null)
             await StartAsync();
         await RunAsync("/live reset");

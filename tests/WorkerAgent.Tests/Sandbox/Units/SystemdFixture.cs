@@ -15,8 +15,8 @@ public sealed class SystemdFixture : IAsyncLifetime
     internal static string? SkipReason { get; } =
         !Environment.IsPrivilegedProcess ? "a systemd of its own needs root"
         : !File.Exists("/lib/systemd/systemd") ? "systemd is not installed"
-        : Directory.Exists("/sys/fs/cgroup/systemd") ? null
-        : "this machine has no control groups of version 1 for it";
+        : Testing.Ssh.HostSystemd.HasControlGroups ? null
+        : "this machine has no control groups for it";
 
     /// <summary>The path of a script that runs <c>systemctl</c> against this systemd instance.</summary>
     internal string SystemctlPath => Path.Combine(_folder, "systemctl");

@@ -4,17 +4,27 @@ set -eu
 root=$1
 # In a private mount namespace, a killed test run leaves no mount that would block the removal of its directory.
 [ $# -gt 1 ] || exec unshare --mount sh "$0" "$root" outside
+# The host gets the machine's version of control groups. On a machine that has both, CAVRA_TEST_HOST_CGROUPS=2 selects version 2.
+version=${CAVRA_TEST_HOST_CGROUPS:-1}
+[ -d /sys/fs/cgroup/systemd ] || version=2
 if [ "${2:-}" != inside ]; then
   groups=$root.groups
   mkdir -p "$groups" "$root"
-  mount -t cgroup -o none,name=systemd cgroup "$groups"
+  if [ "$version" = 1 ]; then
+    mount -t cgroup -o none,name=systemd cgroup "$groups"
+  else
+    top=/sys/fs/cgroup
+    [ -e "$top/cgroup.controllers" ] || top=$top/unified
+    # A new mount would reset the options of the machine's hierarchy.
+    mount --bind "$top$(sed -n 's/^0:://p' /proc/self/cgroup)" "$groups"
+  fi
   # The hierarchy is the machine's: others may have a systemd in it too.
   group=$groups/$(basename "$(dirname "$root")")
   mkdir -p "$group"
   echo $$ >"$group/cgroup.procs"
   # systemd also tracks processes in the unified hierarchy, where hosts that have the same units would remove each other's groups.
   unified=
-  if [ -n "${JOIN_NETWORK:-}" ] && [ -e /sys/fs/cgroup/unified/cgroup.procs ]; then
+  if [ "$version" = 1 ] && [ -n "${JOIN_NETWORK:-}" ] && [ -e /sys/fs/cgroup/unified/cgroup.procs ]; then
     unified=/sys/fs/cgroup/unified$(sed -n 's/^0:://p' /proc/self/cgroup)/${group##*/}
     mkdir -p "$unified"
     echo $$ >"$unified/cgroup.procs"
@@ -55,12 +65,14 @@ mount -t sysfs sysfs "$root/sys"
 mount -o remount,bind,ro "$root/sys"
 mount -t tmpfs tmpfs "$root/run"
 mount -t tmpfs tmpfs "$root/dev"
-for node in null zero random urandom; do
-  : >"$root/dev/$node"
-  mount --bind "/dev/$node" "$root/dev/$node"
-done
-mount -t tmpfs cgroup "$root/sys/fs/cgroup"
-mkdir "$root/sys/fs/cgroup/systemd"
-mount -t cgroup -o none,name=systemd cgroup "$root/sys/fs/cgroup/systemd"
+# These are new nodes, so a change of their mode or owner does not reach the machine's.
+cp -a /dev/null /dev/zero /dev/random /dev/urandom "$root/dev/"
+if [ "$version" = 1 ]; then
+  mount -t tmpfs cgroup "$root/sys/fs/cgroup"
+  mkdir "$root/sys/fs/cgroup/systemd"
+  mount -t cgroup -o none,name=systemd cgroup "$root/sys/fs/cgroup/systemd"
+else
+  mount -t cgroup2 cgroup2 "$root/sys/fs/cgroup"
+fi
 export container=docker
 exec chroot "$root" /lib/systemd/systemd --system --unit=started.service --log-target=console
