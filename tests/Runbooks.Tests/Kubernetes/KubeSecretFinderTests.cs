@@ -39,6 +39,7 @@ public sealed class KubeSecretFinderTests
     [InlineData(Upgrade + "--set stripe.key=mad,e-up-4722", "stripe.key")]
     [InlineData("V=made-up-4722; timeout 60 " + Upgrade + "--set stripe.key=$V", "stripe.key")]
     [InlineData("microk8s.helm3 upgrade app ./app --set stripe.key=made-up-4722", "stripe.key")]
+    [InlineData(Upgrade + "--set stripe.key=made-up.x4722", "stripe.key")]
     [InlineData("sudo sh -c '" + Upgrade + "--set stripe.key=made-up-4722'", "stripe.key")]
     [InlineData(Upgrade + "-f - <<EOF\nstripe:\n  key: made-up-4722\nEOF", "stripe.key")]
     [InlineData(Upgrade + "-f <(echo 'stripe: {key: made-up-4722}')", "stripe.key")]
@@ -62,6 +63,24 @@ public sealed class KubeSecretFinderTests
     {
         Find($"{Upgrade}--set {assignment}", archive: null).ShouldBeNull();
         Find($"{Upgrade}--set {assignment}", Files).ShouldBe(isSecret ? assignment.Split('=')[0] : null);
+    }
+
+    [Theory]
+    [InlineData("billing.id", "made-up-4722", true)]
+    [InlineData("billing.code", "hunter2", true)]
+    [InlineData("billing.code", "made.up4722", true)]
+    [InlineData("billing.user", "billing-service", false)]
+    [InlineData("billing.server", "db-1.internal", false)]
+    [InlineData("billing.listen", "8443", false)]
+    [InlineData("billing.plan", "gold", false)]
+    [InlineData("image.tag", "build-4722", false)]
+    public void Value_RenderedIntoASecret_IsSecretUnlessPlain(string key, string text, bool isSecret)
+    {
+        var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes($"[billing]\nsetting={text}\n"));
+        var chart = new RenderedChart($"kind: Secret\ndata: {{file: {encoded}}}\n---\nkind: ConfigMap\n", CancellationToken.None);
+        var value = new HelmValue(key, text);
+
+        HelmSecretClassifier.IsSecret(value, chart.FindUse(value).ShouldNotBeNull()).ShouldBe(isSecret);
     }
 
     [Fact]

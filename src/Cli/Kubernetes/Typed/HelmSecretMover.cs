@@ -30,7 +30,7 @@ internal sealed class HelmSecretMover(ApiCommandContext call, LocalFileArchive a
             var inFiles = ReadValuesFiles(helm, input);
             var templates = new SecretTemplateIndex();
             RenderedChart? rendered = null;
-            if (chart is not null && typed.Concat(inFiles).Any(value => HelmSecretClassifier.IsSecret(value, HelmValueUse.Secret)))
+            if (chart is not null && typed.Concat(inFiles).Any(value => HelmSecretClassifier.IsSecret(value, HelmValueUse.RenderedSecret)))
             {
                 templates.AddArchive(chart, call.CancellationToken);
                 rendered = await RenderAsync(helm, chart, input);
@@ -49,7 +49,7 @@ internal sealed class HelmSecretMover(ApiCommandContext call, LocalFileArchive a
     }
 
     private static bool IsRenderedSecret(HelmValue value, RenderedChart? rendered) =>
-        HelmSecretClassifier.IsSecret(value, HelmValueUse.Secret) && rendered?.FindUse(value) == HelmValueUse.Secret;
+        HelmSecretClassifier.IsSecret(value, HelmValueUse.RenderedSecret) && rendered?.FindUse(value) == HelmValueUse.RenderedSecret;
 
     /// <summary>This includes everything that the server would refuse. A value whose use is unknown moves if it looks generated.</summary>
     private static bool IsSecret(HelmValue value, SecretTemplateIndex templates, RenderedChart? rendered) =>

@@ -43,7 +43,7 @@ internal static class HelmReleaseReader
         foreach (var value in HelmValue.ReadAll(release.Find("config")?.ToJsonString(ConfigOptions) ?? "", cancellationToken))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var isCandidate = HelmSecretClassifier.IsSecret(value, HelmValueUse.Secret);
+            var isCandidate = HelmSecretClassifier.IsSecret(value, HelmValueUse.RenderedSecret);
             if (isCandidate && HelmSecretClassifier.IsSecret(value, rendered.Value.FindUse(value) ?? HelmValueUse.Other))
                 yield return new(value.Name, Encoding.UTF8.GetBytes(value.Text));
         }

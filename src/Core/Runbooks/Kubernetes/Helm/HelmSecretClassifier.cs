@@ -13,7 +13,11 @@ public enum HelmValueUse
     /// <summary>The value may be in a Secret, for example as part of a whole configuration file.</summary>
     PossiblySecret,
 
+    /// <summary>A Secret's template names the value.</summary>
     Secret,
+
+    /// <summary>Helm has put the value in a Secret, and nowhere else.</summary>
+    RenderedSecret,
 }
 
 /// <summary>Tells the secrets among a chart's values from those that approvers and policy must see, such as an image tag.</summary>
@@ -87,20 +91,38 @@ public static class HelmSecretClassifier
             return true;
         var path = FormatPath(value);
         var lastWord = path[(path.LastIndexOf('_') + 1)..];
-        if (PublicWords.Contains(lastWord) || (use != HelmValueUse.Secret && ReferenceRegex.IsMatch(path)))
+        if (PublicWords.Contains(lastWord) || (use < HelmValueUse.Secret && ReferenceRegex.IsMatch(path)))
             return false;
         if (SecretNameRegex.IsMatch(path))
             return true;
-        if (text.Length < MinUnnamedLength)
-            return use == HelmValueUse.Secret && !DescriptiveWords.Contains(lastWord) && LooksGenerated(text) && !IsPort(text);
-        if (IsPlainAddress(text))
-            return false;
         if (DescriptiveWords.Contains(lastWord))
-            return use == HelmValueUse.Secret && LooksRandom(text);
-        if (use == HelmValueUse.Secret || SecretGroupRegex.IsMatch(path))
-            return true;
-        return use == HelmValueUse.PossiblySecret || PossibleWords.Contains(lastWord) ? LooksGenerated(text) : LooksRandom(text);
+            return !IsPlainAddress(text) && IsSecretDespiteName(text, use);
+        if (text.Length < MinUnnamedLength)
+            return IsShortSecret(text, use);
+        if (use >= HelmValueUse.Secret || SecretGroupRegex.IsMatch(path))
+            return !IsPlainAddress(text) || HasGeneratedEnd(text);
+        if (PossibleWords.Contains(lastWord))
+            return LooksGenerated(text) && (!IsPlainAddress(text) || HasGeneratedEnd(text));
+        return !IsPlainAddress(text) && (use == HelmValueUse.PossiblySecret ? LooksGenerated(text) : LooksRandom(text));
     }
+
+    private static bool IsSecretDespiteName(string text, HelmValueUse use) => use switch
+    {
+        HelmValueUse.RenderedSecret => LooksGenerated(text) && !IsPort(text),
+        HelmValueUse.Secret => LooksRandom(text),
+        _ => false,
+    };
+
+    private static bool IsShortSecret(string text, HelmValueUse use) => !IsPort(text) && use switch
+    {
+        HelmValueUse.RenderedSecret => !text.All(character => char.IsAsciiLetterLower(character) || character == '-'),
+        HelmValueUse.Secret => LooksGenerated(text),
+        _ => false,
+    };
+
+    /// <summary>A token can have dots too, but a host's name ends with a word or a number.</summary>
+    private static bool HasGeneratedEnd(string text) =>
+        !text.AsSpan().ContainsAny(':', '/') && text.Split('.')[^1] is var label && label.Any(char.IsAsciiDigit) && label.Any(char.IsAsciiLetter);
 
     /// <summary>Returns the key in lowercase, with an underscore before each word, as in <c>_auth._root_password</c>.</summary>
     private static string FormatPath(HelmValue value)

@@ -31,7 +31,7 @@ public sealed class RenderedChart
         var isInSecret = Array.Exists(forms, form => ContainsWord(_secrets, form));
         return (isInSecret, ContainsWord(_others, text)) switch
         {
-            (true, false) => HelmValueUse.Secret,
+            (true, false) => HelmValueUse.RenderedSecret,
             (true, true) => HelmValueUse.PossiblySecret,
             (false, true) => HelmValueUse.Other,
             _ => null,
