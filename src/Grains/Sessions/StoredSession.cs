@@ -144,7 +144,7 @@ internal sealed partial class StoredSession(
     public async ValueTask<Refusal?> RefuseIfGrantEndedAsync()
     {
         if (Current is not { Run: { Started: false, Key.IsRollback: false } attempt } session) return null;
-        if (session.Grant is null && session.Origin?.Window is null && !GrantRules.HasGrantedPreview(session)) return null;
+        if (!GrantRules.CanLoseApproval(session, attempt.Key.Step)) return null;
         if (WindowRules.IsStartingLate(session, context.UtcNow))
             return Refusal.Create(ApiError.ApprovalExpired, "The run's start window closed before the step started.");
         if (await TryAddGrantsAsync(CreateDecisionContext("system")) is not { } current) return SessionCommandHandler.StoreUnavailableRefusal;

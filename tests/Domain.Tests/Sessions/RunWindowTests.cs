@@ -104,6 +104,18 @@ public sealed class RunWindowTests
         run.Succeed().Succeed().Scenario.State.ShouldBe(SessionState.Completed);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void GrantRevokedDuringAChange_ItsCleanupStillRuns(bool isFailing)
+    {
+        const string Change = "{hosts: web-1, command: [/opt/backup], irreversible: true}";
+        var run = Open(Approve(Start(Team, Change, "{hosts: web-1, command: [/opt/resume], irreversible: true, always: true}")));
+        run.Scenario.Grants = [run.Scenario.Grants!.Single() with { RevokedBy = "bob" }];
+
+        (isFailing ? run.Fail() : run.Succeed()).DispatchedSteps.ShouldBe([1, 2]);
+    }
+
     [Fact]
     public void I9_FreezeAddedAfterApproval_StopsTheRun()
     {

@@ -9,15 +9,18 @@ internal sealed record CleanupProgress(CleanupStarted Started, int Cursor);
 /// <summary>Rules for steps with <c>always: true</c>: which of them are due, where they run, and what a retry must repeat after them.</summary>
 internal static class CleanupRules
 {
-    /// <summary>Lists the cleanups that have not run, and follow a change that has started. After a takeover, the hosts are another run's.</summary>
-    public static ImmutableArray<int> ListDue(Session session)
-    {
-        if (!session.YieldedTargets.IsEmpty || session.Plan.RequestedGrant is not null)
-            return [];
+    /// <summary>Lists the cleanups that are owed, and have not been sent to a worker.</summary>
+    public static ImmutableArray<int> ListDue(Session session) =>
+        [.. session.Steps.Where(step => step.IsAhead && IsOwed(session, step.Number)).Select(step => step.Number)];
 
-        var pending = session.Plan.Steps.Where(step => step is { IsCleanup: true, Omitted: null } && session.Steps[step.Number - 1].IsAhead);
-        return [.. pending.Where(step => ListChanges(session, step).Any(change => HasStarted(session, change))).Select(step => step.Number)];
-    }
+    /// <summary>
+    /// Returns whether the step is a cleanup that follows a change that has started. Like a rollback, it was approved with that change, so it
+    /// outlives a grant. After a takeover, the hosts are another run's.
+    /// </summary>
+    public static bool IsOwed(Session session, int number) =>
+        session.Plan.Steps[number - 1] is { IsCleanup: true, Omitted: null } cleanup
+        && session is { YieldedTargets.IsEmpty: true, Plan.RequestedGrant: null }
+        && ListChanges(session, cleanup).Any(change => HasStarted(session, change));
 
     /// <summary>Returns whether something of the failed step may still be running, which a cleanup could race with.</summary>
     public static bool MustWait(Session session) =>

@@ -30,6 +30,14 @@ internal static class GrantRules
         return ListUsableGrants(session, step, context).All(grant => grant.GrantId != used.GrantId);
     }
 
+    /// <summary>Returns whether the end of a grant or of the start window can stop a step that was sent to its worker.</summary>
+    public static bool CanLoseApproval(Session session, int step)
+    {
+        var isApprovedInAdvance = session.Plan.GrantMatch is not null || session.Origin?.Window is not null;
+        if (isApprovedInAdvance && CleanupRules.IsOwed(session, step)) return false;
+        return session.Grant is not null || session.Origin?.Window is not null || HasGrantedPreview(session);
+    }
+
     /// <summary>Returns whether the hosts have found no credentials among the files of a read.</summary>
     public static bool HasPassedSearches(Session session, int step) =>
         session.Plan.Steps[step - 1].Inspection is not { Searches.IsDefaultOrEmpty: false }

@@ -62,8 +62,7 @@ internal static class StandingGrantRules
     public static string? FindLoss(Session session, int step, DecisionContext context)
     {
         if (session.Plan.Steps[step - 1].Decision.Verdict == Verdict.Allow || FindGrantedApproval(session, step) is null) return null;
-        // Like a rollback, a cleanup was approved with the change that it follows.
-        if (CleanupRules.ListDue(session).Contains(step)) return null;
+        if (CleanupRules.IsOwed(session, step)) return null;
         return FindProblem(session, [step], context);
     }
 

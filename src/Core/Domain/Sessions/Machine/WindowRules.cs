@@ -56,6 +56,7 @@ internal static class WindowRules
     {
         if (session.Origin?.Window is null || session.Plan.Steps[step - 1] is { IsProvenReadOnly: true, Decision.Verdict: Verdict.Allow })
             return null;
+        if (CleanupRules.IsOwed(session, step)) return null;
         var covering = ApprovalGateEvaluator.GetCoveringApprovals(session, step, session.Steps[step - 1].Attempt);
         foreach (var approval in session.Approvals.Reverse().Where(approval => covering.Contains(approval.Id)))
         {
