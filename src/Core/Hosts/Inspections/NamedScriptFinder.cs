@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
@@ -7,26 +8,29 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Inspections;
 
-/// <summary>Finds the scripts that a typed command runs or sources.</summary>
+/// <summary>Finds the scripts that a typed command runs or sources, also behind wrappers, pipes and redirections.</summary>
 public sealed class NamedScriptFinder
 {
     /// <summary>The doubt about a script whose present content can still be shown.</summary>
     public const string MayBeWritten = "an earlier command may change it";
 
     private const int MaxScripts = 10;
-    private static readonly string[] Wrappers = ["nohup", "time", "exec", "nice", "ionice", "timeout", "env", "setsid", "stdbuf", "sudo", "doas"];
+    private const int MaxNestedShells = 8;
+    private const string UnknownFile = "Cavra cannot tell which file that is";
     private static readonly string[] HarmlessPrograms = ["cd", "chmod", "set", "export", "source", ".", "systemctl", "service", "sleep", "mkdir"];
-    private static readonly string[] SystemDirectories = ["/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/libexec", "/snap/bin"];
 
     private readonly List<(NamedScript Script, string? Account)> _found = [];
     private readonly List<HostCommandEffects> _earlier;
+    private readonly bool _mentionsScript;
     private string? _directory;
     private bool _hasOtherHome;
     private bool _mayHaveWritten;
+    private int _depth;
 
     private NamedScriptFinder(PlannedStep step, IEnumerable<PlannedStep> earlierChanges)
     {
         _earlier = [.. earlierChanges.Where(change => !IsHarmless(change)).Select(HostCommandAnalyzer.AnalyzeWithTrees)];
+        _mentionsScript = ScriptUseReader.MentionsScript(HostCommand.Read(step.Command, []).Text);
         _hasOtherHome = step.Become is not null;
         _directory = step.WorkingDirectory == "/work" ? "." : step.WorkingDirectory;
     }
@@ -65,88 +69,123 @@ public sealed class NamedScriptFinder
             || (operation.Source.EndsWith('.') && path.Contains(operation.Target, StringComparison.Ordinal));
     }
 
-    /// <summary>Returns the word that names the script of a call, or null.</summary>
-    private static HostWord? SelectScript(ImmutableArray<HostWord> words, HostWord? input)
-    {
-        if (words is not [var program, .. var arguments])
-            return null;
-        var name = Path.GetFileName(program.Literal ?? "");
-        if (Wrappers.Contains(name))
-            return SelectScript(SkipWrapperArguments(arguments), input);
-        if (program.Literal is "source" or ".")
-            return arguments.FirstOrDefault();
-        if (!InterpreterRegex.IsMatch(name))
-            return IsOwnProgram(program) ? program : null;
-        var options = arguments.TakeWhile(word => word.Literal is ['-', ..] or "pipefail").ToList();
-        var inlineOptions = name.EndsWith("sh", StringComparison.Ordinal) ? "c" : "cemprE";
-        var isInline = options.Exists(word => word.Literal is ['-', not '-', ..] and var flags && flags.AsSpan().ContainsAny(inlineOptions));
-        return isInline ? null : arguments.ElementAtOrDefault(options.Count) ?? input;
-    }
-
-    private static ImmutableArray<HostWord> SkipWrapperArguments(ImmutableArray<HostWord> words)
-    {
-        while (words is [{ Literal: { } word }, .. var rest] && WrapperArgumentRegex.IsMatch(word))
-            words = word is "-u" or "-iu" or "-g" or "-s" or "-C" or "-D" && rest is [_, _, ..] ? rest[1..] : rest;
-        return words;
-    }
-
-    private static bool IsDirectoryOption(HostWord word) => word.Literal?.Split('=')[0] is "-i" or "-iu" or "-D" or "-C" or "--login" or "--chdir";
-
-    private static bool IsOwnProgram(HostWord program)
-    {
-        if ((program.Literal ?? program.Pattern) is not { } path)
-            return true;
-        if (!path.Contains('/', StringComparison.Ordinal))
-            return Path.GetExtension(path) is ".sh" or ".py" or ".pl" or ".rb";
-        return !SystemDirectories.Any(directory => HostPaths.IsBelow(path, directory));
-    }
+    private static HostWord JoinWords(ImmutableArray<HostWord> words) =>
+        words.FirstOrDefault(word => word.Literal is null) ?? HostWord.FromText(string.Join(' ', words.Select(word => word.Literal)));
 
     private void ReadCommand(StepCommand command, string? account)
     {
         var parsed = HostCommand.Read(command, []);
+        if (parsed.UnsupportedSyntax is not null && ScriptUseReader.MentionsScript(parsed.Text))
+            AddUncovered("the scripts that the command names", "Cavra cannot read the command");
         foreach (var statement in parsed.Statements)
         {
-            if (statement.Call is { InnerScript: { } inner } shell)
-            {
-                var outer = (_directory, _hasOtherHome);
-                _hasOtherHome |= shell.Account is not null;
-                ReadCommand(inner, shell.Account ?? account);
-                (_directory, _hasOtherHome) = outer;
-            }
-            else if (statement.Call is { Program: "cd" or "pushd" or "popd" } call)
+            if (statement.Call is { Program: "cd" or "pushd" or "popd" } call)
             {
                 // A subshell or a branch can limit the effect of cd.
                 _directory = BranchRegex.IsMatch(parsed.Text) || call.Arguments is not [var target] ? null : Locate(target);
             }
-            else if (statement is { Call: { } other, IsRead: false })
+            else if (statement is { Call: { } other } && (!statement.IsRead || other.InnerScript is not null))
             {
-                AddScript(other, statement.InputFile, other.Account ?? account);
+                foreach (var use in ScriptUseReader.Read(other))
+                    AddUse(use with { Account = use.Account ?? other.Account }, statement, account);
             }
 
             _mayHaveWritten |= !IsHarmless(statement);
         }
     }
 
-    private void AddScript(ProgramCall call, HostWord? input, string? account)
+    /// <param name="account">The user of the shell that has the statement.</param>
+    private void AddUse(ScriptUse use, HostStatement statement, string? account)
     {
-        if (SelectScript([call.Name, .. call.Arguments], input) is not { } word)
-            return;
-        var isSourced = call.Name.Literal is "source" or ".";
-        var isOnPath = word == call.Name && word.Literal?.Contains('/', StringComparison.Ordinal) == false;
-        var changesDirectory = Wrappers.Contains(call.Program) && call.Arguments.TakeWhile(other => other != word).Any(IsDirectoryOption);
-        var isAmbiguous = isOnPath || (changesDirectory && word.Literal?.StartsWith('/') != true);
-        if (isAmbiguous || Locate(word) is not { } path)
+        if (use is { GetsInputAsArguments: true, Kind: ScriptUseKind.Input })
+            AddUncovered("the scripts that xargs names", "they are known only when it runs");
+        else if (use.Kind == ScriptUseKind.Input)
+            AddInput(use, statement, account);
+        else if (use.Launcher is not null)
+            AddUncovered(use.Kind == ScriptUseKind.ShellCode ? "the scripts in the code" : use.Word!.Text, $"it is passed to {use.Launcher}");
+        else if (use.Kind == ScriptUseKind.ShellCode)
+            ReadCode(use, account);
+        else
+            AddFile(use, use.Account ?? account);
+    }
+
+    /// <summary>The shell opens a redirected file, so neither a wrapper's user nor its directory applies.</summary>
+    private void AddInput(ScriptUse use, HostStatement statement, string? account)
+    {
+        if (statement.InputFile is { } file)
         {
-            _found.Add((new(word.Literal ?? "a computed name") { Doubt = "Cavra cannot tell which file that is" }, account));
+            AddFile(new(ScriptUseKind.File, file), account);
+        }
+        else if (statement.InputText is { } text)
+        {
+            AddInputText(use, text, statement, account);
+        }
+        else if (statement.Producer is { Call: { Program: "cat" } cat } producer && !cat.Arguments.Any(word => word.Start.StartsWith('-')))
+        {
+            foreach (var word in cat.Arguments)
+                AddFile(new(ScriptUseKind.File, word), cat.Account ?? account);
+            if (cat.Arguments.IsEmpty)
+                AddInput(use, producer, account);
+        }
+        else if (statement.Producer?.Call is { Program: "echo" or "printf" } printer)
+        {
+            AddInputText(use, JoinWords(printer.Arguments), statement, account);
+        }
+        else if (statement.Syntax.Command?.Input == StdinSource.Data)
+        {
+            AddUncovered($"the input of {use.Reader}", "another command supplies it");
+        }
+    }
+
+    /// <summary>Approvers read such code in the command, but it can name scripts in turn.</summary>
+    private void AddInputText(ScriptUse use, HostWord text, HostStatement statement, string? account)
+    {
+        foreach (var inner in ScriptUseReader.ReadInputText(use.Reader, text))
+        {
+            if (inner.Word is not null && (use.Launcher is null || ScriptUseReader.MentionsScript(inner.Word.Text)))
+                AddUse(use with { Kind = inner.Kind, Word = inner.Word }, statement, account);
+        }
+    }
+
+    private void ReadCode(ScriptUse use, string? account)
+    {
+        if (use.Word!.Literal is not { } code || _depth == MaxNestedShells)
+        {
+            if (use.Word.SourceFile is { } file)
+                AddFile(new(ScriptUseKind.File, HostWord.FromText(file)), account);
+            else if (_mentionsScript)
+                AddUncovered("the code that the command computes", "it is known only when the command runs");
             return;
         }
 
-        if (HostPaths.IsBelow(path, "/dev") || HostPaths.IsBelow(path, "/proc"))
+        var outer = (_directory, _hasOtherHome);
+        _directory = use.IsInOtherDirectory ? null : _directory;
+        _hasOtherHome |= use.HasOtherHome || use.Account is not null;
+        _depth++;
+        ReadCommand(new() { Argv = [$"#!/bin/bash\n{code}"], Shell = true }, use.Account ?? account);
+        _depth--;
+        (_directory, _hasOtherHome) = outer;
+    }
+
+    private void AddFile(ScriptUse use, string? account)
+    {
+        var word = use.Word!;
+        var isOnPath = use.Kind == ScriptUseKind.Program && word.Literal?.Contains('/', StringComparison.Ordinal) == false;
+        var isAmbiguous = isOnPath || (use.IsInOtherDirectory && !word.Start.StartsWith('/'));
+        if (isAmbiguous || Locate(word) is not { } path)
+        {
+            _found.Add((new(word.Literal ?? "a computed name") { Doubt = UnknownFile }, account));
+            return;
+        }
+
+        if (HostPaths.IsBelow(path, "/proc") || (HostPaths.IsBelow(path, "/dev") && !HostPaths.IsBelow(path, "/dev/shm")))
             return;
         var mayBeWritten = _mayHaveWritten
             || _earlier.Exists(effects => effects.Problem is not null || effects.Operations.Any(operation => MayWrite(operation, path)));
-        _found.Add((new(path) { IsSourced = isSourced, Doubt = mayBeWritten ? MayBeWritten : null }, account));
+        _found.Add((new(path) { IsSourced = use.IsSourced, Doubt = mayBeWritten ? MayBeWritten : null }, account));
     }
+
+    private void AddUncovered(string name, string doubt) => _found.Add((new(name) { Doubt = doubt }, null));
 
     private string? Locate(HostWord word)
     {
@@ -161,10 +200,6 @@ public sealed class NamedScriptFinder
             return null;
         return $"{_directory.TrimEnd('/')}/{(path.StartsWith("./", StringComparison.Ordinal) ? path[2..] : path)}";
     }
-
-    private static BoundedRegex InterpreterRegex => field ??= new(@"^(?:(?:ba|da|z|k)?sh|python[0-9.]*|perl|ruby|node|php)$");
-
-    private static BoundedRegex WrapperArgumentRegex => field ??= new(@"^(?:-|[0-9]|\w+=)");
 
     private static BoundedRegex BranchRegex => field ??= new(@"(?:^|[\s;&|])(?:\(|(?:if|case|for|while)\s)|\$\(\s*cd\s|\|\|\s*cd\s");
 }

@@ -17,6 +17,9 @@ public sealed record HostWord
         Value = literal is null ? UnknownValue : new(literal);
     }
 
+    /// <summary>A word about which nothing is known.</summary>
+    internal static HostWord Unknown { get; } = new("", null) { CanBeRebuilt = false };
+
     /// <summary>The word as shell code. It is rebuilt from its parts, and never copied, so that it cannot run the requester's code.</summary>
     public string Code { get; private init; }
 
@@ -42,6 +45,9 @@ public sealed record HostWord
     /// <summary>Whether the word is the content of a file, or the output of <c>pgrep</c> or <c>pidof</c>.</summary>
     internal bool IsComputed { get; private init; }
 
+    /// <summary>The file whose content is the whole word, or null.</summary>
+    internal string? SourceFile { get; private init; }
+
     /// <summary>The text with which the absolute paths at and below the word start, as far as it is known.</summary>
     internal string PathStart => HostPaths.Normalize(Start) switch
     {
@@ -65,7 +71,7 @@ public sealed record HostWord
     {
         var parts = word.Pieces.Select(piece => FromPiece(piece, expander)).OfType<HostWord>().ToList();
         if (parts.Count < word.Pieces.Count)
-            return new("", null) { CanBeRebuilt = false };
+            return Unknown;
         var start = string.Concat(parts.Select(part => part.Literal).TakeWhile(text => text is not null));
         if (parts.Find(part => part.Literal is null) is not { } expansion)
             return FromText(start);
@@ -74,6 +80,7 @@ public sealed record HostWord
             Start = start + expansion.Start,
             HasWildcard = parts.Exists(part => part.HasWildcard),
             IsComputed = parts.Exists(part => part.IsComputed),
+            SourceFile = parts.TrueForAll(part => part == expansion || part.Literal == "") ? expansion.SourceFile : null,
         };
     }
 
@@ -85,7 +92,7 @@ public sealed record HostWord
         { Kind: ShellWordPieceKind.Unknown, Symbol: "~", Text: "/" } => new("~", null) { Start = "/" },
         { Kind: ShellWordPieceKind.Variable, Text: "HOME", IsAssigned: false } => new("\"$HOME\"", null) { Start = "/" },
         { Kind: ShellWordPieceKind.Variable, IsAssigned: true } => FromVariable(piece, expander),
-        { Kind: ShellWordPieceKind.FileContent } => FromOutput(["cat", "--", piece.Text]),
+        { Kind: ShellWordPieceKind.FileContent } => FromOutput(["cat", "--", piece.Text]) with { SourceFile = piece.Text },
         { Kind: ShellWordPieceKind.Output, Command: { IsPlain: true, Words: [{ Literal: "pgrep" or "pidof" }, ..] words } }
             when words.All(word => word.Literal is not null) => FromOutput(words.Select(word => word.Literal!)),
         _ => null,
