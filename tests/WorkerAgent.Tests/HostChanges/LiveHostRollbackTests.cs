@@ -98,6 +98,27 @@ public sealed class LiveHostRollbackTests(SandboxFixture sandbox, LiveHost host)
     }
 
     [SshHostsTheory]
+    [InlineData("true", "lazy.service had failed, and is running again")]
+    [InlineData("echo bad >/etc/lazy.conf", "lazy.service is DOWN")]
+    public async Task Rollback_UnrelatedServiceFailedMeanwhile_RestoresAndTriesToStartIt(string breakage, string expected)
+    {
+        await using var rig = await host.CreateRigAsync(sandbox);
+        await RunStepsAsync(rig, FormatStep("sed -i s/768/999/ /etc/nginx/nginx.conf && systemctl restart nginx"));
+        await host.RunAsync($"""
+            mkdir -p /run/systemd/system/lazy.service.d; printf '[Service]\nRestart=no\n' >/run/systemd/system/lazy.service.d/once.conf
+            systemctl daemon-reload; {breakage}; systemctl kill --signal KILL lazy
+            timeout 30 sh -c 'until systemctl is-failed -q lazy; do sleep 0.05; done'
+            """);
+
+        var result = await rig.RollBackAsync(1);
+
+        await host.RunAsync("rm -r /run/systemd/system/lazy.service.d; systemctl daemon-reload");
+        result.Detail.ShouldBeNull(rig.Output);
+        rig.Output.ShouldMention(expected);
+        (await host.RunAsync("cat /etc/nginx/nginx.conf")).ShouldContain("768");
+    }
+
+    [SshHostsTheory]
     [InlineData("install", "/srv/small")]
     [InlineData("cp", "/var/lib")]
     public async Task Rollback_StepFilledTheDisk_DiscardsItsPartialFile(string program, string disk)

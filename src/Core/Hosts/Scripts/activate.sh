@@ -3,6 +3,8 @@
 
 # The services that this call has started or restarted, and those that it has reloaded.
 launched='' reloaded=''
+# The bystanders that this call has found. See find_affected_units.
+unrelated=''
 
 # change_service VERB NAME: the messages go to a file, because a daemon would keep a pipe open.
 change_service() {
@@ -98,7 +100,7 @@ activate_service() {
     */reload) reloaded=$reloaded$newline$1; change_service reload "$1" || refusal=${refusal:-$problem} ;;
     *)
       launched=$newline$1$launched
-      change_service "$action" "$1" && return
+      if change_service "$action" "$1" || contains "$unrelated" "$1"; then return; fi
       start_problem=${start_problem:-$problem}
       read_service_state "$1"
       [ "$service_state" != active ] || refusal=${refusal:-$problem}
@@ -116,13 +118,18 @@ check_service_run() {
   [ "$service_state$service_run" = "active$2" ] || down=$down$newline$1
 }
 
+note_bystander() {
+  contains "$unrelated" "$1" || unrelated=$unrelated$newline$1
+}
+
 # start_units ACTIONS: activates `wanted_units` and the affected ones, and sets `down` to those that did not stay up. The second round is for a
 # service that needs another without declaring it.
 start_units() {
   local actions="$1" visited ordered runs pending_paths=''
   find_affected_units
+  for_each note_bystander "$bystanders"
   for _ in 1 2; do
-    wanted_units=$wanted_units$affected visited='' ordered='' runs='' down='' start_problem=''
+    wanted_units=$wanted_units$affected$bystanders visited='' ordered='' runs='' down='' start_problem=''
     for_each order_unit "$wanted_units"
     for_each activate_service "$ordered"
     wanted_units=$ordered actions=''
@@ -130,16 +137,26 @@ start_units() {
     if [ -n "$launched" ]; then sleep 3; elif [ -n "$ordered" ]; then sleep 1; fi
     for_each check_service_run "$runs"
     find_affected_units
-    down=$down$affected
+    for_each note_bystander "$bystanders"
+    down=$down$affected$bystanders
     [ -n "$down" ] || return 0
   done
 }
 
 say_active() {
   local how='still running'
+  ! contains "$unrelated" "$1" || return 0
   if contains "$reloaded" "$1"; then how=reloaded; fi
   if contains "$launched" "$1"; then how='started again'; fi
   say note "$1: state restored (active, $how)"
+}
+
+say_unrelated() {
+  if contains "$down" "$1"; then
+    say note "$1 is DOWN and does not start. It does not depend on the restored services, so the restore stays"
+  else
+    say note "$1 had failed, and is running again"
+  fi
 }
 
 activate_services() {
@@ -147,9 +164,12 @@ activate_services() {
   for_each list_wanted_service "$services"
   wanted_units=$wanted_units$dependents
   start_units "$services"
-  for unit in $down; do fail "${start_problem:-$unit does not stay up, but was running before the run}"; done
+  for unit in $down; do
+    contains "$unrelated" "$unit" || fail "${start_problem:-$unit does not stay up, but was running before the run}"
+  done
   [ -z "$refusal" ] || fail "$refusal"
   for_each say_active "$wanted_units"
+  for_each say_unrelated "$unrelated"
 }
 
 # After a failed restore, brings back the services that were healthy when it began, with the files that they had then.
@@ -159,6 +179,7 @@ recover_services() {
   for unit in $named $affected $launched; do
     contains "$healthy" "$unit" || continue
     wanted_units=$wanted_units$newline$unit
+    ! contains "$unrelated" "$unit" || continue
     read_service_state "$unit"
     if [ "$service_state" != active ] || contains "${down-}" "$unit"; then is_needed=yes; fi
   done

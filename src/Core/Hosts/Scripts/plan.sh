@@ -64,32 +64,54 @@ read_running_units() {
   for unit in $gained; do contains "$oldest" "$unit" || started=$started$newline$unit; done
 }
 
+# is_linked_to_cause UNIT PROPERTIES
 is_linked_to_cause() {
   local other
-  for other in $(show_unit "$1" Requires,Requisite,BindsTo,PartOf,StopPropagatedFrom,Conflicts,ConflictedBy); do
+  for other in $(show_unit "$1" "$2"); do
     if contains "$causes" "$other"; then return 0; fi
   done
   return 1
 }
 
-# Sets `affected` to the expected units that are down because of the named ones. A unit that has failed may lack a declared dependency.
+has_failed_unit() {
+  systemctl is-failed -q -- "$1"
+}
+
+depends_on_cause() {
+  case "$displaced " in *" $1 "*) return 0 ;; esac
+  is_linked_to_cause "$1" Requires,Requisite,BindsTo,PartOf,StopPropagatedFrom,Conflicts,ConflictedBy && return
+  has_failed_unit "$1" && is_linked_to_cause "$1" Wants,After
+}
+
+is_down_by_accident() {
+  has_failed_unit "$1" || depends_on_cause "$1"
+}
+
+# collect_units TEST: sets `collected` to the expected units that are down and pass the test. Each one becomes a cause for the others.
+collect_units() {
+  local unit previous=-
+  collected=''
+  while [ "$previous" != "$collected" ]; do
+    previous=$collected
+    for unit in $expected; do
+      if contains "$running$causes" "$unit" || ! "$1" "$unit"; then continue; fi
+      collected=$collected$newline$unit causes=$causes$newline$unit
+    done
+  done
+}
+
+# Sets `affected` to the expected units that are down because of the named ones, and `bystanders` to those that have failed without depending on
+# them. Those may only lack a declared dependency, so a restore tries to start them, but succeeds without them.
 find_affected_units() {
-  local unit running previous=- causes="$named$started" displaced=''
-  affected=''
+  local unit running collected causes="$named$started" displaced=''
+  affected='' bystanders=''
   has_systemd || return 0
   running=$newline$(list_running_units)
   for unit in $causes; do displaced="$displaced $(show_unit "$unit" Conflicts)"; done
-  while [ "$previous" != "$affected" ]; do
-    previous=$affected
-    for unit in $expected; do
-      if contains "$running$causes" "$unit"; then continue; fi
-      case "$displaced " in
-        *" $unit "*) ;;
-        *) is_linked_to_cause "$unit" || systemctl is-failed -q -- "$unit" || continue ;;
-      esac
-      affected=$affected$newline$unit causes=$causes$newline$unit
-    done
-  done
+  collect_units depends_on_cause
+  affected=$collected
+  collect_units is_down_by_accident
+  bystanders=$collected
 }
 
 # Succeeds if stopping the unit would also stop one that the run did not start.
@@ -191,6 +213,10 @@ say_service() {
   if [ "${3-}" = leave ]; then say_left_service warning "$1"; else say service "$1" "$service_state" "${3:-start}"; fi
 }
 
+say_bystander() {
+  say_service "$1" later try
+}
+
 say_restart() {
   read_service_state "$1"
   say repeat "$1" "$2" "$service_state"
@@ -201,4 +227,5 @@ say_services() {
   [ -n "$services" ] || return 0
   find_affected_units
   for_each say_service "$services$affected"
+  for_each say_bystander "$bystanders"
 }
