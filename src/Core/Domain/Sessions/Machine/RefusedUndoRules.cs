@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
@@ -15,6 +16,7 @@ internal static class RefusedUndoRules
 {
     private const string ImpossibleRuleId = "undo.impossible";
     private const string UncheckedRuleId = "inspection.failed";
+    private const string RemoteRuleId = "undo.remote-unknown";
 
     /// <summary>Returns whether the step ran unsaved anywhere. Rollbacks then treat it as a step without one.</summary>
     public static bool HasRunUnsaved(Session session, PlannedStep step)
@@ -70,15 +72,18 @@ internal static class RefusedUndoRules
     public static string? DescribeObstacle(StepProgress? progress) =>
         progress?.Hosts.Values.Where(host => host.UndoObstacle is not null).Select(host => $"{host.Host}: {host.UndoObstacle}").FirstOrDefault();
 
-    /// <summary>Tells approvers which steps have no undo, and which were not inspected.</summary>
+    /// <summary>Tells approvers which steps have no undo or more effects than it covers, and which were not inspected.</summary>
     public static ImmutableArray<RuleHit> AddToApprovalRules(Session session, ImmutableArray<int> numbers, ImmutableArray<RuleHit> rules)
     {
         var reported = new HashSet<(int Line, string Rule)>();
         foreach (var step in numbers.Select(number => session.Plan.Steps[number - 1]))
         {
-            var hit = FindApprovalRule(session, step) ?? FindMissingUndoRule(session, step);
-            if (hit is not null && reported.Add((step.LineNumber, hit.Id)) && !rules.Contains(hit))
-                rules = rules.Add(hit);
+            RuleHit?[] hits = [FindApprovalRule(session, step) ?? FindMissingUndoRule(session, step), FindDownloadRule(session, step)];
+            foreach (var hit in hits.OfType<RuleHit>())
+            {
+                if (reported.Add((step.LineNumber, hit.Id)) && !rules.Contains(hit))
+                    rules = rules.Add(hit);
+            }
         }
 
         return rules;
@@ -150,6 +155,11 @@ internal static class RefusedUndoRules
 
     private static RuleHit? FindMissingUndoRule(Session session, PlannedStep step) =>
         ExplainMissingUndo(session, step) is { } reason ? new(ImpossibleRuleId, $"`{step.Name}` has no automatic undo: {reason}.") : null;
+
+    private static RuleHit? FindDownloadRule(Session session, PlannedStep step) =>
+        HostChangeRules.IsRestoredOnHosts(step) && !LacksUndo(session, step) && DownloadFinder.HasDownload(step.Command)
+            ? new(RemoteRuleId, "A download's effect on the remote side is unknown. An undo restores only the local files.")
+            : null;
 
     private static bool IsUnstarted(StepProgress progress) => !progress.Dispatched || progress is { IsAhead: true, ActedBefore: false }
         || progress is { IsAhead: true, UndoObstacle: not null };
