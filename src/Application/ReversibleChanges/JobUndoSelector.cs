@@ -81,7 +81,7 @@ public sealed class JobUndoSelector(
             RemainingRuns = [.. selection.Remaining.Select(change => change.SessionId).Distinct()],
             Requirements = CombineRequirements(changes),
         };
-        var names = Enumerable.Reverse(changes).DistinctBy(change => change.SelectionId).Select(change => change.Step.Name);
+        var names = Enumerable.Reverse(changes).GroupBy(change => change.SelectionId, StringComparer.Ordinal).Select(RunChange.FormatName);
         return selection with { Request = selection.Request with { Undo = undo }, Undone = [.. names.Take(UndoRequestBuilder.MaxListedChanges)] };
     }
 
@@ -97,8 +97,12 @@ public sealed class JobUndoSelector(
             return [];
         if (job.SelectionIds is { } selected)
         {
-            return UnselectedChangeFinder.Find(changes, staying, selected)
-                .ToDictionary(entry => entry.Key, entry => entry.Key.ToRemaining(entry.Value) with { SelectionId = entry.Key.SelectionId });
+            var reasons = UnselectedChangeFinder.Find(changes, staying, selected);
+            var names = reasons.Keys.GroupBy(change => change.SelectionId, StringComparer.Ordinal)
+                .ToDictionary(copies => copies.Key, RunChange.FormatName, StringComparer.Ordinal);
+            return reasons.Keys.ToDictionary(
+                change => change,
+                change => change.ToRemaining(reasons[change]) with { SelectionId = change.SelectionId, Name = names[change.SelectionId] });
         }
 
         var barrier = UndoBarrier.Find(changes, staying);

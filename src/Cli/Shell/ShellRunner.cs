@@ -78,8 +78,10 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
             call, patient => JobUndoStarter.SendAsync(patient, request, RunStartCommand.CreateIdempotencyKey()));
         JobUndoStarter.PrintRemaining(call, run.NotUndone);
         var exitCode = await WatchAsync(call, run);
-        if ((await SettleAsync(call, run.SessionId)).State == "completed")
-            call.Printer.PrintStatus($"run {run.SessionId} completed the undo");
+        var ended = await SettleAsync(call, run.SessionId);
+        var isEmpty = ended.Steps.All(step => step.IsGenerated() || step.State == "skipped");
+        if (ended.State == "completed")
+            call.Printer.PrintStatus(isEmpty ? $"run {run.SessionId} found nothing to undo" : $"run {run.SessionId} completed the undo");
         return exitCode;
     }
 

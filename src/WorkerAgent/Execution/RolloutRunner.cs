@@ -195,6 +195,7 @@ internal sealed class RolloutRunner(
                 ExitCode = step.Expect.ExitCode,
                 AllProcessesExited = processesExited,
                 HasPreviewGap = _results.Exists(e => e.End.HasPreviewGap),
+                Findings = _results.Select(e => e.End.Findings).Distinct().ToList() is [var common] ? common : null,
             };
         if (failed.Count == 0)
             return new StepExecutionResult

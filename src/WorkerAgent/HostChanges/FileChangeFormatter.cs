@@ -54,6 +54,9 @@ internal static class FileChangeFormatter
         return HostFile.ComputeDigest(Encoding.UTF8.GetBytes(string.Join('\0', changes)));
     }
 
+    internal static bool Differs((string Path, HostFile Before, HostFile After) file) =>
+        CreateEntry(file.Path, file.Before, file.After, text => text).Details.Length > 0;
+
     private static byte[]? GetContent(HostFile file) => file.Kind == HostFileKind.File ? file.Content : [];
 
     private static ChangeEntry CreateEntry(string path, HostFile before, HostFile after, Func<string, string> mask)
@@ -92,6 +95,8 @@ internal static class FileChangeFormatter
         var isFile = after.Kind == HostFileKind.File;
         if (wasFile == isFile && (!isFile || (before.Digest == after.Digest && (after.Digest is not null || before.Stamp == after.Stamp))))
             return "";
+        if (before.HasPrivateDiff)
+            return "  this changes who can log in or use sudo, and only approvers see the diff\n";
         if (before.IsBusy)
             return "  content not shown: a service may still write to the file. Its last version is kept\n";
         if (before.IsPrivate || after.IsPrivate || GetContent(before) is not { } oldBytes || GetContent(after) is not { } newBytes)

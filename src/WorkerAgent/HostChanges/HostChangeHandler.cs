@@ -91,10 +91,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
             return report.Result;
         if (undo is not null)
         {
-            var text = RestoreReportFormatter.FormatUndo(report, step.Redactor.MaskText);
             var result = report.Result with { Preview = new UndoPreview(report.GetValue("token") ?? "-") };
-            result = result with { HasOnlyPublicFiles = report.GetFiles("current").Values.All(file => file.Privacy == ContentPrivacy.Public) };
-            return await invocation.CompletePreviewAsync(result, text, FileChangeFormatter.HardLinkNotes, report.GetValue("token") ?? "");
+            return await new UndoPreviewer(invocation, report).ShowAsync(result, cancellationToken);
         }
 
         try

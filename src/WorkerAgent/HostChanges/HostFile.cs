@@ -94,6 +94,9 @@ internal sealed record HostFile(HostFileKind Kind)
     /// <summary>Whether <see cref="Privacy"/> is final, because the diff of a file that only its owner can read goes only to approvers.</summary>
     internal bool IsReviewed { get; init; }
 
+    /// <summary>Whether the file controls access, and approvers get its diff separately.</summary>
+    internal bool HasPrivateDiff { get; init; }
+
     internal bool IsOwnerOnly => Kind == HostFileKind.File && (Mode & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) == UnixFileMode.None;
 
     internal string OwnerText => $"{User.Name}:{Group.Name}";

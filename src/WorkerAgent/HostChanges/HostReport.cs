@@ -11,6 +11,7 @@ internal sealed class HostReport
     private const int MaxContentLength = 512 * 1024;
     private readonly ILookup<string, string[]> _lines;
     private readonly Dictionary<string, byte[]> _contents = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, byte[]> _privateContents = new(StringComparer.Ordinal);
 
     internal HostReport(string output, StepExecutionResult result)
     {
@@ -19,6 +20,8 @@ internal sealed class HostReport
         _lines = lines[true].Select(line => line.Split('\t')).ToLookup(fields => fields[0], fields => fields[1..], StringComparer.Ordinal);
         foreach (var content in _lines["content"].Select(fields => Convert.FromBase64String(fields[0])))
             _contents[HostFile.ComputeDigest(content)] = content;
+        foreach (var content in _lines["private"].Select(fields => Convert.FromBase64String(fields[0])))
+            _privateContents[HostFile.ComputeDigest(content)] = content;
         var problem = GetValue("error") ?? (Has("end") && !lines[false].Any() ? null : "the host's report is incomplete or malformed");
         Result = result.Outcome != StepOutcome.Succeeded || problem is null
             ? result
@@ -41,10 +44,16 @@ internal sealed class HostReport
     internal Dictionary<string, HostFile> GetFiles(string tag) =>
         ListFiles(tag).GroupBy(entry => entry.Path).ToDictionary(group => group.Key, group => group.Last().File, StringComparer.Ordinal);
 
+    /// <summary>Adds the content that the host has reported only for approvers, if there is any.</summary>
+    internal HostFile AddPrivateContent(HostFile file) =>
+        file is { Kind: HostFileKind.File, Digest: { } digest } && _privateContents.TryGetValue(digest, out var content)
+            ? file with { Content = content }
+            : file;
+
     internal static long ParseNumber(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 
-    private static bool IsWellFormed(string line) => line.StartsWith("content\t", StringComparison.Ordinal)
-        ? line.Length <= MaxContentLength && line.LastIndexOf('\t') == "content".Length && Base64.IsValid(line.AsSpan("content\t".Length))
+    private static bool IsWellFormed(string line) => line.Split('\t', 2) is ["content" or "private", var content]
+        ? line.Length <= MaxContentLength && !content.Contains('\t', StringComparison.Ordinal) && Base64.IsValid(content)
         : line.Length <= FileChangeRecord.MaxTextLength && !line.Contains('\0', StringComparison.Ordinal) && LineRegex.IsMatch(line);
 
     private static HostIdentity ReadIdentity(string id, string name) => new(ParseNumber(id), name == "UNKNOWN" ? id : name);
@@ -82,7 +91,7 @@ internal sealed class HostReport
         | verdict\t(none|confirmed|reverted|failed) | home\t.*
         | terminal | searched | offered | (nouser|stopped|unmerged)\t.+ | deletions\t[0-9]\t[0-9]{1,9} | deletes\t[0-9]\t.+
         | (nodiff|unsaved|unavailable|unguarded|refuse|credential)\t.+ | denied\t[0-9]{1,2}\t.+ | match\t[^\t]+\t/[^\t]*
-        | reader\t[0-9]{1,10}\t[0-7]{1,4} | (container|unhealthy|mounted|differs)\t.+ | (redeployed|health)(\t[^\t]+){2}
+        | reader\t[0-9]{1,10}\t[0-7]{1,4} | (container|left|unhealthy|mounted|differs)\t.+ | (redeployed|health)(\t[^\t]+){2}
         | (clock|changed\t[^\t]+)\t[-0-9]{10}\ [.:0-9]{8,18}
         | (remove|create|rename)(\t[^\t]+){2} | (service|refusal|repeat)(\t[^\t]+){3} | conflict(\t[^\t]+){7}
         | host\t[0-9]{1,10}\t[0-7]{1,4}\t[^\t]*\t[a-z]+ | group\t[^\t]+\t[0-9]{1,10} | user\t[^\t]+(\t[0-9]{1,10}){2}\t[0-9\ ]*

@@ -21,12 +21,29 @@ internal static class RestoreReportFormatter
     }
 
     internal static string FormatConflicts(HostReport report, Func<string, string> mask) =>
-        string.Concat(ListConflicts(report).Select(line => line + ".\n")) + $"Restoring anyway makes this change:\n{FormatChanges(report, mask)}";
+        string.Concat(ListConflicts(report).Select(line => line + ".\n")) + $"Restoring anyway makes this change:\n{FormatChanges(report, mask, [])}";
 
-    internal static string FormatUndo(HostReport report, Func<string, string> mask) =>
+    /// <param name="privatePaths">The files whose diff approvers get separately.</param>
+    internal static string FormatUndo(HostReport report, Func<string, string> mask, ImmutableArray<string> privatePaths) =>
         string.Concat(ListConflicts(report).Select(line => $"Warning: {line}. Approving restores it anyway.\n"))
-        + FormatChanges(report, mask)
+        + FormatChanges(report, mask, privatePaths)
         + string.Concat(report.GetLines("repeat").Select(line => FormatRepeat(line[0], line[1], isRunning: line[2] != "inactive")));
+
+    /// <summary>Returns whether restoring would leave every file, service and container as it is.</summary>
+    internal static bool ChangesNothing(HostReport report)
+    {
+        var idleCount = report.GetLines("service").Count(IsLeftRunning) + report.GetLines("left").Count();
+        return !ListConflicts(report).Any() && !ListFiles(report).Any(FileChangeFormatter.Differs) && ListActions(report).Count() == idleCount;
+    }
+
+    /// <summary>Lists each file's present state, and the one to restore.</summary>
+    internal static IEnumerable<(string Path, HostFile Before, HostFile After)> ListFiles(HostReport report)
+    {
+        var originals = report.GetFiles("original");
+        return from entry in report.GetFiles("current")
+               let original = originals.GetValueOrDefault(entry.Key, entry.Value)
+               select (entry.Key, HideCredentials(entry.Key, entry.Value), HideCredentials(entry.Key, original));
+    }
 
     internal static string FormatResult(HostReport report)
     {
@@ -49,27 +66,29 @@ internal static class RestoreReportFormatter
     private static HostFile HideCredentials(string path, HostFile file) =>
         file.Kind == HostFileKind.File && CredentialFiles.IsCredentialFile(path) ? file with { Privacy = ContentPrivacy.Private } : file;
 
+    private static bool IsLeftRunning(string[] line) => line is [_, "active", "start"];
+
     private static string FormatService(string[] line) => line switch
     {
-        [var name, "active", "start"] => $"leave service {name} running, without a restart",
+        _ when IsLeftRunning(line) => $"leave service {line[0]} running, without a restart",
+        [var name, _, "try"] => $"try to start service {name}, which has failed",
         [var name, "inactive", not "stop"] => $"start service {name}",
         _ => $"{line[2]} service {line[0]}",
     };
 
-    private static string FormatChanges(HostReport report, Func<string, string> mask)
-    {
-        var originals = report.GetFiles("original");
-        var files =
-            from entry in report.GetFiles("current")
-            let original = originals.GetValueOrDefault(entry.Key, entry.Value)
-            select (entry.Key, HideCredentials(entry.Key, entry.Value), HideCredentials(entry.Key, original));
-        var services = report.GetLines("rename").Select(line => $"rename {line[0]} back to {line[1]}")
+    private static IEnumerable<string> ListActions(HostReport report) =>
+        report.GetLines("rename").Select(line => $"rename {line[0]} back to {line[1]}")
             .Concat(report.GetLines("tree").Select(line => line[0]))
             .Concat(report.GetLines("remove").Select(line => $"delete the link {line[0]}"))
             .Concat(report.GetLines("create").Select(line => $"create the link {line[0]}"))
             .Concat(report.GetLines("container").Select(line => line[0]))
+            .Concat(report.GetLines("left").Select(line => $"leave container {line[0]} as it is"))
             .Concat(report.GetLines("service").Select(FormatService));
+
+    private static string FormatChanges(HostReport report, Func<string, string> mask, ImmutableArray<string> privatePaths)
+    {
+        var files = ListFiles(report).Select(file => file with { Before = file.Before with { HasPrivateDiff = privatePaths.Contains(file.Path) } });
         var warnings = report.GetLines("warning").Select(line => $"Warning: {line[0]}.\n").Distinct(StringComparer.Ordinal);
-        return string.Concat(warnings) + FileChangeFormatter.Format(files, services, mask);
+        return string.Concat(warnings) + FileChangeFormatter.Format(files, ListActions(report), mask);
     }
 }

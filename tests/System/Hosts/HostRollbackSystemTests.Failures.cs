@@ -82,7 +82,7 @@ public sealed partial class HostRollbackSystemTests
         await _site.RunOnWebAsync("systemctl reset-failed");
         var stop = await ChangeAsync("web-1", ["sudo systemctl stop consumer"]);
         var start = await ChangeAsync("web-1", ["sudo systemctl start consumer"]);
-        await _site.ApproveAsync(await _site.UndoAsync(stop), "completed");
+        await _site.WaitForAsync(await _site.UndoAsync(stop), "completed");
 
         using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{start}/undo", []);
 

@@ -53,8 +53,9 @@ public sealed partial class HostRollbackSystemTests
         await ChangeAsync("web-1", ["sudo rm -f /etc/absent", "sudo systemctl restart consumer"]);
         var pid = await _site.RunOnWebAsync(ReadPid);
 
-        await UndoTicketAsync(_ticket);
+        var undo = JsonNode.Parse(await _site.RunCliAsync("run", "undo", "--all", _ticket, "-o", "json"))!;
 
+        await _site.WaitForAsync((long)undo["session_id"]!, "completed");
         (await _site.RunOnWebAsync(ReadPid)).ShouldBe(pid);
     }
 

@@ -222,7 +222,7 @@ public sealed partial class HostRollbackSystemTests : IClassFixture<NginxHostFix
         await _site.RunOnWebAsync("systemctl start consumer");
 
         var undo = await _site.UndoAsync(run);
-        await _site.ApproveAsync(undo, "completed");
+        await _site.WaitForAsync(undo, "completed");
 
         (await _site.RunCliAsync("run", "logs", $"{undo}", "--step", "1")).ShouldMention("Warning: queue.service ... need it");
         (await _site.RunOnWebAsync("systemctl is-active queue consumer")).ShouldBe("active\nactive");

@@ -165,12 +165,20 @@ find_conflicts() {
   token=${token%% *}
 }
 
-# Everyone who can view the run sees this content, so private files and their copies are left out.
+# Everyone who can view the run sees this content, so private files and their copies are left out. In the preview of an undo, those that grant
+# access are reported separately, for approvers.
 say_public_content() {
   local IFS="$tab"
   # shellcheck disable=SC2086
   set -- "$1" $2 $3
-  if [ "$2" = file ] && [ "${11}" = yes ] && ! is_private_copy "$path"; then say_content "$1" "$9"; fi
+  [ "$2" = file ] || return 0
+  if [ "${11}" = yes ] && ! is_private_copy "$path"; then say_content "$1" "$9"; return; fi
+  [ "${requests-}" = survey ] || return 0
+  case $path in
+    */.ssh/authorized_* | /etc/ssh/authorized_* | /etc/ssh/auth_principals/* | /etc/ssh/sshd_config* | /etc/sudoers* | /etc/doas.*)
+      say_content "$1" "$9" private
+      ;;
+  esac
 }
 
 # Succeeds for the two paths of a rename whose content is no part of the restore. It may grow until the undo is approved.

@@ -96,7 +96,7 @@ say_containers() {
     $1 == "recreate" { print "container\trecreate container " $3 " from its earlier image " old[9] " (ID " substr(old[8], 8, 12) ")" ($5 == "up" ? "" : ", and leave it stopped") }
     $1 == "recreate" && !has_files && $8 != "-" && old[10] != now[10] { print "warning\tno file is restored, so " $3 " keeps its other settings" }
     $1 ~ /^(remove|start|stop|restart)$/ { print "container\t" $1 " container " $3 }
-    $1 == "leave" { print "container\tleave container " $3 " as it is" }
+    $1 == "leave" { print "left\t" $3 }
     $1 == "lose" { print "warning\tthe container " $3 " no longer exists" }
     $1 ~ /^re(move|create)$/ { print "warning\tvolumes are not restored, so data and migrations stay as they are" }'
 }

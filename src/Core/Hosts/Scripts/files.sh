@@ -214,12 +214,12 @@ describe() {
   summarize "$1"
 }
 
-# say_content FILE SIZE
+# say_content FILE SIZE [TAG]
 say_content() {
   if [ "$2" -gt 262144 ] || [ "$2" -gt "$content_budget" ] || [ ! -r "$1" ]; then return; fi
   content_budget=$((content_budget - $2))
   local IFS="$newline"
-  printf 'content\t'
+  printf '%s\t' "${3:-content}"
   # shellcheck disable=SC2046
   printf %s $(encode_file "$1")
   echo

@@ -56,6 +56,8 @@ internal sealed class RowRestorer(DatabaseStepContext context, IRowSession sessi
         var computed = changes.Where(change => change.Rows.Any(row => row.IsDerived)).Select(change => change.Table.Root).Distinct();
         warnings.AddRange(computed.Select(table => $"Triggers compute values in {table} when the undo runs, so those can differ from this preview."));
         var result = await _reporter.CompletePreviewAsync(changes, conflicts, warnings, text => _reporter.ComputeHash(text + FormatEffect(undos)));
+        if (changes.Count + conflicts.Count == 0)
+            result = result with { Findings = UndoFindings.NothingToRestore };
         return result with { Preview = new UndoPreview(records, Describe(undos)), HasPreviewGap = computed.Any() || unseen is not null };
     }
 

@@ -64,7 +64,12 @@ internal sealed class KubernetesUndoRunner(CommandInvocation invocation, Kuberne
         var kept = saved.Where(record => record.IsKept).Select(record => $"keep {record.Change}\n  (it can hold data, and was not selected)\n");
         var text = string.Concat(kept.Prepend(preview.Objects.Count == 0 ? "" : report.Format()));
         if (rollbacks.Count == 0)
-            return await invocation.CompletePreviewAsync(Success with { Preview = preview }, text.Length == 0 ? NothingLeft : text);
+        {
+            var findings = report.Counts.Keys.All(entry => entry.Action == "unchanged") ? UndoFindings.NothingToRestore : null;
+            var previewed = Success with { Preview = preview, Findings = findings };
+            return await invocation.CompletePreviewAsync(previewed, text.Length == 0 ? NothingLeft : text);
+        }
+
         text += string.Concat(rollbacks.Select(rollback => rollback.Description));
         var result = await programs.DryRunAsync(CreateHelmCall(rollbacks), session, preview.KeptPaths, text, cancellationToken);
         return result with { Preview = preview with { HelmChanges = (result.Preview as PreviewReport)?.Changes ?? [] } };

@@ -77,6 +77,12 @@ internal static class InspectionFold
         };
     }
 
+    /// <summary>Presents an undo's preview as an inspection if it has a diff that only approvers see.</summary>
+    public static InspectionView? BuildUndoView(Session session, PlannedStep step) =>
+        step.Undo is not null && FindProgress(session, step) is { } preview && preview.Hosts.Values.Any(host => host.HasPrivateDiff)
+            ? new() { State = preview.State, StepNumber = preview.Number, HasPrivateDiff = true }
+            : null;
+
     /// <summary>Adds what the worker needs to hold the command to its approved inspection.</summary>
     public static HostChangeScope AddApproved(HostChangeScope scope, Session session, PlannedStep step)
     {

@@ -71,7 +71,7 @@ internal static partial class SessionFold
             Attempts = attempts,
             Commands = [.. steps.Select(s => s.GetDisplayCommand())],
             Steps = [.. BuildApprovalSteps(session, steps, labels)],
-            FailureEffect = FailurePolicyFormatter.Format(session, steps),
+            FailureEffect = e is ApprovalResolved { Automatic: true } ? null : FailurePolicyFormatter.Format(session, steps),
             HostOrder = e is ApprovalResolved { Automatic: true } ? null : HostOrderFormatter.Format(session.Plan, steps),
             TimeLimit = e is ApprovalResolved { Automatic: true } ? null : TimeLimitFormatter.Format(steps),
             BlastRadius = steps.Max(s => s.BlastRadius),
@@ -108,7 +108,8 @@ internal static partial class SessionFold
 
     private static InspectionView? MergeInspections(Session session, List<PlannedStep> copies)
     {
-        var views = copies.Select(step => InspectionFold.BuildView(session, step)).OfType<InspectionView>().ToList();
+        var views = copies.Select(step => InspectionFold.BuildView(session, step) ?? InspectionFold.BuildUndoView(session, step))
+            .OfType<InspectionView>().ToList();
         if (views.Count <= 1)
             return views.FirstOrDefault();
         return views[0] with

@@ -86,7 +86,7 @@ internal static partial class SessionMachine
             turn, check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
     }
 
-    /// <summary>Handles a request for a grant, a failure in a finished wave group or batch of reads, or a pause. Returns true to halt.</summary>
+    /// <summary>Handles a request for a grant, an empty undo, a deferred failure or a pause. Returns true to halt.</summary>
     private static bool TryHaltBeforeStep(SessionTurn turn, Session session, int next)
     {
         if (session.Cleanup is { } cleanup)
@@ -99,6 +99,13 @@ internal static partial class SessionMachine
         if (session.Plan.RequestedGrant is not null)
         {
             AdvanceGrantRequest(turn);
+            return true;
+        }
+
+        if (EmptyUndoRules.IsEmpty(session))
+        {
+            foreach (var step in session.Steps.Where(step => step.IsAhead)) SkipStep(turn, step.Number, "nothing to undo");
+            turn.EmitEvent(new SessionCompleted { To = SessionState.Completed, Detail = EmptyUndoRules.Detail });
             return true;
         }
 

@@ -17,11 +17,12 @@ internal sealed class RevivedChangeFinder(IReadOnlyList<Session> undos, IReadOnl
     [
         .. from undo in undos
            from step in undo.Plan.Steps
-           where undo.Steps[step.Number - 1].State == StepState.Succeeded
+           where undo.Steps[step.Number - 1].State == StepState.Succeeded || EmptyUndoRules.WasNeedless(undo, step)
            from undone in UndoneSteps.ListForStep(step)
            join run in sources on undone.Run equals run.Id
            from number in undone.Steps
-           select (undo.Id, undo.Steps[step.Number - 1].CompletedAt, new RunChange(run, run.Plan.Steps[number - 1], ListHosts(step))),
+           let time = undo.Steps[step.Number - 1].CompletedAt ?? undo.CompletedAt
+           select (undo.Id, time, new RunChange(run, run.Plan.Steps[number - 1], ListHosts(step))),
     ];
 
     /// <summary>Returns why the change must stay, or null.</summary>

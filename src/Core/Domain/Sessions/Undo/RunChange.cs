@@ -66,6 +66,16 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
     public static ImmutableArray<string?> ToHosts(PlannedStep step, IEnumerable<string> names) =>
         step.Hosts.IsDefaultOrEmpty ? [null] : [.. names.Reverse()];
 
+    /// <summary>Names the changes that share a <see cref="SelectionId"/>. The copies of a queued line get one name, with all of their hosts.</summary>
+    public static string FormatName(IEnumerable<RunChange> copies)
+    {
+        var steps = copies.Select(change => change.Step).OrderBy(step => step.Number).ToList();
+        if (steps is [var only])
+            return only.Name;
+        var line = steps[0].Name[..steps[0].Name.LastIndexOf(" (", StringComparison.Ordinal)];
+        return $"{line} ({string.Join(", ", steps.Select(step => step.QueueHost))})";
+    }
+
     public bool Follows(RunChange other) => Run.Id == other.Run.Id ? Step.Number > other.Step.Number : Position.CompareTo(other.Position) > 0;
 
     /// <summary>Like <see cref="Follows"/>, but the lines of a queue have their typed order, whichever host they ran on.</summary>

@@ -134,7 +134,7 @@ internal sealed class UndoPartBuilder
         };
         if (group.Changes is [{ IsRepeated: true }])
             return part with { Undo = undo with { Steps = [], ConfirmedSteps = [] } };
-        if (part.IsWritten)
+        if (part.IsWritten || RepeatsNoRestart(part))
             return part;
         var skipped = sources.GroupBy(change => change.Run.Id).SelectMany(run => SkippedPreparationFinder.Find(
             run.First().Run,
@@ -142,6 +142,11 @@ internal sealed class UndoPartBuilder
             ListNumbers(written.Where(change => change.Run.Id == run.Key))));
         return part with { SkippedPreparations = [.. skipped.Take(SkippedPreparationFinder.MaxSteps)] };
     }
+
+    /// <summary>A host leaves a restarted service running if the whole undo restores nothing that it could read.</summary>
+    private static bool RepeatsNoRestart(UndoPart part) => part.Undo.IsSelfContained && part.Steps.SelectMany(step => step.HostChange?.Items ?? [])
+        .Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service)
+        .All(item => item is { Action: HostChangeItem.Service, Name: "restart" or "reload", IsContainer: false });
 
     private static PlannedStep RemoveHosts(RunChange change) => change.Step with
     {
