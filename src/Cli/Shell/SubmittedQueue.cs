@@ -180,6 +180,8 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
             var advice = failed == _kept[0] ? "to run the queue without the failed line" : "an earlier line may be the cause. To apply it anyway";
             call.Printer.PrintStatus($"{advice}: :drop {_kept.IndexOf(failed) + 1}, then :submit");
         }
+        if (run is { State: "failed", UndoableUntil: not null, Recap.Outcome: "partly_applied" })
+            call.Printer.PrintStatus("to undo this shell's changes: :undo");
         if (run.State != "completed" || steps.TrueForAll(step => step.Effect.Action == "read"))
             return;
         foreach (var (entry, _) in _entries.Zip(steps).Where(pair => pair.Second.Outcome == "succeeded"))

@@ -90,11 +90,11 @@ internal sealed class HostChangeAttempt
             await _client.WriteAsync($"Warning: {service[0]} did not stay up after it was started.\n");
         if (result.Outcome == StepOutcome.Succeeded && recorded.GetValue("unmerged") is { } tree)
             result = Fail(result, StepReason.ExpectationFailed, $"git left conflict markers in some files of {tree}");
+        result = FailedReadDetector.CheckServices(result, recorded);
         if (_saved!.Has("offered") && result.Outcome != StepOutcome.NotRun)
             return CompleteOffered(result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) }, recorded);
         if (recorded.GetValue("unhealthy") is { } unhealthy)
             return Fail(result with { HasOnlyFailedRead = false }, result.Reason ?? StepReason.ExpectationFailed, unhealthy);
-        result = FailedReadDetector.CheckServices(result, recorded);
         result = result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) };
         if (HealthChecker is not null && !isUnchanged)
             result = await HealthChecker.ExamineAsync(result);

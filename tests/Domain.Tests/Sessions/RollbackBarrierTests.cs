@@ -85,7 +85,9 @@ public class RollbackBarrierTests
     [Theory]
     [InlineData("edit check", "A failure rolls back")]
     [InlineData("careful", "A failure pauses")]
-    [InlineData("copy migrate", "step 1 rolls back the changes ... step 2 ... irreversible change, and pauses")]
+    [InlineData("copy migrate", "step 1 rolls back the changes. ... step 2 rolls back only to step 2, keeps ... and pauses")]
+    [InlineData("delete edit", "rolls back the changes, except those of step 1.")]
+    [InlineData("delete reload edit delete check", "rolls back only to step 4")]
     [InlineData("edit read", "step 1 rolls back ... step 2 pauses")]
     public void Approval_Requested_SaysWhatAFailureDoes(string steps, string expected)
     {

@@ -31,7 +31,8 @@ internal sealed partial class ApprovalStatements(JsonNode approval)
         .Single(sentence => !sentence.Groups["steps"].Success || sentence.Groups["steps"].Value.Split(" or ").Any(part => Names(part, call)))
         .Groups["action"].Value;
 
-    private bool Names(string text, Call call)
+    /// <summary>Returns whether a list of steps, such as "the first and last steps", includes the call.</summary>
+    internal bool Names(string text, Call call)
     {
         var parts = text.Split(" on ");
         if (parts.Length > 1 && !parts[1].Contains(call.Host, StringComparison.Ordinal))

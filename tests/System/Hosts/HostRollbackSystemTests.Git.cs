@@ -47,8 +47,7 @@ public sealed partial class HostRollbackSystemTests
 
         await _site.ApproveAsync(run, "waiting_for_approval");
         (await _site.RunOnWebAsync($"ls {Deployment}")).ShouldNotContain("first");
-        await _site.ApproveAsync(run, "paused");
-        await _site.RunCliAsync("run", "cancel", $"{run}", "--reason", "the unit is missing");
+        await _site.ApproveAsync(run, "failed");
 
         (await ReadDeploymentAsync()).ShouldBe("3 3");
         await UndoAsync();
@@ -132,7 +131,11 @@ public sealed partial class HostRollbackSystemTests
         var folder = await CreateJobFolderAsync("echo old | tee a >b");
         string[] lines = [$"cd {folder} && curl -fsSLo a http://localhost/ && sed -i s/768/1/ {folder}/a", $"sudo wget -q -O {folder}/b localhost && cp a/b c"];
 
-        await ChangeAsync("signed", lines, state: "failed");
+        var run = await StartChangeAsync("signed", lines);
+        await _site.WaitForAsync(run, "waiting_for_approval");
+        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention("remote side is unknown");
+
+        await _site.ApproveAsync(run, "failed");
 
         (await _site.RunOnWebAsync($"cd {folder} || exit; cat a b")).Trim().ShouldBe("worker_connections 1worker_connections 768");
         await UndoAsync();

@@ -30,7 +30,7 @@ public sealed partial class ShellSystemTests
         if (failed is not null)
             await _site.Hosts.RunCommandAsync(failed.Host, $"rmdir {folder}/{failed.Step}");
         var changes = calls.Take(failed is null ? calls.Count : calls.IndexOf(failed) + 1).Where(call => !call.IsRead).ToList();
-        var (state, kept) = PredictOutcome(failed is null ? null : statements.DescribeFailure(failed), changes, isHostByHost: seed % 4 != 0);
+        var (state, kept) = PredictOutcome(statements, failed, changes, isHostByHost: seed % 4 != 0);
         TestContext.Current.TestOutputHelper!.WriteLine($"fails: {failed}");
 
         await _site.ApproveAsync(run, state);
@@ -76,20 +76,24 @@ public sealed partial class ShellSystemTests
     }
 
     private static (string State, List<ApprovalStatements.Call> Kept) PredictOutcome(
-        string? failure, List<ApprovalStatements.Call> changes, bool isHostByHost)
+        ApprovalStatements statements, ApprovalStatements.Call? failed, List<ApprovalStatements.Call> changes, bool isHostByHost)
     {
+        var failure = failed is null ? null : statements.DescribeFailure(failed);
+        var barriers = failure?.Replace("rolls back only to ", "", StringComparison.Ordinal) ?? "";
         return failure switch
         {
             null => ("completed", changes),
             "ends the run and keeps the changes" => ("failed", changes),
             "pauses the run and keeps the changes" => ("paused", changes),
-            "rolls back the changes" => ("failed", changes.FindAll(call => !call.CanBeUndone)),
-            "rolls back only to the last irreversible change, and pauses there" => ("paused", changes.FindAll(IsBeforeBarrier)),
+            "rolls back the changes" => ("failed", []),
+            _ when failure.Split("rolls back the changes, except those of ") is ["", var named] =>
+                ("failed", changes.FindAll(call => statements.Names(named, call))),
+            _ when failure.StartsWith("rolls back only to ", StringComparison.Ordinal) => ("paused", changes.FindAll(IsBeforeBarrier)),
             _ => throw new InvalidOperationException($"unknown statement: {failure}"),
         };
 
         bool IsBeforeBarrier(ApprovalStatements.Call call) =>
-            changes.Skip(changes.IndexOf(call)).Any(later => !later.CanBeUndone && (!isHostByHost || later.Host == call.Host));
+            changes.Skip(changes.IndexOf(call)).Any(later => statements.Names(barriers, later) && (!isHostByHost || later.Host == call.Host));
     }
 
     private static JsonObject GenerateLine(int kind, string folder, int number)

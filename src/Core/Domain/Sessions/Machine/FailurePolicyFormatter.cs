@@ -6,10 +6,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Tells approvers in one line what a failure will do.</summary>
+/// <summary>Tells approvers in one line what a failure will do, and which changes would stay.</summary>
 internal static class FailurePolicyFormatter
 {
     private const int MaxListedSteps = 8;
+    private const string Ends = "ends the run and keeps the changes";
+    private const string Pauses = "pauses the run and keeps the changes";
 
     /// <summary>Describes the approved steps from their first change on, and the checks after them. Returns null if they only read.</summary>
     public static string? Format(Session session, IReadOnlyList<PlannedStep> approved)
@@ -22,22 +24,89 @@ internal static class FailurePolicyFormatter
         var steps = session.Plan.ListCommands().SkipWhile(step => step.Number < start)
             .TakeWhile(step => step.Number <= last || IsRead(step) || step.Phase == StepPhase.Postcheck)
             .Where(step => step.Omitted is null).ToList();
-        var reversible = session.Plan.Steps.Take(last).FirstOrDefault(step => CanBeRolledBack(session, step))?.Number ?? int.MaxValue;
-        var barrier = session.Plan.Steps.Take(last).Skip(reversible).Where(step => step.LineNumber > session.Plan.Steps[reversible - 1].LineNumber)
-            .FirstOrDefault(step => IrreversibleChangeRules.WouldBeIrreversible(session, step))?.Number ?? int.MaxValue;
-        var groups = steps.GroupBy(step => DescribeAction(session, step, reversible, barrier), StringComparer.Ordinal).ToList();
-        var sentences = groups.ConvertAll(
-            group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(session.Plan, group, steps)} {group.Key}.");
-        if (reversible <= last && steps.Exists(step => step.HostChange is { IsKeptAfterFailedRead: true }))
+        var forecaster = new RollbackForecaster(session);
+        var sentences = DescribeFailures(session, steps, forecaster);
+        sentences.AddRange(DescribeReleases(session, forecaster, start));
+        if (forecaster.HasRollbacks && steps.Exists(step => step.HostChange is { IsKeptAfterFailedRead: true }))
             sentences.Add("If only the final read fails, the changes stay.");
-        if (reversible <= last)
-            sentences.AddRange(DescribeHealth(session, steps));
+        if (forecaster.HasRollbacks)
+            sentences.AddRange(DescribeHealth(session, steps, forecaster));
         if (approved.Any(step => step.IsCleanup))
             sentences.Add("After a known failure or a cancellation, the cleanup runs first.");
         return string.Join(' ', sentences);
     }
 
-    private static IEnumerable<string> DescribeHealth(Session session, List<PlannedStep> steps)
+    private static List<string> DescribeFailures(Session session, List<PlannedStep> steps, RollbackForecaster forecaster)
+    {
+        var actions = new List<(PlannedStep Step, string? Action)>();
+        var barriers = new SortedSet<int>();
+        var passable = new List<int>();
+        foreach (var step in steps)
+        {
+            forecaster.AdvanceTo(step.Number - 1);
+            if (forecaster.RollsBack && step is { OnFailure: OnFailure.Rollback, Rollback: not null } && RefusedUndoRules.IsUnsaved(session, step))
+                passable.Add(step.Number);
+            forecaster.AdvanceTo(step.Number);
+            var action = DescribeAction(session, step, forecaster);
+            actions.Add((step, action));
+            if (action is null && barriers.Count <= MaxListedSteps)
+                barriers.UnionWith(forecaster.Barriers.Select(GetOriginal));
+        }
+
+        var pause = barriers.Count == 0 ? "" : DescribePause(session.Plan, barriers);
+        var groups = actions.GroupBy(entry => entry.Action ?? pause, entry => entry.Step, StringComparer.Ordinal).ToList();
+        var sentences = groups.ConvertAll(
+            group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(session.Plan, group, steps)} {group.Key}.");
+        if (passable.Count > 0)
+            sentences.Add($"The rollback goes past {FormatOriginals(session.Plan, passable)} where that fails without a change.");
+        return sentences;
+    }
+
+    /// <summary>Returns null for a rollback that pauses at a barrier.</summary>
+    private static string? DescribeAction(Session session, PlannedStep step, RollbackForecaster forecaster) => step.OnFailure switch
+    {
+        OnFailure.Continue => "lets the run continue",
+        _ when step is { OnUnhealthy: OnUnhealthy.Ask, HostChange: null } && forecaster.HasRollbacks => Pauses,
+        OnFailure.Rollback when forecaster is { RollsBack: true, Barriers.Count: > 0 } => null,
+        OnFailure.Rollback when forecaster.RollsBack => DescribeRollback(session.Plan, step, forecaster),
+        OnFailure.Fail => Ends,
+        OnFailure.Rollback when session.Plan.Environment == TargetEnvironment.Dev || forecaster.Releases.Any() => Ends,
+        _ when !forecaster.HasRollbacks && (EndsCommand(session, step) || step.IsUnattended) => Ends,
+        _ when session.Plan.RunbookId == PlannedUndo.RunbookId => "pauses the undo",
+        _ => Pauses,
+    };
+
+    private static string DescribeRollback(SessionPlan plan, PlannedStep failed, RollbackForecaster forecaster)
+    {
+        var staying = forecaster.Staying.ToList();
+        if (failed.Rollback is { Conditions: { IsDefaultOrEmpty: false } conditions } && !conditions.Contains("failure", StringComparer.Ordinal))
+            staying.Add(failed);
+        // In a queue, a line can stay on the hosts that have finished, and yet be rolled back on the one that fails before its release.
+        var isKeptHere = staying.Where(step => step.QueueHost == failed.QueueHost).Select(step => step.LineNumber).ToHashSet();
+        var byPlace = staying.ToLookup(step => step.LineNumber > failed.LineNumber || isKeptHere.Contains(step.LineNumber), step => step.Number);
+        List<string> exceptions = [];
+        if (byPlace[true].Any())
+            exceptions.Add(FormatOriginals(plan, byPlace[true]));
+        if (byPlace[false].Any())
+            exceptions.Add($"{FormatOriginals(plan, byPlace[false])} on the earlier hosts");
+        return exceptions.Count == 0 ? "rolls back the changes" : $"rolls back the changes, except those of {string.Join(", and of ", exceptions)}";
+    }
+
+    private static string DescribePause(SessionPlan plan, SortedSet<int> barriers)
+    {
+        var barrier = barriers.Count > 1 ? $"the latest of {FormatOriginals(plan, barriers)}" : FormatOriginals(plan, barriers);
+        return $"rolls back only to {barrier}, keeps that and the earlier changes, and pauses there";
+    }
+
+    private static IEnumerable<string> DescribeReleases(Session session, RollbackForecaster forecaster, int firstStep)
+    {
+        var sources = forecaster.Releases.Where(release => release.Start.Number >= firstStep).Select(release => release.Source)
+            .Where(source => !RefusedUndoRules.LacksUndo(session, source)).Select(source => source.Number).ToList();
+        if (sources.Count > 0)
+            yield return $"Only a requested undo reverses {FormatOriginals(session.Plan, sources)}. A service that does not start stays down until then.";
+    }
+
+    private static IEnumerable<string> DescribeHealth(Session session, List<PlannedStep> steps, RollbackForecaster forecaster)
     {
         var saved = steps.FindAll(step => !RefusedUndoRules.IsUnsaved(session, step));
         var check = saved.Find(step => step.OnUnhealthy is not null);
@@ -46,7 +115,7 @@ internal static class FailurePolicyFormatter
         else if (check is not null)
             yield return $"A running service gets {HealthScript.GetGraceSeconds(check)} s to become healthy first. A failed health check stops no service that was down before.";
 
-        var deployments = saved.FindAll(IsDeployment);
+        var deployments = saved.FindAll(step => IsDeployment(step) && !forecaster.Releases.Any(release => release.Start.Number == step.Number));
         if (deployments.Exists(step => step.OnUnhealthy is not null))
             yield return "A host keeps its changes while a new image runs with writable data, or if only a one-shot or new container fails.";
         if (deployments.Exists(step => step.OnUnhealthy is null))
@@ -58,25 +127,13 @@ internal static class FailurePolicyFormatter
 
     private static bool IsRead(PlannedStep step) => !step.IsChange || step.EnforceReadOnly || step.IsRepeatableCheck;
 
-    private static bool CanBeRolledBack(Session session, PlannedStep step) =>
-        step is { Rollback: not null, Omitted: null } && !RefusedUndoRules.IsUnsaved(session, step);
-
-    private static string DescribeAction(Session session, PlannedStep step, int firstReversible, int firstBarrier) => step.OnFailure switch
-    {
-        OnFailure.Continue => "lets the run continue",
-        _ when step is { OnUnhealthy: OnUnhealthy.Ask, HostChange: null } && step.Number > firstReversible => "pauses the run and keeps the changes",
-        OnFailure.Rollback when step.Number >= firstBarrier => "rolls back only to the last irreversible change, and pauses there",
-        OnFailure.Rollback when step.Number >= firstReversible => "rolls back the changes",
-        OnFailure.Fail => "ends the run and keeps the changes",
-        OnFailure.Rollback when session.Plan.Environment == TargetEnvironment.Dev => "ends the run and keeps the changes",
-        _ when step.Number < firstReversible && EndsCommand(session, step) => "ends the run and keeps the changes",
-        _ when step.IsUnattended && step.Number < firstReversible => "ends the run and keeps the changes",
-        _ when session.Plan.RunbookId == PlannedUndo.RunbookId => "pauses the undo",
-        _ => "pauses the run and keeps the changes",
-    };
-
     private static bool EndsCommand(Session session, PlannedStep step) =>
         session.Plan.RunbookId == AdHocCommand.RunbookId && (step.OnFailure == OnFailure.Rollback || step.Number == session.Steps.Length);
+
+    private static int GetOriginal(PlannedStep step) => step.Repeat?.LineStep ?? step.Repeat?.First ?? step.Number;
+
+    private static string FormatOriginals(SessionPlan plan, IEnumerable<int> numbers) =>
+        FormatNumbers(plan, [.. numbers.Select(number => GetOriginal(plan.Steps[number - 1])).Distinct().Order().Take(MaxListedSteps + 1)]);
 
     /// <summary>A repeated step has the number of its first copy. Its hosts are named if the other copies fail differently.</summary>
     private static string FormatSteps(SessionPlan plan, IEnumerable<PlannedStep> steps, List<PlannedStep> all)

@@ -7,15 +7,22 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static class RollbackBarrierFormatter
 {
     public static string FormatPause(Session session, RollbackBarrier barrier) =>
-        $"The rollback stopped, because {FormatSteps(session, barrier.Irreversible)} cannot be undone and may depend on earlier changes. "
+        $"The rollback stopped, because {FormatCause(session, barrier)} and may depend on earlier changes. "
         + $"Those stay in place. Going further would {FormatLoss(session, barrier)}";
 
     public static string FormatDirective(Session session, RollbackBarrier barrier)
     {
-        var irreversible = FormatSteps(session, barrier.Irreversible);
+        var cause = FormatCause(session, barrier);
         if (barrier.IsReached)
-            return $"although {irreversible} cannot be undone, {FormatLoss(session, barrier)}, then mark the run as failed";
-        return $"roll back {session.Labels.Mention(barrier.Allowed)}, then pause, because {irreversible} cannot be undone";
+            return $"although {cause}, {FormatLoss(session, barrier)}, then mark the run as failed";
+        return $"roll back {session.Labels.Mention(barrier.Allowed)}, then pause, because {cause}";
+    }
+
+    private static string FormatCause(Session session, RollbackBarrier barrier)
+    {
+        var isOffered = barrier.Irreversible.Select(number => session.Plan.Steps[number - 1])
+            .All(step => step.OfferedUndo is not null || RefusedUndoRules.IsOffered(session, step));
+        return $"{FormatSteps(session, barrier.Irreversible)} {(isOffered ? "can be undone only after the run" : "cannot be undone")}";
     }
 
     private static string FormatLoss(Session session, RollbackBarrier barrier)

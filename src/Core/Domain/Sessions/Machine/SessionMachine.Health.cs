@@ -26,14 +26,16 @@ internal static partial class SessionMachine
     private static void StartUnaskedRollback(SessionTurn turn, int failedStep, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause)
     {
         var kept = HealthRules.ListKept(turn.Session, failedStep);
-        var remaining = HealthRules.RemoveKept(turn.Session, steps, kept);
-        if (kept.IsEmpty || !remaining.IsEmpty)
+        var releases = ReleaseRules.ListReached(turn.Session, failedStep);
+        var remaining = ReleaseRules.RemoveKept(turn.Session.Plan, HealthRules.RemoveKept(turn.Session, steps, kept), releases);
+        if ((kept.IsEmpty && releases.Count == 0) || !remaining.IsEmpty)
         {
             StartRollback(turn, remaining, then, cause, kept: kept);
             return;
         }
 
-        var detail = RunOutage.AddToDetail(turn.Session, RollbackSummaryFormatter.FormatFailure(turn.Session) + HealthRules.FormatKept(kept));
+        var staying = HealthRules.FormatKept(kept) + ReleaseRules.FormatKept(turn.Session, releases);
+        var detail = RunOutage.AddToDetail(turn.Session, RollbackSummaryFormatter.FormatFailure(turn.Session) + staying);
         if (then == AfterRollback.Fail && !UnattendedRunRules.HasUnknownOutcome(turn.Session))
             StopAfterCleanup(turn, SessionState.Failed, cause, detail);
         else

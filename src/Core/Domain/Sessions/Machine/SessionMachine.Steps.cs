@@ -296,7 +296,8 @@ internal static partial class SessionMachine
         if (PromptStateFold.NeedsNewApproval(session, step) || LeavesNothingToDecide(session, step))
             step = step with { OnFailure = OnFailure.Fail };
         var rollbackSteps = step.OnFailure == OnFailure.Rollback ? RollbackStepSelector.SelectStepsAfterFailure(session, number) : [];
-        var detail = $"{session.Labels.MentionWithName(number)} failed{RollbackSummaryFormatter.FormatSkippedRollbacks(session)}";
+        var detail = $"{session.Labels.MentionWithName(number)} failed{RollbackSummaryFormatter.FormatSkippedRollbacks(session)}"
+            + ReleaseRules.FormatKept(session, ReleaseRules.ListReached(session, number));
         if (!rollbackSteps.IsEmpty) StartUnaskedRollback(turn, number, rollbackSteps, AfterRollback.Fail, reason);
         else if (step.OnFailure == OnFailure.Fail || (step.OnFailure == OnFailure.Rollback && EndsWithoutRollback(session, step)))
             StopAfterCleanup(turn, SessionState.Failed, reason, detail);
