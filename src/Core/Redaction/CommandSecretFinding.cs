@@ -1,4 +1,5 @@
 using Cavra.Actors.Redaction.Rules;
+using Cavra.Actors.Redaction.Sql;
 
 namespace Cavra.Actors.Redaction;
 
@@ -33,7 +34,8 @@ public sealed record CommandSecretFinding(int Line, int Column, string Rule)
         var text = Encoding.Latin1.GetString(bytes);
         using var redactor = new Redactor(rules);
         using var stream = redactor.OpenDetectionStream();
-        foreach (var match in stream.FindRuleMatches(bytes).Concat(FindPipedPasswords(text)).OrderBy(m => m.Start))
+        var matches = stream.FindRuleMatches(bytes).Concat(FindPipedPasswords(text)).Concat(SqlPasswordFinder.Find(text));
+        foreach (var match in matches.OrderBy(m => m.Start))
         {
             if (SecretFalsePositiveFilter.IsFalsePositive(text, match)) continue;
             var lineStart = text.AsSpan(0, match.Start).LastIndexOf('\n') + 1;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Cavra.Actors.Redaction.Rules;
+using Cavra.Actors.Redaction.Sql;
 
 namespace Cavra.Actors.Redaction;
 
@@ -34,7 +35,8 @@ public sealed record HardcodedSecretFinding(int Line, int Column, string Kind)
     {
         using var redactor = new Redactor(Rules);
         var (lineNumber, lineStart, lineEnd, reportedLine) = (1, 0, text.IndexOf('\n', StringComparison.Ordinal), 0);
-        foreach (var (start, end) in redactor.FindSecretRanges(text))
+        var inSql = SqlPasswordFinder.Find(text, onlyCertain: true).Select(match => (match.Start, match.End));
+        foreach (var (start, end) in redactor.FindSecretRanges(text).Concat(inSql).OrderBy(range => range.Start))
         {
             while (lineEnd >= 0 && lineEnd < start) (lineNumber, lineStart, lineEnd) = (lineNumber + 1, lineEnd + 1, text.IndexOf('\n', lineEnd + 1));
             if (reportedLine == lineNumber || IsPlaceholder(text, start, end)

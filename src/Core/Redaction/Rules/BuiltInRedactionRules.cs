@@ -1,3 +1,5 @@
+using Cavra.Actors.Redaction.Sql;
+
 namespace Cavra.Actors.Redaction.Rules;
 
 /// <summary>The built-in rules that detect secrets in any context: keywords, well-known token formats and private keys.</summary>
@@ -102,6 +104,7 @@ internal static class BuiltInRedactionRules
 
         rules.Add(TokenRules.CreateUrlRule());
         rules.AddRange(PasswordArgumentRules.CreateRules());
+        rules.AddRange(SqlRedactionRules.CreateRules());
         rules.AddRange(SettingRedactionRules.CreateRules());
         rules.AddRange(CredentialFileRedactionRules.CreateRules());
         rules.Add(RedactionPatternParser.Parse(

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.Redaction.Sql;
 
 namespace Cavra.Actors.Redaction.Rules;
 
@@ -43,6 +44,8 @@ internal static class SecretFalsePositiveFilter
         var key = before.TrimEnd(' ', '\t', '=', ':', '"', '\'');
         if (SecretNames.Any(name => key.EndsWith(name, StringComparison.OrdinalIgnoreCase))) return true;
         if (IsJoinCondition(key, value)) return true;
+        // In `password = MD5(...)`, only the argument can be the secret, and other rules judge it.
+        if (before.TrimEnd() is [.., '='] && SqlPasswordFinder.StartsWithHashCall(value)) return true;
         // Ignore volume mounts such as `-v /etc/passwd:/etc/passwd:ro`.
         if (before.EndsWith(':') && before[(before.LastIndexOf(' ') + 1)..].StartsWith('/')) return true;
         var command = GetCurrentCommand(before);

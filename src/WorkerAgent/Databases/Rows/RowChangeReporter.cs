@@ -122,7 +122,8 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
         var key = table.FindPositions(table.Key);
         var ordered = change.Rows.Select(row => (Row: row, Key: RowChange.Format(row.Old ?? row.New, key)))
             .OrderBy(entry => entry.Key.Length).ThenBy(entry => entry.Key, StringComparer.Ordinal);
-        foreach (var (row, _) in ordered)
+        using var masker = new RowSecretMasker(table);
+        foreach (var row in ordered.Select(entry => masker.Apply(entry.Row, columns)))
         {
             if (!await TryAddAsync("-", row.Old) || !await TryAddAsync("+", row.New))
                 return false;
