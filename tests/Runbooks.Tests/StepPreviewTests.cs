@@ -16,7 +16,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.Become), nameof(RunbookStep.Lock), nameof(RunbookStep.Services), nameof(RunbookStep.Folder), nameof(RunbookStep.Ask),
         nameof(RunbookStep.SourcePath), nameof(RunbookStep.Use), nameof(RunbookStep.Cluster), nameof(RunbookStep.Namespace),
         nameof(RunbookStep.Database), nameof(RunbookStep.MaxRows),
-        nameof(RunbookStep.Undo), nameof(RunbookStep.SourceRunbooks), "TypedOptions",
+        nameof(RunbookStep.Undo), nameof(RunbookStep.SourceRunbooks), "TypedOptions", "SqlSecrets",
     ];
 
     private static readonly string[] DefaultedFields =

@@ -38,10 +38,11 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
     /// <summary>Refuses a request whose uploads are incomplete, so that nobody is asked to approve it.</summary>
     public async Task<Refusal?> CheckUploadsAsync(Actor actor, AdHocCommand command, CancellationToken cancellationToken)
     {
-        foreach (var item in command.GetAllCommands().Where(item => item is { Copy.Upload: not null } or { Files: not null }))
+        var uploading = command.GetAllCommands().Where(item => item is { Copy.Upload: not null } or { Files: not null } or { Secrets: not null });
+        foreach (var item in uploading)
         {
-            var id = GetUploadId(actor.Tenant, actor.Subject, item.Copy?.Upload?.Id ?? item.Files!.Id);
-            var size = item.Copy?.Upload?.Size ?? item.Files!.Size;
+            var id = GetUploadId(actor.Tenant, actor.Subject, item.Copy?.Upload?.Id ?? item.Files?.Id ?? item.Secrets!.Id);
+            var size = item.Copy?.Upload?.Size ?? item.Files?.Size ?? item.Secrets!.Size;
             if (await store.GetSizeAsync(id, FileCopy.CountChunks(size), cancellationToken) != size)
                 return EncryptedChunkStore.Missing;
         }
@@ -80,7 +81,7 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
     {
         var number = (int)(request.Position % SavedObject.PositionsPerAttempt);
         var step = run.State == SessionState.Executing ? run.Steps.FirstOrDefault(step => step.StepNumber == request.StepNumber) : null;
-        if (request.Action == SavedObjectAction.LoadChunk && (step?.Copy?.Upload?.Id ?? step?.LocalFiles?.Id) is { } id)
+        if (request.Action == SavedObjectAction.LoadChunk && (step?.Copy?.Upload?.Id ?? step?.LocalFiles?.Id ?? step?.SqlSecrets?.Id) is { } id)
         {
             var chunk = await _chunks.LoadAsync(GetUploadId(run.TenantId, run.RequestedBy, id), number, cancellationToken);
             return (chunk.Item is null ? null : new(request.Position, chunk.Item), chunk.Refusal);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
@@ -23,6 +24,7 @@ internal sealed class SqlCommand
     private readonly Option<bool> _expanded = new("--expanded", "-x") { Description = "Print one value per line" };
     private readonly Option<bool> _detach = new("--detach") { Description = "Show the preview, and do not wait for the approval" };
     private readonly Option<string?> _environment = EnvironmentProfileSelector.CreateOption("that of the database");
+    private readonly SqlSecretOptions _secrets = new();
 
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
@@ -36,7 +38,7 @@ internal sealed class SqlCommand
         var command = new Command("sql", "Query or change a database\nRows go to standard output. Ctrl-C stops the statement on the server.")
         {
             sql._database, sql._sql, sql._text, sql._file, sql._ticket, sql._environment, sql._reason, sql._timeout, sql._rollback, sql._noRollback,
-            sql._maxRows, sql._expanded, sql._detach, SqlResultPrinter.CreateCsvOption(),
+            sql._maxRows, sql._secrets.Typed, sql._secrets.Files, sql._expanded, sql._detach, SqlResultPrinter.CreateCsvOption(),
         };
         command.Validators.Add(result =>
         {
@@ -48,7 +50,7 @@ internal sealed class SqlCommand
 
     private async Task<int> ExecuteAsync(ApiCommandContext call)
     {
-        var sql = await ReadSqlAsync(call);
+        var (sql, path) = await ReadSqlAsync(call);
         if (sql.Trim() == @"\?")
         {
             call.Printer.WriteLines(SqlBackslashTranslator.Help);
@@ -65,13 +67,21 @@ internal sealed class SqlCommand
             Rollback = call.GetValue(_rollback),
             NoRollback = call.GetValue(_noRollback),
             MaxRows = call.GetValue(_maxRows),
+            Secrets = await _secrets.UploadAsync(call, path),
         };
         var isExpanded = call.GetValue(_expanded) || SqlBackslashTranslator.IsExpanded(sql);
         var run = await submitter.StartAsync(call, [sql]);
-        return call.GetValue(_detach) ? await SubmittedRequestPrinter.PrintAsync(call, run) : await SqlRunWatcher.WatchAsync(call, run, isExpanded);
+        if (call.GetValue(_detach))
+            return await SubmittedRequestPrinter.PrintAsync(call, run);
+        var exitCode = await SqlRunWatcher.WatchAsync(call, run, isExpanded);
+        // A run that has not completed can be retried. Its values expire on their own.
+        if (exitCode == ExitCodes.Ok && submitter.Secrets is { } secrets)
+            await new ChunkClient(call).DiscardAsync(ChunkClient.GetUploadPath(secrets.Id));
+        return exitCode;
     }
 
-    private async Task<string> ReadSqlAsync(ApiCommandContext call)
+    /// <summary>Returns the SQL, and the path that it was read from, if any.</summary>
+    private async Task<(string Sql, string? Path)> ReadSqlAsync(ApiCommandContext call)
     {
         var text = call.GetValue(_sql) ?? call.GetValue(_text);
         var path = call.GetValue(_file);
@@ -84,7 +94,7 @@ internal sealed class SqlCommand
             text = Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(path, bytes)).Replace("\r\n", "\n", StringComparison.Ordinal);
         }
 
-        return !string.IsNullOrWhiteSpace(text) ? text : throw new CliFailureException(
+        return !string.IsNullOrWhiteSpace(text) ? (text, path) : throw new CliFailureException(
             $"specify the SQL as an argument, with --file or on standard input. To list the tables: {CliExecutable.Name} sql {call.GetValue(_database)} '\\dt'",
             ExitCodes.Usage);
     }

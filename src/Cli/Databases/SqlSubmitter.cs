@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Client;
@@ -21,13 +22,16 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
 
     internal int? MaxRows { get; init; }
 
+    /// <summary>The uploaded secret values of the first text.</summary>
+    internal Actors.Databases.SqlSecrets? Secrets { get; init; }
+
     internal async Task<bool> IsPostgresAsync(ApiCommandContext call) =>
         _isPostgres ??= (await call.Client.Databases[database].GetAsync(call.CancellationToken)).Engine == "postgresql";
 
     internal async Task<CommandRequest> CreateRequestAsync(ApiCommandContext call, IReadOnlyList<string> texts)
     {
         var steps = texts.SelectMany(SqlInputReader.SplitIntoSteps).ToList();
-        var canSplit = steps.Count > texts.Count && Rollback is null && MaxRows is null && await IsPostgresAsync(call);
+        var canSplit = steps.Count > texts.Count && Rollback is null && MaxRows is null && Secrets is null && await IsPostgresAsync(call);
         var isExport = call.Printer.IsJson || call.Printer.IsCsv;
         var commands = (canSplit ? steps : texts).Select(text => SqlBackslashTranslator.SelectDetails(text, isExport)).ToList();
         return new()
@@ -49,6 +53,8 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
     internal async Task<SessionView> StartAsync(ApiCommandContext call, IReadOnlyList<string> texts)
     {
         var request = await CreateRequestAsync(call, texts);
+        if (Secrets is not null)
+            request.Set("secrets", ApiValue.Parse(FormatSecrets(Secrets)));
         // During an upgrade, an older server can reject the retry of a request that a newer one has accepted.
         var key = Guid.NewGuid().ToString("N");
         try
@@ -62,6 +68,14 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
             return await PostAsync(call, request, key);
         }
     }
+
+    private static string FormatSecrets(Actors.Databases.SqlSecrets secrets) => new JsonObject
+    {
+        ["id"] = secrets.Id,
+        ["size"] = secrets.Size,
+        ["digest"] = secrets.Digest,
+        ["names"] = new JsonArray([.. secrets.Names.Select(name => JsonValue.Create(name))]),
+    }.ToJsonString();
 
     private static async Task<SessionView> PostAsync(ApiCommandContext call, CommandRequest request, string key)
     {

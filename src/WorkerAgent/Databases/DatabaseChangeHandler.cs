@@ -85,13 +85,18 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
     {
         var step = invocation.Step;
         var database = step.Planned!.Database!;
+        var secrets = await SqlSecretValues.LoadAsync(step, cancellationToken);
         await using var route = await StartAsync(invocation, database, cancellationToken);
         await using var connections = new DatabaseConnectionFactory(step, SqlExplainScript.SelectLogin(step.Command, database), route);
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var started = time.GetTimestamp();
         var outputs = StepOutputExtractor.ShouldExtractOutputs(step) ? step.Planned!.Outputs : [];
-        var results = new SqlResultWriter(step.SaveResultPage!) { Columns = new(outputs.Select(output => output.Column).OfType<string>()) };
+        var results = new SqlResultWriter(step.SaveResultPage!)
+        {
+            Columns = new(outputs.Select(output => output.Column).OfType<string>()),
+            Secrets = secrets,
+        };
         StepExecutionResult result;
         try
         {

@@ -62,6 +62,6 @@ internal sealed record DatabaseStepContext(
 
     private ImmutableArray<SqlStatement> ParseStatements() =>
         SqlScript.Parse(Invocation.Step.Command, Database.IsPostgres, out var problem) is { IsEmpty: false } statements
-            ? statements
+            ? [.. statements.Select(statement => Results.Secrets.Bind(statement, Database.IsPostgres))]
             : throw new StepStartException(StepReason.ValueMissing, problem!);
 }

@@ -38,6 +38,8 @@ internal static class SqlErrorReporter
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.Cancelled, Detail = "the statement was cancelled" };
         if (error is OrchestratorClientException)
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.SandboxError, Detail = $"cannot store the result: {error.Message}" };
+        if (error is SqlSecretException)
+            return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ValueMissing, Detail = error.Message };
         results.FailedStatement ??= error.Data[StatementKey] as int?;
         results.AddMessage("ERROR:  " + ((error as PostgresException)?.MessageText ?? error.GetBaseException().Message));
         if (error is not DbException { SqlState: not null } refusal)

@@ -29,6 +29,9 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
 
     internal SqlColumnCollector Columns { get; init; } = new([]);
 
+    /// <summary>The step's secret values, which are masked in every row and message.</summary>
+    internal SqlSecretValues Secrets { get; init; } = SqlSecretValues.None;
+
     internal void StartTable(string? title, IEnumerable<SqlResultColumn> columns, SqlRowChange? change = null, bool isSummary = false)
     {
         EndTable();
@@ -39,6 +42,8 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
     /// <summary>Adds a row to the current table, and shortens it if it is longer than a page. Returns false if the result is full.</summary>
     internal async ValueTask<bool> TryAddRowAsync(string?[] row)
     {
+        if (!Secrets.IsEmpty && !_table!.IsSummary)
+            row = Array.ConvertAll(row, Secrets.MaskValue);
         if (row.Sum(cell => cell?.Length ?? 0) > MaxPageLength)
         {
             var share = MaxPageLength / row.Length;
@@ -72,7 +77,7 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
     /// <summary>Adds a message. At the limit, the oldest ones are dropped, because an error comes last.</summary>
     internal void AddMessage(string text)
     {
-        text = Shorten(text, MaxMessageLength);
+        text = Secrets.MaskMessage(Shorten(text, MaxMessageLength));
         _messages.Enqueue(text);
         _messagesLength += text.Length + CellOverhead;
         while (_messagesLength > MaxMessagesLength)

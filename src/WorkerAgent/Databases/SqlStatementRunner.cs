@@ -53,7 +53,8 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
     internal StepExecutionResult ReportError(Exception error)
     {
         var failure = SqlErrorReporter.Report(error, _results);
-        foreach (var line in session.GetErrorDetails(error, Current))
+        // The details quote the statement, and point at a position in it.
+        foreach (var line in _results.Secrets.IsEmpty ? session.GetErrorDetails(error, Current) : [])
             _results.AddMessage(line);
         if (SqlErrorReporter.IsMissingPrivilege(error))
         {
@@ -69,7 +70,9 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
     internal async Task<string> RunAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
         IsAbandoned = false;
-        Current = _database.IsPostgres ? await PostgresStatementInspector.ApplyTypesAsync(session, statement, cancellationToken) : statement;
+        Current = _database.IsPostgres
+            ? await PostgresStatementInspector.ApplyTypesAsync(session, statement, cancellationToken)
+            : await _results.Secrets.QuoteAsync(statement, session, cancellationToken);
         await using var command = session.CreateCommand(Current);
         // Otherwise the MySQL driver would write the values into the text.
         if (!_database.IsPostgres && !statement.Values.IsEmpty)

@@ -144,6 +144,40 @@ public sealed class DatabasePlanTests
         plan.Steps.ShouldHaveSingleItem();
     }
 
+    [Fact]
+    public void Secret_WithAnotherValueOrKey_IsNotTheApprovedOne()
+    {
+        var key = new byte[SqlSecretBundle.KeyBytes];
+        byte[][] bundles = [SqlSecretBundle.Pack(key, ["a"]), SqlSecretBundle.Pack(key, ["b"]), SqlSecretBundle.Pack([1, .. key[1..]], ["a"])];
+        var secrets = Array.ConvertAll(bundles, bundle => new SqlSecrets("id", bundle.Length, SqlSecretBundle.ComputeDigest(bundle), ["pw"]));
+
+        var digests = secrets.Select(each => CompileTyped(new("ALTER ROLE a PASSWORD :'pw'") { Secrets = each }).Plan!.Steps[0].Digest);
+
+        digests.ShouldBeUnique();
+        bundles.Select(bundle => SqlSecretBundle.Unpack(bundle, secrets[0])?["pw"]).ShouldBe(["a", null, null]);
+    }
+
+    [Theory]
+    [InlineData("shop", "DO $$ BEGIN PERFORM md5(:'pw'); END $$", null, "does not use")]
+    [InlineData("store", "PREPARE s FROM :'pw'; EXECUTE s", null, "can stand only")]
+    [InlineData("store", "SET @code = :'pw'", null, "can stand only")]
+    [InlineData("store", @"SELECT 'a\'', :'pw'", null, "write ''")]
+    [InlineData("shop", "UPDATE t SET a = :'pw', b = :'other'/*:secret*/", null, "has no value")]
+    [InlineData("shop", "ALTER ROLE a PASSWORD :'pw'", "ALTER ROLE a PASSWORD :'pw'", "rollback cannot")]
+    public void Secret_WhereItCouldBecomeCodeOrIsMissing_IsRefused(string database, string sql, string? rollback, string expected) =>
+        CompileTyped(new(sql) { Database = database, Rollback = rollback, Secrets = new("id", 33, "digest", ["pw"]) })
+            .Problems[0].Detail.ShouldContain(expected);
+
+    [Theory]
+    [InlineData("SELECT tags[1:'2'], tags[:'2'] FROM t")]
+    [InlineData("SELECT json_object('a':'b', password:'c')")]
+    public void Colon_BeforeAStringWithoutSecrets_IsOrdinarySql(string sql) => CompileTyped(new(sql)).Plan!.Steps[0].Command.Argv.ShouldBe([sql]);
+
+    private static CompiledPlan CompileTyped(AdHocCommand command) => PlanCompiler.Compile(CreateRequest("sql: SELECT 1") with
+    {
+        Runbook = AdHocRunbookBuilder.BuildRunbook(command with { Database = command.Database ?? "shop" }, out _)!,
+    });
+
     private static AdHocCommand CreateCommand(string first, string second) =>
         new(first) { Database = "shop", Then = [new(second) { Database = "shop" }] };
 

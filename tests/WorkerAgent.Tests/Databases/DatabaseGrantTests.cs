@@ -23,6 +23,22 @@ public sealed class DatabaseGrantTests
         await CheckScriptAsync(server, "writer", "third", canMonitor: true);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(18)]
+    public async Task Users_Granted_LetTheWriterSetPasswordsOfNewAndExistingLogins(int? version)
+    {
+        await using var server = await TargetPostgresServer.StartAsync(version);
+        await server.ExecuteAsync("CREATE ROLE app LOGIN; CREATE ROLE boss LOGIN IN ROLE owner; CREATE TABLE orders (id int)");
+
+        await server.RunPsqlAsync("owner", DatabaseGrantWriter.WriteOperations("postgresql://db/postgres", "app", "writer", [DatabaseOperation.Users]));
+        await server.RunPsqlAsync("writer", "CREATE USER grafana PASSWORD 'a'; GRANT SELECT ON orders TO grafana; ALTER ROLE app PASSWORD 'b';");
+
+        (await server.ExecuteAsync("SELECT count(rolpassword) FROM pg_authid WHERE rolname IN ('app', 'grafana')")).ShouldBe("2");
+        (await server.ExecuteAsync("SELECT has_table_privilege('grafana', 'orders', 'SELECT')")).ShouldBe(bool.TrueString);
+        (await server.ExecuteAsync("SELECT pg_has_role('writer', 'boss', 'MEMBER')")).ShouldBe(bool.FalseString);
+    }
+
     private static async Task CheckScriptAsync(TargetPostgresServer server, string user, string reader, bool canMonitor)
     {
         var database = new InventoryDatabase

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Copying;
+using Cavra.Actors.ApiHost.Endpoints.Databases;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Endpoints.Kubernetes;
@@ -132,6 +133,8 @@ internal sealed partial class AdHocCommandEndpoints(
         var window = RunWindowReader.ReadWindow(body);
         if (window is not null && (blockId is not null || runbookId is not null || command is not { Shell: null, Copy: null }))
             body.Fail("start_at", "is only for plain commands");
+        if ((window is not null || blockId is not null) && command.GetAllCommands().Any(each => each.Secrets is not null))
+            body.Fail("secrets", "cannot be combined with 'start_at' or 'block'");
         FileCopyRequestReader.CheckCombination(body, command, hasBlock: blockId is not null);
         return new(
             runbookId is null ? command : null, runbookId, PlanRequestReader.ReadInputs(body),
@@ -171,7 +174,7 @@ internal sealed partial class AdHocCommandEndpoints(
         command = KubeCommandReader.ReadInto(FileEditReader.ReadInto(InteractiveCommandRules.AddConfirmations(command), body), body);
         if (command is { Cwd: not null, Hosts.IsEmpty: true }) body.Fail("cwd", "requires 'hosts'");
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
-        return FileCopyRequestReader.AddCopy(body, command);
+        return FileCopyRequestReader.AddCopy(body, SqlSecretsReader.ReadInto(command, body));
     }
 
     private async Task StartCommandAsync(HttpContext context, Func<HttpContext, bool, ValueTask<CommandParent?>> findParent)
@@ -230,6 +233,8 @@ internal sealed partial class AdHocCommandEndpoints(
             refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'cwd' is unavailable until all servers and workers are upgraded.");
         if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.IsGuarded))
             refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'guard' is unavailable until all servers and workers are upgraded.");
+        if (format.Level < FormatLevel.Twelfth && command.GetAllCommands().Any(c => c.Secrets is not null))
+            refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'secrets' is unavailable until all servers and workers are upgraded.");
         // In a notebook's block, a mask is a placeholder that gets its value later.
         if (request.BlockId is null)
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction) ?? InteractiveCommandRules.Check(command);

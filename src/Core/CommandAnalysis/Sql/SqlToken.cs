@@ -39,6 +39,12 @@ internal enum SqlTokenKind
 /// <summary>One token. The text of a quoted token excludes its quotes.</summary>
 internal readonly record struct SqlToken(SqlTokenKind Kind, string Text)
 {
+    /// <summary>Follows <c>:'name'</c> in the SQL of a step that has a secret value of that name.</summary>
+    public const string SecretMarker = "/*:secret*/";
+
+    /// <summary>Whether the string stands for a secret value. Its text is then the secret's name.</summary>
+    public bool IsSecret { get; init; }
+
     public bool IsName => Kind is SqlTokenKind.Word or SqlTokenKind.QuotedName;
 
     public bool IsString => Kind is SqlTokenKind.String or SqlTokenKind.DollarString;

@@ -64,6 +64,8 @@ internal sealed class SqlTokenizer
             ReadLineComment();
         else if (IsAtText("/*"))
             ReadBlockComment();
+        else if (FindSecretNameEnd() is { } nameEnd)
+            ReadSecret(nameEnd);
         else if (c == '\'' || (c == '"' && IsMySql))
             ReadQuotedToken(SqlTokenKind.String, c, hasEscapes: IsMySql);
         else if (c == '"' || (c == '`' && !IsPostgres) || (c == '[' && _dialect == SqlDialect.Sqlite))
@@ -82,6 +84,20 @@ internal sealed class SqlTokenizer
                 : FindEndOfSequence(_position, next => next is '@' or '.' or '_' || char.IsAsciiLetterOrDigit(next)));
         else
             ReadSymbol();
+    }
+
+    private int? FindSecretNameEnd()
+    {
+        if (!IsAtText(":'"))
+            return null;
+        var end = FindEndOfSequence(_position + 2, c => char.IsAsciiLetterOrDigit(c) || c == '_');
+        return _text.AsSpan(end).StartsWith("'" + SqlToken.SecretMarker) ? end : null;
+    }
+
+    private void ReadSecret(int nameEnd)
+    {
+        _tokens.Add(new SqlToken(SqlTokenKind.String, _text[(_position + 2)..nameEnd]) { IsSecret = true });
+        _position = nameEnd + 1 + SqlToken.SecretMarker.Length;
     }
 
     private void ReadLineComment()

@@ -86,6 +86,10 @@ public sealed record PlannedDatabase
     [Id(790), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? NetworkSegment { get; init; }
 
+    /// <summary>The secret values that the step's SQL refers to, or null.</summary>
+    [Id(860), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SqlSecrets? Secrets { get; init; }
+
     [JsonIgnore]
     public bool IsPostgres => Url.StartsWith("postgres", StringComparison.Ordinal);
 

@@ -87,6 +87,9 @@ public sealed record AdHocCommand(string Text)
     [Id(131)]
     public int? MaxRows { get; init; }
 
+    /// <summary>The secret values that the SQL refers to as <c>:'name'</c>.</summary>
+    [Id(860)] public Databases.SqlSecrets? Secrets { get; init; }
+
     /// <summary>Whether the diffs of this command and its follow-ups get steps of their own, which come first.</summary>
     [Id(140)]
     public bool ShouldShowDiff { get; init; }

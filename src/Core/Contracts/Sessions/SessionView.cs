@@ -323,6 +323,9 @@ public sealed record StepView
     /// <summary>The requester's files that the step reads. Not included in API responses.</summary>
     [Id(780), JsonIgnore] public Kubernetes.LocalFiles? LocalFiles { get; init; }
 
+    /// <summary>The secret values of the step's SQL. Not included in API responses.</summary>
+    [Id(860), JsonIgnore] public Databases.SqlSecrets? SqlSecrets { get; init; }
+
     /// <summary>Whether the step saves objects for an <see cref="OfferedUndo"/>. Not included in API responses.</summary>
     [Id(781), JsonIgnore] public bool OffersUndo { get; init; }
 

@@ -58,6 +58,7 @@ public static class AdHocRunbookBuilder
             {
                 CanExtendTimeout = request.IsAttended && command.Timeout is null,
                 TypedOptions = command.Cluster is null ? null : new(command.DefaultNamespace, command.Files, command.NoRollback is not null),
+                SqlSecrets = command.Secrets,
                 TestsHost = request.TestsHost && formatLevel >= FormatLevel.Tenth,
             };
             if (command.Copy is { } copy)

@@ -86,6 +86,19 @@ public static partial class DatabaseGrantWriter
                 log_lock_waits, work_mem, maintenance_work_mem, max_connections, max_wal_size, autovacuum_vacuum_cost_limit TO :"writer";
             \endif
             """,
+        DatabaseOperation.Users => """
+            -- users: create, alter and drop roles, set their passwords, and let them read this database.
+            -- Before PostgreSQL 16, CREATEROLE also lets this user join any role except a superuser, even pg_execute_server_program.
+            ALTER ROLE :"writer" CREATEROLE;
+            SELECT format('GRANT CONNECT ON DATABASE %I TO %I WITH GRANT OPTION', current_database(), :'writer') \gexec
+            GRANT USAGE ON SCHEMA public TO :"writer" WITH GRANT OPTION;
+            GRANT SELECT ON ALL TABLES IN SCHEMA public TO :"writer" WITH GRANT OPTION;
+            -- From PostgreSQL 16, it needs this for each existing login. Those that lead to a superuser are left out.
+            SELECT format('GRANT %I TO %I WITH ADMIN TRUE%s', r.rolname, :'writer',
+                CASE WHEN pg_has_role(:'writer', r.oid, 'MEMBER') THEN '' ELSE ', INHERIT FALSE, SET FALSE' END) FROM pg_roles r
+            WHERE current_setting('server_version_num')::int >= 160000 AND r.rolcanlogin AND NOT pg_has_role(r.oid, :'writer', 'MEMBER')
+                AND NOT EXISTS (SELECT FROM pg_roles s WHERE s.rolsuper AND pg_has_role(r.oid, s.oid, 'MEMBER')) \gexec
+            """,
         DatabaseOperation.Cascades => "-- cascades: PostgreSQL shows every foreign key, so this needs no further right.",
         _ => """
             -- replication: manage slots and pause replay. Where pg_hba.conf allows it, this user can then copy all of the server's data.
@@ -121,6 +134,12 @@ public static partial class DatabaseGrantWriter
             -- settings: SET GLOBAL for any variable. MariaDB has no narrower right than SUPER.
             /*M! GRANT SUPER ON *.* TO {writer} */;
             /*!80000 GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO {writer} */;
+            """,
+        DatabaseOperation.Users => $"""
+            -- users: create, alter and drop accounts, set their passwords, and pass on this user's rights in this database.
+            -- On MariaDB, this includes the passwords of administrators.
+            GRANT CREATE USER ON *.* TO {writer};
+            GRANT SELECT ON {QuoteMySqlDatabase(url)}.* TO {writer} WITH GRANT OPTION;
             """,
         DatabaseOperation.Cascades => $"""
             -- cascades: see the definitions of all tables, but none of their rows, so that a preview finds every foreign key.

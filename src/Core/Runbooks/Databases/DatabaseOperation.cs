@@ -10,4 +10,5 @@ public enum DatabaseOperation
     Settings,
     Replication,
     Cascades,
+    Users,
 }

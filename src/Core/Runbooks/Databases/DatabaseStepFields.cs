@@ -111,5 +111,6 @@ internal static class DatabaseStepFields
         database.AutoApproveReads ? "automatic-reads" : "", database.AllowPreviews ? "previews" : "", string.Join('\n', database.Groups),
         string.Create(CultureInfo.InvariantCulture, $"{database.MaxResultRows}/{database.MaxRows}"),
         .. database.Labels.SelectMany(label => new[] { label.Key, label.Value }),
+        .. database.Secrets is { } secrets ? [string.Join(' ', ["secrets", secrets.Digest, .. secrets.Names])] : Array.Empty<string>(),
     ];
 }

@@ -26,7 +26,8 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         if (step.Database is { } name && Resolve(InputSubstitution.SubstituteInputs(name, inputs), ref problem, out cause) is { } database)
         {
             database = database with { CanWrite = NeedsWriter(planned, step, database.IsPostgres), MaxRows = step.MaxRows };
-            problem ??= ValidateStep(planned, database);
+            database = database with { Secrets = step.SqlSecrets };
+            problem ??= SqlSecretReferences.FindProblem(planned, database) ?? ValidateStep(planned, database);
             planned = planned with { Database = database, Credentials = ListCredentials(planned, database) };
         }
 

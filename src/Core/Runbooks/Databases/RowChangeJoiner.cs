@@ -32,7 +32,7 @@ public static class RowChangeJoiner
     }
 
     private static bool HasDefaults(AdHocCommand command) =>
-        command is { Rollback: null or AutomaticRollback.Keyword, NoRollback: null, MaxRows: null }
+        command is { Rollback: null or AutomaticRollback.Keyword, NoRollback: null, MaxRows: null, Secrets: null }
             and { Hosts.IsDefaultOrEmpty: true, Become: null, Cluster: null, Namespace: null };
 
     private static bool CanChangeMeaning(string statement) =>

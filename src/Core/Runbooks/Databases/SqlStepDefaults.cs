@@ -22,6 +22,8 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
             return step;
         if (request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
             return step;
+        if (step.SqlSecrets is { } secrets)
+            sql = SqlSecretReferences.Mark(sql, database.IsPostgres, secrets);
         // A stored runbook can expect the row counts of the portable translation.
         if (request.IsAdHoc || SqlParameterBinder.TranslateClientCommand(sql) is null)
             step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };

@@ -120,6 +120,9 @@ public sealed record RunbookStep
     /// <summary>The options of a typed cluster command that runbooks cannot set.</summary>
     internal Kubernetes.TypedKubeOptions? TypedOptions { get; init; }
 
+    /// <summary>The secret values of typed SQL. Authors cannot set them.</summary>
+    internal Actors.Databases.SqlSecrets? SqlSecrets { get; init; }
+
     /// <summary>The changes of a finished run that the step reverses. Authors cannot set it.</summary>
     internal PlannedUndo? Undo { get; init; }
 

@@ -147,6 +147,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Command = preview.Command,
             IsPreview = true,
             TypedOptions = step.TypedOptions,
+            SqlSecrets = step.SqlSecrets,
             StepId = id,
             Outputs = [new StepOutputRule(EffectOutputName, null, null, null) { Ignore = preview.Ignore }],
             // The author declares that a preview changes nothing. Policy still evaluates the command itself.

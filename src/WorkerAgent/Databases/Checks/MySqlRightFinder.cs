@@ -10,6 +10,8 @@ internal static class MySqlRightFinder
 {
     internal const string AllPrivileges = "ALL PRIVILEGES";
 
+    private const string CreateUser = "CREATE USER";
+
     private static readonly string[] SchemaPrivileges = ["ALTER", "CREATE", "DROP", "INDEX", "INSERT", "EXECUTE"];
 
     /// <summary>Reads the output of <c>SHOW GRANTS</c>, which includes active roles. A privilege on any object counts for all.</summary>
@@ -22,6 +24,8 @@ internal static class MySqlRightFinder
                 continue;
             var isAllOfSchema = names == AllPrivileges && !target.StartsWith("*.*", StringComparison.Ordinal);
             privileges.UnionWith(isAllOfSchema ? SchemaPrivileges : names.Split(',').Select(name => name.Split('(')[0].Trim().Replace('_', ' ')));
+            if (CanWriteAccounts(names, target))
+                privileges.Add(CreateUser);
         }
 
         return privileges;
@@ -45,7 +49,14 @@ internal static class MySqlRightFinder
         ["purge", ..] => new(DatabaseOperation.Replication, "BINLOG ADMIN", "SUPER"),
         ["show", "slave" or "replica", "status", ..] =>
             new(DatabaseOperation.Monitoring, "SLAVE MONITOR", "REPLICATION CLIENT", "REPLICATION SLAVE ADMIN", "SUPER"),
+        // Users can always change their own password.
+        ["alter", "user", "user" or "current_user", ..] => null,
+        ["create" or "alter" or "drop" or "rename", "user", ..] => new(DatabaseOperation.Users, CreateUser),
         ["call", ..] => new(null, "EXECUTE"),
         _ => null,
     };
+
+    private static bool CanWriteAccounts(string names, string target) =>
+        (target.StartsWith("*.*", StringComparison.Ordinal) || target.StartsWith("`mysql`.", StringComparison.Ordinal))
+        && names.Split(", ").Any(name => name is "INSERT" or "UPDATE" or "DELETE" or AllPrivileges);
 }

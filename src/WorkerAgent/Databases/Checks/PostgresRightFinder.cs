@@ -46,9 +46,9 @@ internal sealed class PostgresRightFinder(SqlTerms terms)
         ["delete", ..] => RequireOnRows(2, "DELETE", "has_table_privilege"),
         ["checkpoint", ..] => [RequireOfUser("the role pg_checkpoint", HasRole("pg_checkpoint"), DatabaseOperation.Maintenance)],
         ["alter", "system", _, not "all" and var name, ..] => [RequireParameter(name.Trim('"'))],
-        ["create" or "drop", "role" or "user", not "mapping", ..] => [RequireOfUser("CREATEROLE", "rolcreaterole", null)],
+        ["create" or "drop", "role" or "user", not "mapping", ..] => [RequireOfUser("CREATEROLE", "rolcreaterole", DatabaseOperation.Users)],
         ["alter", "role" or "user", not ("mapping" or "current_user" or "current_role" or "session_user") and var name, ..] =>
-            [RequireOfUser("CREATEROLE", "rolcreaterole OR lower(rolname) = $1", null, name.Trim('"'))],
+            [RequireOfUser("CREATEROLE", "rolcreaterole OR lower(rolname) = $1", DatabaseOperation.Users, name.Trim('"'))],
         ["alter" or "drop", "database", ..] => ListNames(2).Take(1).Select(RequireDatabase),
         ["create", "database", ..] => [RequireOfUser("CREATEDB", "rolcreatedb", null)],
         ["select" or "with" or "call", ..] => Enumerable.Range(1, _words.Length - 1).Where(i => _words[i] == "(").SelectMany(ListCallRights),

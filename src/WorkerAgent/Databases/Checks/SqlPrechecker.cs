@@ -76,7 +76,10 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
         StepCommand command, DatabaseLogin login, CheckScope scope, string subject, CancellationToken cancellationToken)
     {
         var isPostgres = context.Database.IsPostgres;
-        var statements = SqlScript.Parse(command, isPostgres, out _);
+        // A check gets no secret values. Their names stand in, so a type that rejects one says nothing about the statement.
+        var sql = SqlSecretReferences.Replace(command.Argv[0], isPostgres, name => $" '{name}' ");
+        var hasSecrets = sql != command.Argv[0];
+        var statements = SqlScript.Parse(command with { Argv = command.Argv.SetItem(0, sql) }, isPostgres, out _);
         await using var connections = new DatabaseConnectionFactory(context.Invocation.Step, login, context.Route);
         await using var session = await connections.OpenSessionAsync(_ => { }, cancellationToken);
         IStatementChecker checker = isPostgres ? new PostgresStatementChecker(session, statements) : new MySqlStatementChecker(session);
@@ -87,6 +90,12 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
             _isPartial |= scope != CheckScope.Everything;
             if (scope != CheckScope.Nothing && await checker.FindProblemAsync(statement, scope, cancellationToken) is { } problem)
             {
+                if (hasSecrets && problem.Error is DbException { SqlState: ['2', '2', ..] })
+                {
+                    _isPartial = true;
+                    return (null, CheckScope.Nothing);
+                }
+
                 var reason = Report(problem, login);
                 foreach (var line in problem.Error is { } error ? session.GetErrorDetails(error, statement) : [])
                     context.Results.AddMessage(line);

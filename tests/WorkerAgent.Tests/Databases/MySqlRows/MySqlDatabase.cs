@@ -121,7 +121,7 @@ internal sealed record MySqlDatabase(MariaDbServer Server, string Name)
     private static string ToText(object value) =>
         value is byte[] bytes ? Encoding.UTF8.GetString(bytes) : Convert.ToString(value, CultureInfo.InvariantCulture)!;
 
-    private async Task<MySqlSession> OpenWriterAsync(CancellationToken cancellationToken)
+    public async Task<MySqlSession> OpenWriterAsync(CancellationToken cancellationToken)
     {
         var settings = new MySqlConnectionStringBuilder(Server.ConnectionString)
         {

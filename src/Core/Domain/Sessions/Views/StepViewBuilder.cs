@@ -56,6 +56,7 @@ public static class StepViewBuilder
             PreviewId = planned.Preview?.PreviewStepId,
             Copy = planned.Copy,
             LocalFiles = planned.Cluster?.Files,
+            SqlSecrets = planned.Database?.Secrets,
             OffersUndo = planned.OfferedUndo is not null,
             Probe = planned.HostChange?.Probe,
             Undo = planned.Undo,

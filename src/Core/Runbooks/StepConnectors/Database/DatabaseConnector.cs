@@ -67,8 +67,12 @@ public sealed class DatabaseConnector : StepConnector
     internal override StepCommand ToDisplayCommand(StepCommand command)
     {
         var values = command.Argv.Skip(1).Select((value, i) => $"\n-- ${i + 1} = '{value.ReplaceLineEndings("\n--   ")}'");
-        return new() { Argv = [command.Argv[0] + string.Concat(values)], Shell = true };
+        return new() { Argv = [SqlSecretReferences.HideMarkers(command.Argv[0]) + string.Concat(values)], Shell = true };
     }
+
+    /// <inheritdoc/>
+    public override NamedValue? GetDisplayNotice(PlannedStep step) =>
+        step.Database?.Secrets is { } secrets ? new("secrets", $"{string.Join(", ", secrets.Names)} (HMAC-SHA256 {secrets.Digest})") : null;
 
     /// <summary>Leaves the command unchanged, because the plan selects the read user.</summary>
     internal override StepCommand RestrictToReadOnly(StepCommand command) => command;
