@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Client;
@@ -54,7 +53,7 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
     {
         var request = await CreateRequestAsync(call, texts);
         if (Secrets is not null)
-            request.Set("secrets", ApiValue.Parse(FormatSecrets(Secrets)));
+            request.Secrets = new() { Id = Secrets.Id, Size = Secrets.Size, Digest = Secrets.Digest, Names = [.. Secrets.Names] };
         // During an upgrade, an older server can reject the retry of a request that a newer one has accepted.
         var key = Guid.NewGuid().ToString("N");
         try
@@ -68,14 +67,6 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
             return await PostAsync(call, request, key);
         }
     }
-
-    private static string FormatSecrets(Actors.Databases.SqlSecrets secrets) => new JsonObject
-    {
-        ["id"] = secrets.Id,
-        ["size"] = secrets.Size,
-        ["digest"] = secrets.Digest,
-        ["names"] = new JsonArray([.. secrets.Names.Select(name => JsonValue.Create(name))]),
-    }.ToJsonString();
 
     private static async Task<SessionView> PostAsync(ApiCommandContext call, CommandRequest request, string key)
     {

@@ -79,13 +79,13 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
     internal string? MaskValue(string? text) =>
         values.Values.Aggregate(text, (masked, value) => masked?.Replace(value, Mask, StringComparison.Ordinal));
 
-    /// <summary>Also masks parts of the values, their quoted forms and hashes.</summary>
+    /// <summary>Also masks parts of the values, their quoted forms, hashes and single bytes.</summary>
     internal string MaskMessage(string text)
     {
         if (IsEmpty)
             return text;
         var isSecret = new bool[text.Length];
-        foreach (var form in values.Values.SelectMany(value => new[] { value, EscapeForPostgres(value), EscapeForMySql(value, @"\\") }))
+        foreach (var form in values.Values.SelectMany(ListForms))
             MarkParts(text, form, isSecret);
         var masked = new StringBuilder();
         for (var index = 0; index < text.Length; index++)
@@ -98,6 +98,13 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
 
         return HashRegex().Replace(masked.ToString(), Mask);
     }
+
+    /// <summary>The last is how MySQL prints a text that a column's character set cannot hold.</summary>
+    private static string[] ListForms(string value) =>
+    [
+        value, EscapeForPostgres(value), EscapeForMySql(value, @"\\"),
+        string.Concat(Encoding.UTF8.GetBytes(value).Select(code => char.IsAscii((char)code) ? $"{(char)code}" : $@"\x{code:X2}")),
+    ];
 
     private static void MarkParts(string text, string form, bool[] isSecret)
     {
@@ -118,7 +125,7 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
     private static string EscapeForMySql(string value, string backslash) =>
         value.Replace(@"\", backslash, StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal);
 
-    [GeneratedRegex(@"[0-9A-Fa-f]{32,}|\$[0-9a-z-]{1,12}\$[^\s'"")]{16,}", RegexOptions.None, Timeout.Infinite)]
+    [GeneratedRegex(@"[0-9A-Fa-f]{32,}|\$[0-9a-z-]{1,12}\$[^\s'"")]{16,}|0x[0-9a-f]{2}\b", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex HashRegex();
 }
 

@@ -7,7 +7,8 @@ namespace Cavra.Actors.WorkerAgent.Tests.Databases.MySqlRows;
 public sealed partial class MySqlRowTests
 {
     private const string Customers = """
-        CREATE TABLE customers (id int PRIMARY KEY, code int UNIQUE, name text); INSERT INTO customers VALUES (1, 1, 'a'), (2, 2, 'b');
+        CREATE TABLE customers (id int PRIMARY KEY, code int UNIQUE, name text) CHARACTER SET utf8mb4;
+        INSERT INTO customers VALUES (1, 1, 'a'), (2, 2, 'b');
         CREATE TABLE tags (id int PRIMARY KEY, code int UNIQUE); INSERT INTO tags VALUES (1, 1);
         """;
 

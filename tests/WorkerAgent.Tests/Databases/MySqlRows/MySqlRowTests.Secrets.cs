@@ -51,4 +51,17 @@ public sealed partial class MySqlRowTests
         var hash = Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(Encoding.UTF8.GetBytes(Password)));
         saved.Changes.Select(change => change.Rows.Single().New![2]).ShouldBe([hash, Password]);
     }
+
+    [Fact]
+    public async Task Secret_ThatAColumnCannotHold_IsMaskedInTheServersMessage()
+    {
+        var database = await servers.CreateDatabaseAsync("mariadb", "CREATE TABLE logins (id int PRIMARY KEY, name text) CHARACTER SET latin1");
+        var statement = Secrets.Bind(new($"INSERT INTO logins VALUES (1, {Reference})", []), isPostgres: false);
+        await using var session = database.CreateSession();
+
+        var error = await Should.ThrowAsync<MySqlConnector.MySqlException>(session.RehearseAsync([statement]));
+
+        error.Message.ShouldContain(@"\xE4");
+        Secrets.MaskMessage(error.Message).ShouldStartWith("Incorrect string value: '***...' for column");
+    }
 }

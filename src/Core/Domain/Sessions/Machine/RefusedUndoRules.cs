@@ -102,7 +102,7 @@ internal static class RefusedUndoRules
 
     /// <summary>Returns whether the step's preview could not rule out changes to other rows than those that are saved.</summary>
     private static bool MayChangeUnsavedRows(Session session, PlannedStep step) =>
-        step.Database is not null && InspectionFold.FindProgress(session, step) is { Findings.Loss: not null };
+        step.CapturesRows && InspectionFold.FindProgress(session, step) is { Findings.Loss: not null };
 
     private static StepEffect ApplyRefusals(StepEffect effect, Session session, PlannedStep step)
     {
