@@ -13,6 +13,7 @@ internal sealed class PipedInputReader
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProducerTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StallGrace = TimeSpan.FromMilliseconds(100);
 
     private readonly CliContext _context;
     private readonly Stream _stream;
@@ -99,6 +100,8 @@ internal sealed class PipedInputReader
     private async Task<bool> WaitForFirstReadAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         await Task.WhenAny(FirstRead, Task.Delay(timeout, _context.Time, cancellationToken));
+        // After a stall of the machine, the timeout can expire before the read has had a chance to run.
+        if (!FirstRead.IsCompleted) await Task.WhenAny(FirstRead, Task.Delay(StallGrace, cancellationToken));
         cancellationToken.ThrowIfCancellationRequested();
         return FirstRead.IsCompleted;
     }

@@ -33,6 +33,15 @@ public sealed class BoundedRegexTests
     }
 
     [Fact]
+    public void Search_NonBacktrackingOnLongOutput_FindsTheLastLine()
+    {
+        var output = string.Concat(Enumerable.Range(1, 90_000).Select(number => $"{number}\n"));
+        var regex = new BoundedRegex("^90000$", RegexOptions.NonBacktracking | RegexOptions.Multiline);
+
+        (regex.IsMatch(output), regex.Match(output).Success, regex.Matches(output).Count).ShouldBe((true, true, 1));
+    }
+
+    [Fact]
     public void Match_UsedOftenEnoughToBeCompiled_KeepsItsOptions()
     {
         var regex = new BoundedRegex("(?<word>[a-z]+)", RegexOptions.IgnoreCase | RegexOptions.RightToLeft);

@@ -10,6 +10,7 @@ public sealed class DeclaredPatternTests
     {
         var declarations = Directory.EnumerateFiles(AppContext.BaseDirectory, "Cavra.Actors.*.dll")
             .SelectMany(file => Assembly.Load(AssemblyName.GetAssemblyName(file)).GetTypes())
+            .Where(type => !type.ContainsGenericParameters)
             .SelectMany(type => type.GetProperties(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic))
             .Where(property => property.PropertyType == typeof(BoundedRegex))
             .ToList();

@@ -18,6 +18,9 @@ public sealed class BoundedRegex
     private const int MaxCachedPatterns = 32;
     private const int MaxRetries = 8;
 
+    // With a timeout, the non-backtracking engine of .NET 10 misses matches that start after this position.
+    private const int MaxNonBacktrackingLength = 100_000;
+
     // Interpreting starts faster than compiling, and few patterns are used this often.
     private const int SearchesBeforeCompiling = 20_000;
 
@@ -52,32 +55,34 @@ public sealed class BoundedRegex
 
     public bool IsMatch(string input) => IsMatch(input.AsSpan());
 
-    public bool IsMatch(ReadOnlySpan<char> input) => Search(input, static (regex, text) => regex.IsMatch(text));
+    public bool IsMatch(ReadOnlySpan<char> input) => ForLength(input.Length).Search(input, static (regex, text) => regex.IsMatch(text));
 
-    public bool IsMatch(string input, int start) => Search(input, (regex, text) => regex.IsMatch(text, start));
+    public bool IsMatch(string input, int start) => ForLength(input.Length).Search(input, (regex, text) => regex.IsMatch(text, start));
 
-    public Match Match(string input) => Search(input, static (regex, text) => regex.Match(text));
+    public Match Match(string input) => ForLength(input.Length).Search(input, static (regex, text) => regex.Match(text));
 
-    public Match Match(string input, int start) => Search(input, (regex, text) => regex.Match(text, start));
+    public Match Match(string input, int start) => ForLength(input.Length).Search(input, (regex, text) => regex.Match(text, start));
 
-    public Match Match(string input, int start, int length) => Search(input, (regex, text) => regex.Match(text, start, length));
+    public Match Match(string input, int start, int length) =>
+        ForLength(input.Length).Search(input, (regex, text) => regex.Match(text, start, length));
 
-    public MatchCollection Matches(string input) => Search(input, static (regex, text) => Complete(regex.Matches(text)));
+    public MatchCollection Matches(string input) => ForLength(input.Length).Search(input, static (regex, text) => Complete(regex.Matches(text)));
 
-    public MatchCollection Matches(string input, int start) => Search(input, (regex, text) => Complete(regex.Matches(text, start)));
+    public MatchCollection Matches(string input, int start) =>
+        ForLength(input.Length).Search(input, (regex, text) => Complete(regex.Matches(text, start)));
 
-    public int Count(string input) => Search(input, static (regex, text) => regex.Count(text));
+    public int Count(string input) => ForLength(input.Length).Search(input, static (regex, text) => regex.Count(text));
 
-    public string[] Split(string input) => Search(input, static (regex, text) => regex.Split(text));
+    public string[] Split(string input) => ForLength(input.Length).Search(input, static (regex, text) => regex.Split(text));
 
     public string Replace(string input, string replacement, int count = -1) =>
-        Search(input, (regex, text) => regex.Replace(text, replacement, count));
+        ForLength(input.Length).Search(input, (regex, text) => regex.Replace(text, replacement, count));
 
     /// <param name="evaluator">Called once for each match, even if the search is repeated.</param>
     public string Replace(string input, MatchEvaluator evaluator, int count = -1)
     {
         var replacements = new List<string>();
-        return Search(input, (regex, text) =>
+        return ForLength(input.Length).Search(input, (regex, text) =>
         {
             var index = 0;
             return regex.Replace(text, GetReplacement, count);
@@ -99,6 +104,10 @@ public sealed class BoundedRegex
         _ = matches.Count;
         return matches;
     }
+
+    private BoundedRegex ForLength(int length) => length >= MaxNonBacktrackingLength && _regex.Options.HasFlag(RegexOptions.NonBacktracking)
+        ? For(_regex.ToString(), _regex.Options & ~RegexOptions.NonBacktracking, (int)_limit.TotalMilliseconds)
+        : this;
 
     private TResult Search<TInput, TResult>(TInput input, Func<Regex, TInput, TResult> search)
         where TInput : allows ref struct
