@@ -109,6 +109,8 @@ public sealed class UndoRequestBuilder(
 
     private string? FindProblem(Session run, UndoableChangeFinder finder, bool hasChanges)
     {
+        if (SampleRunRules.IsSample(run))
+            return $"Run {run.Id} is sample data, and changed nothing.";
         if (run.Plan.RunbookId == PlannedUndo.RunbookId && (!run.Ended || !hasChanges))
             return $"Run {run.Id} is itself an undo, and {(run.Ended ? "cannot be undone" : "has not finished")}.";
         var latest = finder.ListChanges(run).FirstOrDefault();

@@ -41,10 +41,10 @@ public sealed class SampleDataGenerator(
     public static TenantId Tenant => SampleUsers.Tenant;
 
     /// <summary>The idempotency key of all sample runs. It identifies them as samples, including in their evidence.</summary>
-    public const string IdempotencyKey = SampleSessionSimulator.IdempotencyKey;
+    public const string IdempotencyKey = SampleMarks.IdempotencyKey;
 
     /// <summary>The trace ID of all sample data.</summary>
-    public const string TraceId = SampleSessionSimulator.TraceId;
+    public const string TraceId = SampleMarks.TraceId;
 
     // High enough for the store's writers to fill their batches.
     private const int MaxParallelism = 64;

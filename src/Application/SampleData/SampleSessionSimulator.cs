@@ -18,14 +18,7 @@ namespace Cavra.Actors.Application.SampleData;
 /// </summary>
 internal sealed partial class SampleSessionSimulator(SessionId id, SampleSessionSpec spec, DeterministicRandom random)
 {
-    /// <summary>
-    /// The idempotency key in the creation event and row of every sample session. It identifies the session as a sample, including in its
-    /// evidence.
-    /// </summary>
-    public const string IdempotencyKey = "made-up-history";
-
-    /// <summary>The trace ID of all sample data.</summary>
-    public const string TraceId = "de300000000000000000000000000001";
+    private const string TraceId = SampleMarks.TraceId;
 
     // Stops a simulation that loops because of a bug, without failing the caller's request.
     private const int MaxTurns = 1000;
@@ -58,7 +51,7 @@ internal sealed partial class SampleSessionSimulator(SessionId id, SampleSession
             Inputs = spec.Start.Inputs,
             Facts = spec.Start.Facts,
             Traceparent = $"00-{TraceId}-{id.Value:x16}-01",
-            Idempotency = new(IdempotencyKey, "", ""),
+            Idempotency = new(SampleMarks.IdempotencyKey, "", ""),
         };
         if (!ApplyCommand(create)) return null;
         for (var turn = 0; turn < MaxTurns && !Current.Ended && TryAdvanceSession(); turn++)
@@ -84,7 +77,7 @@ internal sealed partial class SampleSessionSimulator(SessionId id, SampleSession
     private bool TryAdvanceSession() => Current switch
     {
         { Placement.Kind: PlacementKind.Seeking } => AdvanceClock(200, 3000)
-            && ApplyInput(new SessionInput.WorkerOffered(spec.Worker, TransportChannel.Websocket), "system"),
+            && ApplyInput(new SessionInput.WorkerOffered(spec.Worker, TransportChannel.Websocket, IsSimulated: true), "system"),
         { Placement: { Kind: PlacementKind.Offered, Assignment: { } assignment } } => AdvanceClock(100, 600)
             && ApplyFrame(new PreflightFrame { SessionId = id, AssignmentId = assignment, Ok = true }),
         { State: SessionState.WaitingForApproval, OpenApproval: { } open } =>

@@ -75,7 +75,9 @@ internal sealed class SessionDispatchClient(SessionContext context, StoredSessio
     /// <summary>Schedules a withdrawal if the commit ended the search for a worker without an assignment.</summary>
     public void HandleCommit(Session? before, Session after)
     {
-        if (before?.Placement.Kind == PlacementKind.Seeking && after.Placement.Kind == PlacementKind.None) ScheduleWithdrawal(after);
+        // A session can request a worker and end within the commit that creates it.
+        var hasRequested = before is null ? after.Ended : before.Placement.Kind == PlacementKind.Seeking;
+        if (hasRequested && after.Placement.Kind == PlacementKind.None) ScheduleWithdrawal(after);
     }
 
     private IDispatch GetDispatcher(string key) => context.Grains.GetGrain<IDispatch>(key);

@@ -10,12 +10,12 @@ namespace Cavra.Actors.Cli.Dev.Demo;
 /// </summary>
 internal sealed class SampleShopSeeder(CavraClient client)
 {
-    private const string CredentialId = "cred-demo-shop";
+    private const string CredentialId = Sessions.SampleMarks.CredentialId;
     private const string AccountName = "demo-triage";
     private const string HookName = "demo-alerts";
     private const string ChannelName = "demo-audit";
 
-    // These hosts get addresses from a documentation range (RFC 5737), so they are never reachable.
+    // These hosts get addresses from a documentation range (RFC 5737), and their credential keeps every run on them from workers.
     private static readonly (string Name, string Environment, string Role)[] Hosts =
     [
         .. Enumerable.Range(1, 6).Select(n => ($"shop-web-{n}", "prod", "shop-web")),

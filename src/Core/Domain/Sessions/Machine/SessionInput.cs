@@ -26,7 +26,7 @@ internal abstract record SessionInput
     /// <summary>The dispatcher offered a worker for the session.</summary>
     public sealed record WorkerOffered(
         WorkerId Worker, TransportChannel Transport, bool StopsBetweenHosts = false, string? Release = null, bool CanEstimate = false,
-        WorkerChoice? Choice = null, string? ContainerLimits = null) : SessionInput;
+        WorkerChoice? Choice = null, string? ContainerLimits = null, bool IsSimulated = false) : SessionInput;
 
     /// <summary>The current state of an approval.</summary>
     public sealed record ApprovalUpdated(Approval Snapshot) : SessionInput;

@@ -20,6 +20,12 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         if (session.Placement.NextTryAt > turn.Now) return SessionTurn.CreateNoOp("too_early");
+        if (!offer.IsSimulated && SampleRunRules.FindObjection(session) is { } objection)
+        {
+            AbandonWorkerSearch(turn, SessionReason.FailedAssignment, objection);
+            return turn.ToAcceptedDecision();
+        }
+
         var fence = session.Fence + 1;
         turn.EmitEvent(new SessionAssigned
         {
