@@ -19,9 +19,11 @@ internal sealed class LocalChildProcess : IDisposable
     // pipe so that children do not block if the supervisor is killed.
     private const string LaunchScript = "exec setsid \"$@\" >/dev/null 2>>\"$0\" </dev/null";
     private readonly Process _process;
+    private readonly long _earlierErrorBytes;
 
-    private LocalChildProcess(ChildProgramStartInfo program, Process process)
+    private LocalChildProcess(ChildProgramStartInfo program, Process process, long earlierErrorBytes)
     {
+        _earlierErrorBytes = earlierErrorBytes;
         Program = program;
         _process = process;
         Id = process.Id;
@@ -42,7 +44,8 @@ internal sealed class LocalChildProcess : IDisposable
     {
         var startInfo = new ProcessStartInfo("/bin/sh", ["-c", LaunchScript, program.ErrorFile, .. program.Argv]) { UseShellExecute = false };
         foreach (var (name, value) in program.Variables) startInfo.Environment[name] = value;
-        return new LocalChildProcess(program, Process.Start(startInfo) ?? throw new InvalidOperationException("the shell did not start"));
+        var earlierErrorBytes = new FileInfo(program.ErrorFile) is { Exists: true } errors ? errors.Length : 0;
+        return new(program, Process.Start(startInfo) ?? throw new InvalidOperationException("the shell did not start"), earlierErrorBytes);
     }
 
     internal Task WaitForExitAsync(CancellationToken cancellationToken) => _process.WaitForExitAsync(cancellationToken);
@@ -65,16 +68,23 @@ internal sealed class LocalChildProcess : IDisposable
         return false;
     }
 
-    /// <summary>Returns the last lines of standard error, omitting stack trace lines.</summary>
+    /// <summary>Returns the last lines that this process wrote to standard error, omitting stack trace lines.</summary>
     internal IReadOnlyList<string> ReadStderrTail(int lines = 12)
     {
         try
         {
-            return [.. File.ReadLines(Program.ErrorFile).Where(line => !line.StartsWith("   at ", StringComparison.Ordinal)).TakeLast(lines)];
+            using var errors = File.OpenText(Program.ErrorFile);
+            errors.BaseStream.Position = _earlierErrorBytes;
+            return [.. ReadLines(errors).Where(line => !line.StartsWith("   at ", StringComparison.Ordinal)).TakeLast(lines)];
         }
         catch (IOException)
         {
             return [];
+        }
+
+        static IEnumerable<string> ReadLines(TextReader reader)
+        {
+            while (reader.ReadLine() is { } line) yield return line;
         }
     }
 
