@@ -72,7 +72,7 @@ internal sealed record CliContext
     {
         Out = Console.Out,
         Error = Console.Error,
-        In = Console.In,
+        In = Console.IsInputRedirected ? Console.In : new TerminalReader(Console.In),
         HasPipedInput = Investigations.PipedInputReader.IsStdinRedirected,
         IsTerminal = !Console.IsOutputRedirected && SupportsEscapeSequences(),
         IsErrorTerminal = !Console.IsErrorRedirected && SupportsEscapeSequences(),

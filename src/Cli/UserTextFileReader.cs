@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli;
 
@@ -21,6 +22,7 @@ internal static class UserTextFileReader
                 if (bytes.Length > maxBytes) throw new CliFailureException($"{path} is larger than {maxSizeText}.", ExitCodes.Usage);
             }
 
+            if (path == "-") Keyboard.ThrowIfClosed();
             return bytes.ToArray();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

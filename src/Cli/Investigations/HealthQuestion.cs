@@ -30,6 +30,9 @@ internal sealed class HealthQuestion(ApiCommandContext call, Func<string, List<s
                 break;
             Explain(paused);
             var choice = await choose("[k]eep, [c]heck again, [u]ndo? ", [Keep, Check, Undo]) ?? Keep;
+            // A closed terminal is no decision, so the run stays paused.
+            if (ShutdownSignalHandler.IsTerminated)
+                return ExitCodes.StillRunning;
             if (choice == Keep)
             {
                 var kept = await CommandInterrupter.FinishRequestAsync(call, patient => KeepAsync(patient, paused));

@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Policy.Pages;
@@ -209,6 +210,7 @@ internal sealed record RunbookFile(string Path, byte[] Bytes, bool IsJson)
         using var input = context.OpenInput();
         var buffer = new byte[MaxBytes + 1];
         var length = input.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
+        Keyboard.ThrowIfClosed();
         return length <= MaxBytes ? buffer[..length] : throw new IOException($"the limit for a runbook is {MaxBytes} bytes.");
     }
 }

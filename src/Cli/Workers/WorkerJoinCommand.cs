@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Investigations.Guided;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Wire;
 
@@ -43,7 +44,7 @@ internal static class WorkerJoinCommand
         var text = "";
         do text += AnswerReader.ReadWithoutEcho() + "\n";
         while (text.Length < WorkerJoinToken.MaxLength && WorkerJoinToken.Parse(text) is null
-            && SpinWait.SpinUntil(() => Console.KeyAvailable, PastePause));
+            && SpinWait.SpinUntil(() => Keyboard.HasKey, PastePause));
         return text;
     }
 
@@ -52,7 +53,7 @@ internal static class WorkerJoinCommand
         if (file is null && context.CanPrompt && !context.HasPipedInput())
         {
             // Polling the keyboard turns off the terminal's echo, which must happen before the prompt invites a paste.
-            _ = Console.KeyAvailable;
+            _ = Keyboard.HasKey;
             await context.Error.WriteAsync("Join token (not shown): ");
             // Reading from the console ignores cancellation, so Ctrl-C would have no effect on this thread.
             var pasted = await Task.Run(ReadPastedLines, cancellationToken).WaitAsync(cancellationToken);

@@ -10,6 +10,8 @@ internal sealed class TmuxTerminal : IAsyncDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-tmux-").FullName;
 
+    private bool _isClosed;
+
     internal string FirstPrompt { get; init; } = "$";
 
     internal bool ShouldLogScreen { get; init; } = true;
@@ -22,7 +24,8 @@ internal sealed class TmuxTerminal : IAsyncDisposable
     {
         if (ShouldLogScreen)
             TestContext.Current.TestOutputHelper!.WriteLine(Screen);
-        await RunAsync("kill-server");
+        if (!_isClosed)
+            await RunAsync("kill-server");
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -40,6 +43,23 @@ internal sealed class TmuxTerminal : IAsyncDisposable
         await RunAsync([.. NewSession, "sh", "-c", "\"$@\"; printf '\\n\\nprogram ended'; cat >/dev/null", "sh", .. command]);
         await PasteAsync(text);
         await WaitForAsync("program ended");
+    }
+
+    /// <summary>Closes the terminal, and waits for its program to end.</summary>
+    internal async Task CloseAsync()
+    {
+        var program = int.Parse(await RunAsync("list-panes", "-F", "#{pane_pid}"), CultureInfo.InvariantCulture);
+        _isClosed = true;
+        await RunAsync("kill-server");
+        try
+        {
+            await ScreenPoller.UntilAsync(() => !Up.UpProcessHarness.IsProcessAlive(program));
+        }
+        catch (TimeoutException)
+        {
+            RunningInstallation.SendSignal(program, "KILL");
+            throw;
+        }
     }
 
     internal async Task PasteAsync(string text)

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Editing;
+using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
 
@@ -27,13 +28,13 @@ internal sealed class AnswerReader
     {
         var isHidden = isSecret && IsInteractive && !Console.IsInputRedirected;
         // Polling the keyboard turns off the terminal's echo. Do that before the prompt appears, so that a pasted secret is never shown.
-        if (isHidden) _ = Console.KeyAvailable;
-        await _context.Error.WriteAsync(Terminal.TerminalTextEscaper.EscapeLine(prompt));
+        if (isHidden) _ = Keyboard.HasKey;
+        await _context.Error.WriteAsync(TerminalTextEscaper.EscapeLine(prompt));
         await _context.Error.FlushAsync(_context.CancellationToken);
         // Reading from the console blocks and ignores cancellation, so Ctrl-C would have no effect on this thread.
         var answer = await Task.Run(() => isHidden ? ReadWithoutEcho() : _input.ReadLine()).WaitAsync(_context.CancellationToken);
         if (!IsInteractive || isHidden || answer is null)
-            await _context.Error.WriteLineAsync(isSecret ? "" : Terminal.TerminalTextEscaper.EscapeLine(answer));
+            await _context.Error.WriteLineAsync(isSecret ? "" : TerminalTextEscaper.EscapeLine(answer));
         return answer ?? throw new EndOfStreamException();
     }
 
@@ -51,7 +52,7 @@ internal sealed class AnswerReader
     internal static string? ReadWithoutEcho()
     {
         var text = new StringBuilder();
-        for (var key = Console.ReadKey(intercept: true); key.Key != ConsoleKey.Enter; key = Console.ReadKey(intercept: true))
+        for (var key = Keyboard.ReadKey(); key.Key != ConsoleKey.Enter; key = Keyboard.ReadKey())
         {
             if (key.KeyChar == '\u0004') return null;
             if (key.Key == ConsoleKey.Backspace) text.Length = Math.Max(0, text.Length - 1);

@@ -29,7 +29,7 @@ internal sealed class LineReader(CliContext context, ShellHistory history)
     {
         _hasEnded = !context.CanPrompt;
         if (HasKeyboard)
-            await _paste.CollectAsync(context.Time);
+            await _paste.CollectAsync(context);
         return _paste.Clear() || _hasEnded;
     }
 
@@ -48,7 +48,7 @@ internal sealed class LineReader(CliContext context, ShellHistory history)
     internal async Task<string?> AskAsync(string question)
     {
         if (CanEdit)
-            await _paste.CollectAsync(context.Time);
+            await _paste.CollectAsync(context);
         return await new LineReader(context, history).ReadAsync(question, isContinuation: true);
     }
 
@@ -57,9 +57,9 @@ internal sealed class LineReader(CliContext context, ShellHistory history)
     {
         for (var waited = TimeSpan.Zero; waited < timeout; waited += KeyInterval)
         {
-            if (HasKeyboard && Console.KeyAvailable)
+            if (HasKeyboard && Keyboard.HasKey)
             {
-                Console.ReadKey(intercept: true);
+                Keyboard.ReadKey();
                 return true;
             }
             await Task.Delay(KeyInterval, context.Time, cancellationToken);
@@ -96,7 +96,7 @@ internal sealed class LineReader(CliContext context, ShellHistory history)
         var console = new TypingConsole(_paste);
         await using var editor = new Prompt(callbacks: keys, console: console, configuration: new(prompt: new FormattedString(prompt)));
         var result = await editor.ReadLineAsync();
-        await _paste.CollectAsync(context.Time);
+        await _paste.CollectAsync(context);
         if (keys.IsEndOfInput || (isContinuation && !result.IsSuccess))
             return null;
         return result.Text.Replace(ReadlineKeys.TabSign, '\t').ReplaceLineEndings("\n");

@@ -1,24 +1,31 @@
+using Cavra.Actors.Cli.Terminal;
+
 namespace Cavra.Actors.Cli.Shell.Input;
 
 /// <summary>Holds the keys that arrived with a line, so that they can be discarded, and cannot answer a question or reach an editor.</summary>
 internal sealed class PasteBuffer
 {
+    private const int MaxKeys = 4 * 1024 * 1024;
+
     // A terminal delivers a long paste in pieces.
     private static readonly TimeSpan PieceInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Queue<ConsoleKeyInfo> _keys = new();
 
-    internal bool HasKeys => _keys.Count > 0 || Console.KeyAvailable;
+    internal bool HasKeys => _keys.Count > 0 || Keyboard.HasKey;
 
-    internal ConsoleKeyInfo ReadKey() => _keys.TryDequeue(out var key) ? key : Console.ReadKey(intercept: true);
+    internal ConsoleKeyInfo ReadKey() => _keys.TryDequeue(out var key) ? key : Keyboard.ReadKey();
 
-    internal async Task CollectAsync(TimeProvider time)
+    internal async Task CollectAsync(CliContext context)
     {
-        while (Console.KeyAvailable)
+        while (Keyboard.HasKey)
         {
-            _keys.Enqueue(Console.ReadKey(intercept: true));
-            if (!Console.KeyAvailable)
-                await Task.Delay(PieceInterval, time);
+            context.CancellationToken.ThrowIfCancellationRequested();
+            if (_keys.Count == MaxKeys)
+                throw new CliFailureException("the pasted text is too long. Upload a file with :put.");
+            _keys.Enqueue(Keyboard.ReadKey());
+            if (!Keyboard.HasKey)
+                await Task.Delay(PieceInterval, context.Time, context.CancellationToken);
         }
     }
 
