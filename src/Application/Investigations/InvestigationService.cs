@@ -144,6 +144,9 @@ public sealed class InvestigationService(
         ChangeAuthor author, StoredInvestigation open, string outcome, CancellationToken cancellationToken)
     {
         var (actor, id) = (author.Actor, open.Investigation.InvestigationId);
+        if (accounts.IsReadOnly(actor) && open.Investigation.OpenedBy != actor.Subject)
+            return EditResult<Investigation>.FromRefusal(
+                ApiError.AccountScope, "This service account can only read, so it can close only the investigations that it opened.");
         if (await ListActiveCommandsAsync(actor.Tenant, id, cancellationToken) is [_, ..] active)
         {
             var named = string.Join(", ", active.Take(MaxNamedRuns).Select(run => $"run {run}"));

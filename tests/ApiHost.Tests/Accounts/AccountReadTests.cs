@@ -56,4 +56,20 @@ public sealed class AccountReadTests(ApiFixture fixture)
         foreach (var action in new[] { "cancel", "pause", "rollback", "undo", "answer", "takeover" })
             (await reader.PostAsync($"/api/v1/executions/{other}/{action}", reason)).Code.ShouldBe("account_scope", action);
     }
+
+    [Fact]
+    public async Task ReadOnlyAccount_ClosesOnlyTheInvestigationsThatItOpened()
+    {
+        const string Investigations = "/api/v1/investigations";
+        var tenant = fixture.CreateTenant();
+        var reader = await tenant.CreateAccountClientAsync("reader", "account", ("read_only", true));
+        var outcome = new { outcome = "nothing found" };
+        var other = (await tenant.Operator.PostAsync(Investigations, new { ticket_id = "INC-1", environment_profile = "dev-flex" }))["investigation_id"];
+        var own = (await reader.PostAsync(Investigations, new { ticket_id = "INC-2", environment_profile = "dev-flex" }))["investigation_id"];
+        await TwoTeams.Expect(reader.PostAsync(Investigations, new { ticket_id = "INC-1" }));
+
+        (await reader.PostAsync($"{Investigations}/{other}/close", outcome)).Code.ShouldBe("account_scope");
+        await TwoTeams.Expect(reader.PostAsync($"{Investigations}/{own}/close", outcome));
+        await TwoTeams.Expect(tenant.Operator.PostAsync($"{Investigations}/{other}/close", outcome));
+    }
 }
