@@ -34,7 +34,7 @@ internal static class ApiStartup
         app.UseForwardedRequests(settings);
         app.UseMiddleware<ProblemDetailsMiddleware>();
         if (settings.Tls is not null) app.Use(ApiTlsListener.HideMetricsAsync);
-        app.UseMiddleware<ManualMiddleware>(ManualMiddleware.DefaultFolder);
+        app.UseMiddleware<ManualMiddleware>(ManualMiddleware.DefaultFolder, settings.PublicPath);
         app.UseMiddleware<WebConsoleMiddleware>();
         app.UseWebSockets();
         app.UseRouting();

@@ -30,6 +30,15 @@ public sealed class ManualMiddlewareTests : IDisposable
     }
 
     [Theory]
+    [InlineData("", "/tools/cavra/docs/")]
+    [InlineData("/from-header", "/from-header/docs/")]
+    public async Task GetPage_ProxyStripsPrefix_LinksAndRedirectsKeepIt(string pathBase, string expected)
+    {
+        (await GetAsync("/docs/", pathBase, "/tools/cavra")).Body.ShouldBe($"<a href=\"{expected}guides/hosts.html\">");
+        (await GetAsync("/docs", pathBase, "/tools/cavra")).Response.Headers.Location.ToString().ShouldBe(expected);
+    }
+
+    [Theory]
     [InlineData("/docs", "/docs/")]
     [InlineData("/docs/README.md", "/docs/")]
     [InlineData("/docs/guides/incidents.html", "/docs/guides/cavra-alerts.html")]
@@ -61,11 +70,12 @@ public sealed class ManualMiddlewareTests : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    private async Task<(HttpResponse Response, string Body)> GetAsync(string path, string pathBase = "")
+    private async Task<(HttpResponse Response, string Body)> GetAsync(string path, string pathBase = "", string publicPath = "")
     {
         using var body = new MemoryStream();
         var context = new DefaultHttpContext { Request = { Method = "GET", PathBase = pathBase, Path = path }, Response = { Body = body } };
-        await new ManualMiddleware(_ => throw new InvalidOperationException("not served"), Path.Combine(_root, "docs")).InvokeAsync(context);
+        await new ManualMiddleware(_ => throw new InvalidOperationException("not served"), Path.Combine(_root, "docs"), publicPath)
+            .InvokeAsync(context);
         await context.Response.BodyWriter.FlushAsync(TestContext.Current.CancellationToken);
         return (context.Response, Encoding.UTF8.GetString(body.ToArray()));
     }

@@ -8,7 +8,8 @@ namespace Cavra.Actors.ApiHost.Http.ConsolePages;
 /// Serves the documentation site (<c>deploy/manual</c>) at <c>/docs/</c>, without authentication. Files are read for each request, because
 /// the site is larger than the console and rarely used.
 /// </summary>
-internal sealed class ManualMiddleware(RequestDelegate next, string folder)
+/// <param name="publicPath">The path of the public URL, which a proxy may have stripped from the request. Empty if there is none.</param>
+internal sealed class ManualMiddleware(RequestDelegate next, string folder, string publicPath)
 {
     /// <summary>
     /// Allows only the site's own scripts and style sheets. Syntax highlighting needs <c>style</c> attributes, and the hash is that of the
@@ -74,9 +75,17 @@ internal sealed class ManualMiddleware(RequestDelegate next, string folder)
         return WriteFileAsync(context, StatusCodes.Status404NotFound, "404.html");
     }
 
-    private static Task RedirectAsync(HttpContext context, string page)
+    // The server also answers below the public path, so these links work without the proxy too.
+    private string GetSitePath(HttpContext context)
     {
-        context.Response.Redirect("/docs/" + page);
+        var pathBase = context.Request.PathBase.HasValue ? context.Request.PathBase.Value : publicPath;
+        // Escape each segment, because a proxy's prefix header ends up in HTML and scripts.
+        return string.Concat(pathBase.Split('/', StringSplitOptions.RemoveEmptyEntries).Select(s => "/" + Uri.EscapeDataString(s))) + "/docs/";
+    }
+
+    private Task RedirectAsync(HttpContext context, string page)
+    {
+        context.Response.Redirect(GetSitePath(context) + page);
         return Task.CompletedTask;
     }
 
@@ -94,9 +103,8 @@ internal sealed class ManualMiddleware(RequestDelegate next, string folder)
         var content = await File.ReadAllBytesAsync(Path.Combine(folder, name), context.RequestAborted);
         if (contentType.StartsWith("text/", StringComparison.Ordinal))
         {
-            // Escape each segment, because a proxy's prefix header ends up in HTML and scripts.
-            var pathBase = string.Join('/', (context.Request.PathBase.Value ?? "").Split('/').Select(Uri.EscapeDataString));
-            content = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(content).Replace(BasePlaceholder, pathBase + "/docs/", StringComparison.Ordinal));
+            var text = Encoding.UTF8.GetString(content).Replace(BasePlaceholder, GetSitePath(context), StringComparison.Ordinal);
+            content = Encoding.UTF8.GetBytes(text);
             if (context.Request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.OrdinalIgnoreCase))
             {
                 headers.ContentEncoding = "gzip";
