@@ -152,6 +152,13 @@ groups:
         annotations:
           summary: 'A reminder is overdue by {{ $value | humanizeDuration }}, so timeouts are not being enforced'
           runbook_url: '{{ $externalLabels.cavra_url }}/docs/guides/cavra-alerts.md#cavrareminderslate'
+      - alert: CavraScheduleOverdue
+        expr: max(schedule_overdue_seconds) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'A schedule is overdue by {{ $value | humanizeDuration }}'
+          runbook_url: '{{ $externalLabels.cavra_url }}/docs/guides/cavra-alerts.md#cavrascheduleoverdue'
       - alert: CavraAppendsSlow
         # And at least five of them: after a start the first append is slow, and on a quiet host it is the slowest hundredth for minutes.
         expr: cavra:append_seconds:p99_5m > 0.25 and on() sum(increase(journal_append_duration_seconds_bucket{le="+Inf"}[5m])) - sum(increase(journal_append_duration_seconds_bucket{le="0.25"}[5m])) > 4

@@ -294,6 +294,20 @@ tests:
             exp_annotations:
               summary: 'A reminder is overdue by 10m 0s, so timeouts are not being enforced'
               runbook_url: https://cavra.example/docs/guides/cavra-alerts.md#cavrareminderslate
+  - name: CavraScheduleOverdue
+    interval: 1m
+    external_labels: *server
+    input_series:
+      - {series: 'schedule_overdue_seconds', values: '0x5 360+60x20'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: CavraScheduleOverdue, exp_alerts: []}
+      - eval_time: 15m
+        alertname: CavraScheduleOverdue
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: 'A schedule is overdue by 15m 0s'
+              runbook_url: https://cavra.example/docs/guides/cavra-alerts.md#cavrascheduleoverdue
   - name: CavraAppendsSlow
     interval: 1m
     external_labels: *server

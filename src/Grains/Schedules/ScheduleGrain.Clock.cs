@@ -36,13 +36,19 @@ internal sealed partial class ScheduleGrain
     /// <summary>Processes the scheduled times that have passed, and starts the run that is due.</summary>
     private async Task ProcessDueTimesAsync()
     {
-        if (trial is not null || !await CompletePendingStartAsync() || !await PauseIfUnableToRunAsync()) return;
+        if (trial is not null || !await RewindIfAheadAsync() || !await CompletePendingStartAsync() || !await PauseIfUnableToRunAsync()) return;
         var stored = _stored!;
         if (stored.Schedule.Paused is null && ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule) is { } times)
         {
             var now = GetTruncatedUtcNow();
             var evaluation = ScheduleEvaluation.EvaluateAt(times, stored.ProcessedThrough, now, ScheduleRules.GetAllowedLateness(stored.Schedule));
             var entries = ScheduleRecordFactory.CreateSkippedEntries(evaluation.Skipped, now).ToList();
+            if (evaluation.Due is { } repeated && await HasAlreadyRunAsync(stored, evaluation, now - times.GetStartTime(repeated)))
+            {
+                entries.Add(CreateHeldBackEntry(repeated, ScheduleSkipReasons.AlreadyRan, now));
+                evaluation = evaluation with { Due = null };
+            }
+
             var activeSession = evaluation.Due is null ? null : await FindOverlapAsync(stored);
             if (evaluation.Due is { } overlappedTime && activeSession is { } other)
                 entries.Add(ScheduleRecordFactory.CreateOverlapEntry(overlappedTime, other, now));
@@ -146,9 +152,6 @@ internal sealed partial class ScheduleGrain
     }
 
     private AuditEntry CreateHistoryAuditEntry(ScheduleRun entry) => ScheduleRecordFactory.CreateOutcomeAuditEntry(Key.Tenant, Key.Name, entry);
-
-    // User-supplied idempotency keys cannot contain spaces, so they never collide with this key.
-    private string FormatIdempotencyKey(DateTimeOffset due) => $"schedule {Key.Name} {due.UtcDateTime:O}";
 
     private DateTimeOffset GetStartTime(DateTimeOffset due) =>
         ScheduleCalculator.ForSchedule(Key.Tenant, _stored!.Schedule)?.GetStartTime(due) ?? due;

@@ -40,6 +40,8 @@ internal sealed partial class ScheduleGrain(
     // A server of an earlier release would open an incident for the notification that resolves one.
     private bool CanResolveIncidents => format.Level >= FormatLevel.Eighth;
 
+    private bool CanRepeatOccurrences => format.Level >= FormatLevel.Twelfth;
+
     public override async Task OnActivateAsync(CancellationToken cancellationToken) => _stored = await store.LoadScheduleAsync(Key.Tenant, Key.Name);
 
     public async Task<ScheduleReply> SaveScheduleAsync(Actor actor, Schedule schedule, long? version, string? traceId)
@@ -64,7 +66,10 @@ internal sealed partial class ScheduleGrain(
         };
         var decided = before is not null && ScheduleRules.HaveSameTiming(before.Schedule, saved) ? before.ProcessedThrough : now;
         var next = new StoredSchedule(
-            Key.Tenant, WithUpdateMetadata(saved, actor, now, rowVersion), decided, before?.StartingOccurrence, before?.History ?? [], rowVersion);
+            Key.Tenant, WithUpdateMetadata(saved, actor, now, rowVersion), decided, before?.StartingOccurrence, before?.History ?? [], rowVersion)
+        {
+            RepeatThrough = before?.RepeatThrough,
+        };
         var entry = CreateAuditEntry(
             actor, "schedule.put", $"{saved.RunbookId}, {saved.Cron ?? "every " + saved.Every} {saved.TimeZone}", traceId, now);
         return await SaveUserChangeAsync(next, entry) ?? new(next.Schedule, IsNew: before is null);
@@ -105,6 +110,7 @@ internal sealed partial class ScheduleGrain(
         if (conflict is not null) return conflict;
         if (stored.Schedule.Paused is null) return new(stored.Schedule);
         var now = GetTruncatedUtcNow();
+        stored = ScheduleClockRules.Rewind(stored, now, CanRepeatOccurrences) ?? stored;
         // If the owner may no longer run it, the person who resumes it becomes the owner.
         var owner = await owners.GetDenialReasonAsync(stored.Tenant, stored.Schedule.Owner) is null ? stored.Schedule.Owner : actor.Person;
         var times = ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule);

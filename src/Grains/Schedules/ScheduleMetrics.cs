@@ -7,7 +7,10 @@ namespace Cavra.Actors.Grains.Schedules;
 internal sealed class ScheduleMetrics
 {
     private static readonly string[] Outcomes =
-        ["started", "refused", ScheduleSkipReasons.Overlap, ScheduleSkipReasons.QuietHours, ScheduleSkipReasons.Paused, ScheduleSkipReasons.Late];
+    [
+        "started", "refused", ScheduleSkipReasons.Overlap, ScheduleSkipReasons.QuietHours, ScheduleSkipReasons.Paused, ScheduleSkipReasons.Late,
+        ScheduleSkipReasons.AlreadyRan,
+    ];
 
     private readonly Counter<long> _starts;
 

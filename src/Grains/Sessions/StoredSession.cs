@@ -168,6 +168,7 @@ internal sealed partial class StoredSession(
         {
             var history = loadHistory is null ? await journal.LoadHistoryAsync(context.Id) : await loadHistory();
             Current = history is null ? null : SessionHistoryFold.ReplayEvents(history);
+            if (Current is { Ended: false }) Current = DeadlineCorrector.Correct(Current, context.UtcNow, context.Options);
             _lastHash = history is null ? default : history.Events[^1].Hash;
             var restoreId = Current is { Ended: false } && history!.RestoreId != Current.RestoreId ? history.RestoreId : null;
             IsStale = restoreId is not null;

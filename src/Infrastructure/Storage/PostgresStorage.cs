@@ -221,6 +221,8 @@ public sealed partial class PostgresStorage : IAsyncDisposable
 
     public KnownServerStore Servers => new(Database);
 
+    public ClockWatch Clock => _cleaner.Clock;
+
     public IWorkerKeyStore WorkerKeys => new WorkerKeyStore(Database);
 
     public ConsoleKeyStore ConsoleKeys { get; }

@@ -83,6 +83,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloIdentity identity, Ti
         var storage = await OpenDatabaseAsync(cancellationToken);
         try
         {
+            await storage.Clock.ObserveAsync(cancellationToken);
             if (settings.Cluster.Role != ClusterRole.Database)
                 _secrets = await InstallationSecrets.OpenAndMigrateAsync(
                     storage, settings, new DataDirectory(identity.DataDirectory), loggers, cancellationToken);

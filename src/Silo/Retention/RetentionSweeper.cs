@@ -4,6 +4,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Silo.Lifetime;
 using Microsoft.Extensions.Logging;
 using Orleans.Core.Internal;
 
@@ -17,6 +18,7 @@ namespace Cavra.Actors.Silo.Retention;
 internal sealed partial class RetentionSweeper(
     RetentionRules rules,
     IRetentionStore store,
+    SiloStorage storage,
     SessionArchiver archiver,
     IGrainFactory grains,
     Meter meter,
@@ -53,7 +55,7 @@ internal sealed partial class RetentionSweeper(
 
     /// <inheritdoc/>
     public override Task RunOnceAsync(CancellationToken cancellationToken) =>
-        rules.IsEnabled ? SweepAllTenantsAsync(cancellationToken) : Task.CompletedTask;
+        rules.IsEnabled && storage.Storage.Clock.IsTrusted ? SweepAllTenantsAsync(cancellationToken) : Task.CompletedTask;
 
     /// <inheritdoc/>
     protected override void OnIterationFailed(Exception error, bool isFirstFailure) => LogSweepAborted(error);

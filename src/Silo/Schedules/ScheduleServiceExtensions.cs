@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Schedules;
+using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Storage.Schedules;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,6 +16,8 @@ internal static class ScheduleServiceExtensions
         // Clients leave the reminder repair to the silos.
         if (settings.Cluster.Role != ClusterRole.Client) services.AddHostedService<ScheduleReminderRepairService>();
         return services
+            .AddSingleton<OverdueScheduleMonitor>()
+            .AddOutboundService(s => s.GetRequiredService<OverdueScheduleMonitor>())
             .AddSingleton<IScheduleOwnerValidator, ScheduleOwnerValidator>()
             .AddTransient<IScheduleStore>(s => s.GetRequiredService<ScheduleStore>())
             .AddTransient<IScheduleReader>(s => s.GetRequiredService<ScheduleStore>());

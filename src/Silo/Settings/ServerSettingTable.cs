@@ -26,7 +26,7 @@ public static class ServerSettingTable
         "Additional subject alternative names for the server certificate that the built-in CA issues.");
     public static readonly Setting MetricsAddress = new("METRICS_ADDRESS", "", "an address and port such as 127.0.0.1:9464",
         "Serve /metrics on this address instead of the API port.");
-    public static readonly Setting ClockOffset = new("CLOCK_OFFSET", "0s", "a duration such as 90s, +3h or -00:10:00",
+    public static readonly Setting ClockOffset = new("CLOCK_OFFSET", "0s", "a duration of at most 366 days, such as 90s, +3h or -00:10:00",
         "Clock offset for testing. Only allowed with the development identity provider.");
     public static readonly Setting RedactionPatterns = new("REDACTION:PATTERNS", "", "a path",
         "File with additional patterns to mask in output (docs/reference/redaction.md). Also applies to workers.");

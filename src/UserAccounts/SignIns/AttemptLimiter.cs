@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Operations;
 using Cavra.Actors.UserAccounts.Data;
 using Cavra.Actors.UserAccounts.Pages;
 using Microsoft.AspNetCore.Http;
@@ -24,13 +25,15 @@ public sealed class AttemptLimiter(UserAccountContext database, WallClock clock)
     internal async Task<bool> TryAcquireAsync(AttemptLimit limit, CancellationToken cancellationToken)
     {
         var now = clock.Time.GetUtcNow();
+        // A wrong clock can leave a window that ends far in the future. It counts as ended.
+        var latest = now + limit.Window + ClockCorrection.MaxSmall;
         var changedRows = await database.Database.ExecuteSqlAsync(
             $"""
             INSERT INTO user_attempts AS a (key_hash, count, expires_at) VALUES ({RandomToken.ComputeHash(limit.Key)}, 1, {now + limit.Window})
             ON CONFLICT (key_hash) DO UPDATE
-            SET count = CASE WHEN a.expires_at > {now} THEN a.count + 1 ELSE 1 END,
-                expires_at = CASE WHEN a.expires_at > {now} THEN a.expires_at ELSE excluded.expires_at END
-            WHERE a.count < {limit.MaxAttempts} OR a.expires_at <= {now}
+            SET count = CASE WHEN a.expires_at > {now} AND a.expires_at < {latest} THEN a.count + 1 ELSE 1 END,
+                expires_at = CASE WHEN a.expires_at > {now} AND a.expires_at < {latest} THEN a.expires_at ELSE excluded.expires_at END
+            WHERE a.count < {limit.MaxAttempts} OR a.expires_at <= {now} OR a.expires_at >= {latest}
             """,
             cancellationToken);
         return changedRows == 1;

@@ -48,6 +48,7 @@ public class BreakGlassTableTests
         item.ReviewDueAt.ShouldBe(T0.AddMinutes(30).AddHours(24));
         item.ExpireIfDue(item.ExpiresAt.AddMilliseconds(-1)).State.ShouldBe(BreakGlassState.Active);
         item.ExpireIfDue(item.ExpiresAt).State.ShouldBe(BreakGlassState.Expired, "over, also before anyone has noted it");
+        item.ExpireIfDue(item.RequestedAt.AddDays(-1)).State.ShouldBe(BreakGlassState.Expired, "it was requested under a wrong clock");
     }
 
     private static string RenderTransitionTable()

@@ -78,7 +78,8 @@ public class ScheduleCalculatorTests
     {
         var rule = CreateSchedule(null) with { Every = "6h", Anchor = ParseTime("2026-03-28T20:10Z") };
         FormatOccurrences(rule, "2026-03-28T20:10Z", 3).ShouldBe("2026-03-29T02:10Z 2026-03-29T08:10Z 2026-03-29T14:10Z");
-        FormatOccurrences(rule, "2026-01-01T00:00Z", 1).ShouldBe("2026-03-29T02:10Z");
+        FormatOccurrences(rule, "2026-03-28T20:09:30Z", 1).ShouldBe("2026-03-29T02:10Z");
+        FormatOccurrences(rule, "2026-01-01T00:00Z", 1).ShouldBe("2026-01-01T02:10Z", "a wrong clock can leave the anchor in the future");
     }
 
     [Theory]

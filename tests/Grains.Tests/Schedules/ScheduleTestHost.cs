@@ -38,6 +38,9 @@ internal sealed class ScheduleTestHost : DatabaseSiloFixture
 
     public FakeScheduleOwnerValidator Owners { get; } = new();
 
+    /// <summary>How far the wall clock is from the clock of timers and reminders.</summary>
+    public TimeSpan WallClockOffset { get; set; }
+
     private bool IsTrial { get; init; }
 
     public static Task<ScheduleTestHost> StartAsync(bool isTrial = false) =>
@@ -96,7 +99,7 @@ internal sealed class ScheduleTestHost : DatabaseSiloFixture
 
     protected override void AddServices(IServiceCollection services)
     {
-        services.AddSingleton(new WallClock(Time)).AddSafeguardStandIns();
+        services.AddSingleton(new WallClock(new ShiftedClock(this))).AddSafeguardStandIns();
         services.AddSingleton<IScheduleStore>(Store).AddSingleton<IScheduleOwnerValidator>(Owners);
         services.AddSingleton(Stores.Journal).AddSingleton(Stores.Targets).AddSingleton(Stores.Audit).AddSingleton(Stores.Workers);
         services
@@ -119,6 +122,11 @@ internal sealed class ScheduleTestHost : DatabaseSiloFixture
         .AddGrain<ApprovalTaskGrain>()
         .AddGrain<TargetLocksGrain>()
         .AddGrain<FeatureFlagsGrain>();
+
+    private sealed class ShiftedClock(ScheduleTestHost host) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => host.Time.GetUtcNow() + host.WallClockOffset;
+    }
 }
 
 /// <summary>Controls the catalog stand-in's response and records its last request.</summary>

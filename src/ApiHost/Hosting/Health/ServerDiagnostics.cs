@@ -1,10 +1,12 @@
 using System.Diagnostics.Metrics;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Silo.Hosting.Health;
 using Cavra.Actors.Silo.Lifetime;
+using Cavra.Actors.Silo.Schedules;
 using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting.Health;
@@ -12,12 +14,14 @@ namespace Cavra.Actors.ApiHost.Hosting.Health;
 /// <summary>Checks this server's database, identity provider, certificates and evidence checkpoints.</summary>
 internal sealed class ServerDiagnostics(
     IInstallationCountReader database, JwksKeyCache keys, Meter meter, ApiSettings settings, SiloStorage storage, MembershipChecker membership,
-    IServerRoster roster, SiloSettings silo)
+    IServerRoster roster, SiloSettings silo, OverdueScheduleMonitor schedules, SteadyTimeProvider clock)
 {
     private const string ExpiryGauge = "certificate_expires_in_seconds";
     private const string LifetimeGauge = "certificate_lifetime_seconds";
     private const string CheckpointGauge = "evidence_checkpoint_postponed_seconds";
     private const string SettingsFile = "/etc/cavra/host.env";
+
+    private static readonly TimeSpan MaxClockOffset = TimeSpan.FromMinutes(5);
 
     private readonly ServiceCommands _service = ServiceCommands.ForThisServer();
 
@@ -69,7 +73,33 @@ internal sealed class ServerDiagnostics(
         if (silo.IsTrial)
             checks.Add(new("trial", DiagnosticStatus.Warning, "schedules, notifications and retention are off",
                 _service.Set("CAVRA_TRIAL=false", SettingsFile) + "  # only if this copy replaces the original"));
+        else
+            checks.Add(await CheckSchedulesAsync(cancellationToken));
+        if (CheckServerClock() is { } wrongClock) checks.Add(wrongClock);
         return checks;
+    }
+
+    // The names are only in the log, because the schedules can belong to other tenants and teams.
+    private async Task<DiagnosticCheck> CheckSchedulesAsync(CancellationToken cancellationToken)
+    {
+        var overdue = await schedules.ListOverdueAsync(cancellationToken);
+        if (overdue.Count == 0) return DiagnosticCheck.ForSuccess("schedules", "none is overdue");
+        var minutes = overdue.Max(schedule => schedule.Delay.TotalMinutes);
+        return new("schedules", DiagnosticStatus.Warning, FormattableString.Invariant($"{overdue.Count} overdue, by up to {minutes:0} minutes"),
+            _service.SearchLog("schedule") + "  # shows which, and why; Cavra retries every minute");
+    }
+
+    private DiagnosticCheck? CheckServerClock()
+    {
+        const string name = "server_clock";
+        if (clock.WallClockOffset.Duration() is var offset && offset > MaxClockOffset)
+            return new(name, DiagnosticStatus.Warning,
+                FormattableString.Invariant($"the machine's clock has jumped, and differs from this server's by {offset.TotalMinutes:0} minutes"),
+                _service.Restart + "  # if the machine's clock is right");
+        if (storage.Storage.Clock.Jump is not { } jump) return null;
+        return new(name, DiagnosticStatus.Warning,
+            FormattableString.Invariant($"the time went from {jump.From:u} to {jump.To:u}, so retention waits until at least {jump.AcceptedAt:u}"),
+            "timedatectl  # if the time is wrong, correct it and restart Cavra");
     }
 
     /// <summary>Reads the gauges that the alerts use, so that the checks and the alerts cannot disagree.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.BreakGlass;
@@ -95,5 +96,7 @@ public sealed record BreakGlassItem
 
     /// <summary>Returns the grant in the expired state if its deadline has passed, even when the expiry has not been stored yet.</summary>
     public BreakGlassItem ExpireIfDue(DateTimeOffset now) =>
-        State is BreakGlassState.Requested or BreakGlassState.Active && ExpiresAt <= now ? this with { State = BreakGlassState.Expired } : this;
+        State is BreakGlassState.Requested or BreakGlassState.Active && (ExpiresAt <= now || ClockCorrection.IsFarAhead(RequestedAt, now))
+            ? this with { State = BreakGlassState.Expired }
+            : this;
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -102,7 +103,7 @@ public sealed record Grant
     public GrantState GetState(DateTimeOffset now, string policyRevision)
     {
         if (RevokedAt is not null) return GrantState.Revoked;
-        if (ExpiresAt <= now) return GrantState.Expired;
+        if (!IsInPeriod(now)) return GrantState.Expired;
         if (Stop is not null) return Stop.State;
         return Scope.Kind != GrantKind.Reads || Scope.PolicyRevision == policyRevision ? GrantState.Active : GrantState.Suspended;
     }
@@ -114,11 +115,15 @@ public sealed record Grant
     public GrantUses GetUses(DateTimeOffset now)
     {
         var since = now.AddSeconds(-Scope.Runs!.PerSeconds);
-        return Uses is null ? new(0, []) : Uses with { Recent = Uses.Recent.RemoveAll(use => use.At <= since) };
+        if (Uses is null) return new(0, []);
+        return Uses with { Recent = Uses.Recent.RemoveAll(use => use.At <= since || ClockCorrection.IsFarAhead(use.At, now)) };
     }
 
     /// <summary>Returns whether the grant is in force, or approvers can resume it.</summary>
-    public bool CanApply(DateTimeOffset now) => RevokedAt is null && now < ExpiresAt && Stop is null or { CanResume: true };
+    public bool CanApply(DateTimeOffset now) => RevokedAt is null && IsInPeriod(now) && Stop is null or { CanResume: true };
+
+    // A grant that was issued while the clock was far ahead would outlast the duration that was approved.
+    private bool IsInPeriod(DateTimeOffset now) => now < ExpiresAt && !ClockCorrection.IsFarAhead(GrantedAt, now);
 
     public SuspendedHost? FindSuspension(string host) => SuspendedHosts.IsDefault ? null : SuspendedHosts.FirstOrDefault(entry => entry.Host == host);
 

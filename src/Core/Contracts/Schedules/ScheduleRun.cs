@@ -25,7 +25,8 @@ public sealed record ScheduleRun
     [Id(4)] public int Count { get; init; } = 1;
 
     /// <summary>
-    /// The reason no run started: <c>overlap</c>, <c>quiet_hours</c>, <c>paused</c>, <c>late</c>, or the error code of a refusal.
+    /// The reason no run started: <c>overlap</c>, <c>quiet_hours</c>, <c>paused</c>, <c>late</c>, <c>already_ran</c>, or the error code of a
+    /// refusal.
     /// </summary>
     [Id(5)] public string? Code { get; init; }
 
@@ -60,5 +61,5 @@ public enum ScheduleOutcome
 /// <summary>The reasons for which a schedule skips a run time.</summary>
 public static class ScheduleSkipReasons
 {
-    public const string Overlap = "overlap", QuietHours = "quiet_hours", Paused = "paused", Late = "late";
+    public const string Overlap = "overlap", QuietHours = "quiet_hours", Paused = "paused", Late = "late", AlreadyRan = "already_ran";
 }

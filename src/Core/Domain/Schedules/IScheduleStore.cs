@@ -47,6 +47,11 @@ public sealed record StoredSchedule(
 {
     public const int MaxHistoryEntries = 50;
 
+    /// <summary>
+    /// How far the schedule had come before the last large correction of the clock. Occurrences up to this time can start a second time.
+    /// </summary>
+    public DateTimeOffset? RepeatThrough { get; init; }
+
     /// <summary>Returns a copy with the entries added to the history. Pass the entries oldest first.</summary>
     public StoredSchedule WithHistoryEntries(params IEnumerable<ScheduleRun> entries)
     {

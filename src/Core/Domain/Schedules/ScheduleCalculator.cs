@@ -41,6 +41,13 @@ public sealed class ScheduleCalculator
     public DateTimeOffset? GetNextIgnoringQuietHours(DateTimeOffset after, bool inclusive = false)
     {
         if (_cron is not null) return _cron.GetNextOccurrence(after, Zone, inclusive);
+        // A wrong clock can leave the anchor in the future. It is part of what a standing approval binds, so it cannot be moved.
+        if (_anchor - after > ScheduleClockRules.MaxSkew)
+        {
+            var lead = (_anchor - after).Ticks % _every.Ticks;
+            return after.ToUniversalTime().AddTicks(lead == 0 && !inclusive ? _every.Ticks : lead);
+        }
+
         var elapsedTicks = Math.Max(0, (after - _anchor).Ticks);
         var remainder = elapsedTicks % _every.Ticks;
         return after >= _anchor && inclusive && remainder == 0 && elapsedTicks > 0
@@ -91,7 +98,8 @@ public sealed class ScheduleCalculator
     {
         var dates = ImmutableArray.CreateBuilder<ScheduleDate>(count);
         // Because of jitter, a past occurrence can still have a future start time.
-        for (var date = GetNextOccurrence(now - _jitter); date is { } occurrence && dates.Count < count; date = GetNextOccurrence(occurrence))
+        var from = _anchor > now - _jitter && _anchor - now <= ScheduleClockRules.MaxSkew ? _anchor : now - _jitter;
+        for (var date = GetNextOccurrence(from); date is { } occurrence && dates.Count < count; date = GetNextOccurrence(occurrence))
         {
             var start = GetStartTime(occurrence);
             if (start > now) dates.Add(new(start, IanaTimeZoneResolver.FormatLocalTime(start, Zone)));

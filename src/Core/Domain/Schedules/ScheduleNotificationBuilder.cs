@@ -67,7 +67,7 @@ internal static class ScheduleNotificationBuilder
         var skipped = streaks[0].Sum(entry => entry.Count);
         if (skipped == 0) return null;
         var latest = streaks[0][0];
-        if (streaks.Skip(1).Any(streak => streak.Count > 0 && latest.At - streak[0].At < MinStreakInterval))
+        if (streaks.Skip(1).Any(streak => streak.Count > 0 && (latest.At - streak[0].At).Duration() < MinStreakInterval))
             return null;
         var row = CreateRow(NotificationEventTypes.ScheduleSkipping, stored, latest.At, new()
         {

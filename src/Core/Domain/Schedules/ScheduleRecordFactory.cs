@@ -53,6 +53,7 @@ public static class ScheduleRecordFactory
             {
                 ScheduleSkipReasons.QuietHours => "The run was scheduled during quiet hours.",
                 ScheduleSkipReasons.Paused => "The schedule was paused.",
+                ScheduleSkipReasons.AlreadyRan => "A run for this time started before the clock was set back.",
                 _ => "The run could not start on time because the server or the database was unavailable.",
             },
         });
@@ -78,6 +79,10 @@ public static class ScheduleRecordFactory
 
     internal static AuditEntry CreateDueAuditEntry(TenantId tenant, string name, DateTimeOffset due, DateTimeOffset now) =>
         new(now, "schedule:" + name, tenant, "schedule.due", "schedule:" + name, "ok", null, null, FormatTime(due));
+
+    internal static AuditEntry CreateRewindAuditEntry(TenantId tenant, string name, DateTimeOffset reached, DateTimeOffset now) => new(
+        now, "schedule:" + name, tenant, "schedule.rewind", "schedule:" + name, "ok", null, null,
+        $"The clock was set back from {FormatTime(reached)}. The schedule continues from now.");
 
     internal static AuditEntry CreateOutcomeAuditEntry(TenantId tenant, string name, ScheduleRun entry)
     {

@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Workers;
 
@@ -87,7 +88,8 @@ internal static class WorkerProjection
             IsDrainKept = record.IsDrainKept,
             IsSilent = record is { Registered: true, State: WorkerState.Offline },
             IsFaulted = record.State == WorkerState.Errored,
-            LastUnhealthyAt = record.LastUnhealthyAt,
+            // A time in the future, which a wrong clock can leave, would keep the worker from getting runs.
+            LastUnhealthyAt = ClockCorrection.IsFarAhead(record.LastUnhealthyAt, now) ? now : record.LastUnhealthyAt,
             LastSeenAt = now,
             GraceEndsAt = record.Registered && openAssignments.Count > 0 ? now + timing.OfflineTimeout : null,
             IsLossAnnounced = !record.Registered && openAssignments.Count > 0,

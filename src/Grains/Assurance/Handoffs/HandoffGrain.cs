@@ -104,15 +104,17 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIdGene
         var next = now.AddMinutes(state.IntervalMinutes);
         var checks = ImmutableArray.CreateBuilder<HandoffCheck>();
         var refreshed = await RefreshStateAsync(state);
-        if (!refreshed.Checks.Any(c => c.NextRunAt <= now + ShortDelay)) return;
+        if (!refreshed.Checks.Any(IsDue)) return;
         foreach (var check in refreshed.Checks)
-            checks.Add(check.NextRunAt <= now + ShortDelay ? await StartCheckAsync(state, check, now) with { NextRunAt = next } : check);
+            checks.Add(IsDue(check) ? await StartCheckAsync(state, check, now) with { NextRunAt = next } : check);
         var updated = state with { Checks = checks.ToImmutable() };
         // Record immediate results as evidence now; results of sessions are recorded when the sessions end. Unfinished checks that this
         // round supersedes are recorded in their current state.
         var findings = !HasRunningChecks(updated) ? updated : HasRunningChecks(refreshed) ? refreshed : null;
         if (!await TrySaveStateAsync(updated, Actor.ForSystem(Key.Tenant), "handoff.run", null, findings)) LogSaveFailed(Key.Name);
         StartWatchingSessions();
+
+        bool IsDue(HandoffCheck check) => check.NextRunAt <= now + ShortDelay || ClockCorrection.IsFarAhead(check.NextRunAt, next);
     }
 
     private static bool HasRunningChecks(HandoffState? state) => state is { EndedAt: null } && state.Checks.Any(c => c.IsRunning);

@@ -4,6 +4,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Operations;
 using Cavra.Actors.Storage.Registries;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Wire;
@@ -45,9 +46,10 @@ internal sealed class AccountStore(DatabaseExecutor database)
     // Serializes run starts per account, so that concurrent starts cannot both take the last slot in the budget.
     private const string LockAccountSql = "SELECT FROM accounts WHERE tenant_id = $1 AND name = $2 FOR NO KEY UPDATE";
 
-    private const string InsertStartSql = """
+    private const string InsertStartSql = $"""
         WITH recent AS (
             SELECT at, hosts FROM account_starts WHERE tenant_id = $1 AND account = $2 AND at > $3 AND (is_read IS TRUE) = $8
+                AND at < $4::timestamptz + {ClockWatch.MaxSmallCorrectionSql}
         ), used AS (
             SELECT NULL::text AS host, count(*) AS starts, min(at) AS first, $6::int AS most FROM recent
             UNION ALL

@@ -3,6 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Journal;
+using Cavra.Actors.Storage.Operations;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Wire;
 using Npgsql;
@@ -26,8 +27,9 @@ internal sealed class HookDeliveryStore(DatabaseExecutor database)
     private const string Columns = "delivery_id, record::text, body";
 
     // Active runs are counted in the sessions table, so that runs started before the hook was deleted and recreated are included.
-    private const string SelectHistorySql = """
-        SELECT (SELECT count(*) FROM hook_runs WHERE hook_id = $1 AND started_at > $2),
+    private const string SelectHistorySql = $"""
+        SELECT (SELECT count(*) FROM hook_runs WHERE hook_id = $1 AND started_at > $2
+                AND started_at < $2 + {ClockWatch.MaxSmallCorrectionSql}),
             (SELECT count(*) FROM execution_sessions WHERE tenant_id = $3 AND live AND source = 'hook' AND source_name = $4),
             r.fingerprint, r.starts_at, r.session_id, r.started_at, r.resolved_at, r.live, r.heard_at
         FROM (SELECT 1) one LEFT JOIN (

@@ -61,8 +61,11 @@ internal sealed class ExpiredDataCleaner : IAsyncDisposable
         _database = database;
         _options = options;
         _time = time;
+        Clock = new(database, time);
         _loop = RunCleanupLoopAsync(_stopSource.Token);
     }
+
+    internal ClockWatch Clock { get; }
 
     /// <summary>Deletes expired rows in batches to keep transactions small. Returns the number of rows deleted.</summary>
     internal async Task<int> DeleteExpiredAsync(CancellationToken cancellationToken)
@@ -127,7 +130,8 @@ internal sealed class ExpiredDataCleaner : IAsyncDisposable
         {
             try
             {
-                await DeleteExpiredAsync(cancellationToken);
+                await Clock.ObserveAsync(cancellationToken);
+                if (Clock.IsTrusted) await DeleteExpiredAsync(cancellationToken);
             }
             catch (StoreUnavailableException)
             {

@@ -5,6 +5,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Operations;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Wire;
 using Npgsql;
@@ -48,9 +49,10 @@ internal sealed partial class RetentionStore(DatabaseExecutor database) : IReten
         FROM session_archives a JOIN execution_sessions s USING (session_id) WHERE a.session_id = $1 AND a.tenant_id = $2
         """;
 
-    private const string AcquireLeadershipSql = """
+    private const string AcquireLeadershipSql = $"""
         INSERT INTO retention_sweeps AS l (tenant_id, host, until) VALUES ('', $1, $3)
-        ON CONFLICT (tenant_id) DO UPDATE SET host = excluded.host, until = excluded.until WHERE l.host = $1 OR l.until < $2
+        ON CONFLICT (tenant_id) DO UPDATE SET host = excluded.host, until = excluded.until
+        WHERE l.host = $1 OR l.until < $2 OR l.until > excluded.until + {ClockWatch.MaxSmallCorrectionSql}
         """;
 
     private const string UpsertSweepSql = """

@@ -17,7 +17,13 @@ namespace Cavra.Actors.Storage.Schedules;
 public sealed class ScheduleStore : IScheduleStore, IScheduleReader
 {
     private const string SelectByNameSql = """
-        SELECT schedule, decided_at, starting_for, runs, version, either_day_of, is_ticket_accepted FROM schedules WHERE tenant_id = $1 AND name = $2
+        SELECT schedule, decided_at, starting_for, runs, version, either_day_of, is_ticket_accepted, repeat_through
+        FROM schedules WHERE tenant_id = $1 AND name = $2
+        """;
+
+    private const string SelectActiveSql = """
+        SELECT schedule, decided_at, starting_for, tenant_id, version, either_day_of, is_ticket_accepted FROM schedules
+        WHERE schedule -> 'paused' IS NULL OR json_typeof(schedule -> 'paused') = 'null'
         """;
 
     private const string InsertSql = """
@@ -29,7 +35,8 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
 
     private const string UpdateSql = """
         UPDATE schedules SET version = $4, schedule = $5::json, decided_at = $6, starting_for = $7::timestamptz, runs = $8::json,
-            either_day_of = $9::text, is_ticket_accepted = is_ticket_accepted AND schedule ->> 'runbook_id' = $5::json ->> 'runbook_id'
+            either_day_of = $9::text, is_ticket_accepted = is_ticket_accepted AND schedule ->> 'runbook_id' = $5::json ->> 'runbook_id',
+            repeat_through = $10::timestamptz
         WHERE tenant_id = $1 AND name = $2 AND version = $3 RETURNING 1
         """;
 
@@ -69,6 +76,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
             ? new StoredSchedule(
                 tenant, ReadSchedule(rows, 5), rows.GetTimestampOrNull(1)!.Value, rows.GetTimestampOrNull(2),
                 FromJson<ImmutableArray<ScheduleRun>>(rows.GetString(3)), rows.GetInt64(4))
+            { RepeatThrough = rows.GetTimestampOrNull(7) }
             : null);
 
     /// <inheritdoc/>
@@ -87,7 +95,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
             schedule.StartingOccurrence?.UtcDateTime, ToJson(schedule.History),
             schedule.Schedule.CronDays == CronDays.Either ? schedule.Schedule.Cron : null,
         ];
-        if (expectedVersion == 0) parameters.Add(Schedule.MaxPerTenant);
+        parameters.Add(expectedVersion == 0 ? Schedule.MaxPerTenant : schedule.RepeatThrough?.UtcDateTime);
         return _write.ExecuteWriteAsync(schedule.Tenant.Value, expectedVersion == 0 ? InsertSql : UpdateSql, parameters, audit, outbox);
     }
 
@@ -107,6 +115,13 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
     public Task<SessionId?> FindSessionByIdempotencyKeyAsync(TenantId tenant, string name, string key) =>
         QuerySessionIdAsync(
             DatabaseExecutor.CreateCommand($"SELECT session_id {FromScheduleSessionsSql} AND idempotency_key = $3 LIMIT 1", tenant.Value, name, key));
+
+    /// <summary>Returns the active schedules of all tenants, without their history.</summary>
+    public Task<IReadOnlyList<StoredSchedule>> ListActiveAsync(CancellationToken cancellationToken) => _database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand(SelectActiveSql),
+        DatabaseExecutor.CreateListReader(row => new StoredSchedule(
+            new(row.GetString(3)), ReadSchedule(row, 5), row.GetTimestampOrNull(1)!.Value, row.GetTimestampOrNull(2), [], row.GetInt64(4))),
+        cancellationToken);
 
     /// <summary>Returns the active schedules that have no Orleans reminder.</summary>
     public Task<IReadOnlyList<(TenantId Tenant, string Name)>> ListWithoutReminderAsync(int limit, CancellationToken cancellationToken) =>
