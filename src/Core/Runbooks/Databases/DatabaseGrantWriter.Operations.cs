@@ -22,6 +22,20 @@ public static partial class DatabaseGrantWriter
         WHERE is_superuser;
         """;
 
+    private const string PostgresUsersScript = """
+        -- users: create, alter and drop roles, set their passwords, and let them read this database.
+        -- Before PostgreSQL 16, CREATEROLE also lets this user join any role except a superuser, even pg_execute_server_program.
+        ALTER ROLE :"writer" CREATEROLE;
+        SELECT format('GRANT CONNECT ON DATABASE %I TO %I WITH GRANT OPTION', current_database(), :'writer') \gexec
+        GRANT USAGE ON SCHEMA public TO :"writer" WITH GRANT OPTION;
+        GRANT SELECT ON ALL TABLES IN SCHEMA public TO :"writer" WITH GRANT OPTION;
+        -- From PostgreSQL 16, it needs this for each existing login. Those that lead to a superuser are left out.
+        SELECT format('GRANT %I TO %I WITH ADMIN TRUE%s', r.rolname, :'writer',
+            CASE WHEN pg_has_role(:'writer', r.oid, 'MEMBER') THEN '' ELSE ', INHERIT FALSE, SET FALSE' END) FROM pg_roles r
+        WHERE current_setting('server_version_num')::int >= 160000 AND r.rolcanlogin AND NOT pg_has_role(r.oid, :'writer', 'MEMBER')
+            AND NOT EXISTS (SELECT FROM pg_roles s WHERE s.rolsuper AND pg_has_role(r.oid, s.oid, 'MEMBER')) \gexec
+        """;
+
     public static IEnumerable<string> OperationNames => Enum.GetValues<DatabaseOperation>().Select(FormatName);
 
     public static string FormatCommand(string database, DatabaseOperation operation) => $"cavra db grants {database} --for {FormatName(operation)}";
@@ -86,19 +100,7 @@ public static partial class DatabaseGrantWriter
                 log_lock_waits, work_mem, maintenance_work_mem, max_connections, max_wal_size, autovacuum_vacuum_cost_limit TO :"writer";
             \endif
             """,
-        DatabaseOperation.Users => """
-            -- users: create, alter and drop roles, set their passwords, and let them read this database.
-            -- Before PostgreSQL 16, CREATEROLE also lets this user join any role except a superuser, even pg_execute_server_program.
-            ALTER ROLE :"writer" CREATEROLE;
-            SELECT format('GRANT CONNECT ON DATABASE %I TO %I WITH GRANT OPTION', current_database(), :'writer') \gexec
-            GRANT USAGE ON SCHEMA public TO :"writer" WITH GRANT OPTION;
-            GRANT SELECT ON ALL TABLES IN SCHEMA public TO :"writer" WITH GRANT OPTION;
-            -- From PostgreSQL 16, it needs this for each existing login. Those that lead to a superuser are left out.
-            SELECT format('GRANT %I TO %I WITH ADMIN TRUE%s', r.rolname, :'writer',
-                CASE WHEN pg_has_role(:'writer', r.oid, 'MEMBER') THEN '' ELSE ', INHERIT FALSE, SET FALSE' END) FROM pg_roles r
-            WHERE current_setting('server_version_num')::int >= 160000 AND r.rolcanlogin AND NOT pg_has_role(r.oid, :'writer', 'MEMBER')
-                AND NOT EXISTS (SELECT FROM pg_roles s WHERE s.rolsuper AND pg_has_role(r.oid, s.oid, 'MEMBER')) \gexec
-            """,
+        DatabaseOperation.Users => PostgresUsersScript,
         DatabaseOperation.Cascades => "-- cascades: PostgreSQL shows every foreign key, so this needs no further right.",
         _ => """
             -- replication: manage slots and pause replay. Where pg_hba.conf allows it, this user can then copy all of the server's data.
@@ -141,22 +143,24 @@ public static partial class DatabaseGrantWriter
             GRANT CREATE USER ON *.* TO {writer};
             GRANT SELECT ON {QuoteMySqlDatabase(url)}.* TO {writer} WITH GRANT OPTION;
             """,
-        DatabaseOperation.Cascades => $"""
-            -- cascades: see the definitions of all tables, but none of their rows, so that a preview finds every foreign key.
-            -- MySQL needs this only if it denies this user information_schema.innodb_foreign.
-            /*M! GRANT REFERENCES ON *.* TO {writer} */;
-            -- To tell whether a change reaches another database's rows, the user must read their keys. Run the statements that this prints.
-            SELECT DISTINCT CONCAT('GRANT SELECT (`', REPLACE(c.column_name, '`', '``'), '`) ON `', REPLACE(c.table_schema, '`', '``'), '`.`',
-                REPLACE(c.table_name, '`', '``'), '` TO ', {Quote(writer, '\'')}, ';') AS `-- To check other databases, run:`
-            FROM information_schema.key_column_usage c JOIN information_schema.referential_constraints k
-                ON k.constraint_schema = c.constraint_schema AND k.table_name = c.table_name AND k.constraint_name = c.constraint_name
-            WHERE c.referenced_table_schema = {Quote(ReadName(url).Replace(@"\", @"\\"), '\'')} AND c.table_schema <> c.referenced_table_schema
-                AND (k.delete_rule NOT IN ('RESTRICT', 'NO ACTION') OR k.update_rule NOT IN ('RESTRICT', 'NO ACTION'));
-            """,
+        DatabaseOperation.Cascades => WriteMySqlCascades(url, writer),
         _ => $"""
             -- replication: start, stop and configure a replica, and purge binary logs.
             /*M!100502 GRANT REPLICATION SLAVE ADMIN, BINLOG ADMIN ON *.* TO {writer} */;
             /*!80000 GRANT REPLICATION_SLAVE_ADMIN, BINLOG_ADMIN ON *.* TO {writer} */;
             """,
     };
+
+    private static string WriteMySqlCascades(string url, string writer) => $"""
+        -- cascades: see the definitions of all tables, but none of their rows, so that a preview finds every foreign key.
+        -- MySQL needs this only if it denies this user information_schema.innodb_foreign.
+        /*M! GRANT REFERENCES ON *.* TO {writer} */;
+        -- To tell whether a change reaches another database's rows, the user must read their keys. Run the statements that this prints.
+        SELECT DISTINCT CONCAT('GRANT SELECT (`', REPLACE(c.column_name, '`', '``'), '`) ON `', REPLACE(c.table_schema, '`', '``'), '`.`',
+            REPLACE(c.table_name, '`', '``'), '` TO ', {Quote(writer, '\'')}, ';') AS `-- To check other databases, run:`
+        FROM information_schema.key_column_usage c JOIN information_schema.referential_constraints k
+            ON k.constraint_schema = c.constraint_schema AND k.table_name = c.table_name AND k.constraint_name = c.constraint_name
+        WHERE c.referenced_table_schema = {Quote(ReadName(url).Replace(@"\", @"\\"), '\'')} AND c.table_schema <> c.referenced_table_schema
+            AND (k.delete_rule NOT IN ('RESTRICT', 'NO ACTION') OR k.update_rule NOT IN ('RESTRICT', 'NO ACTION'));
+        """;
 }
