@@ -96,6 +96,19 @@ public class RollbackBarrierTests
         approvals.Last(approval => !approval.Request.Automatic).Request.FailureEffect!.ShouldMention(expected);
     }
 
+    [Theory]
+    [InlineData("curl -fsS https://example.com/a -o /srv/a", true)]
+    [InlineData("curl -fsS https://example.com/a >/srv/a", true)]
+    [InlineData("sed -i s/a/b/ /srv/a && curl -fsS localhost/health >/dev/null", false)]
+    public void Approval_OfADownload_SaysThatItsRemoteEffectIsUnknown(string command, bool isUnknown)
+    {
+        string[] steps = [$"{{hosts: web-1, command: '{command}', files: [/srv/a], rollback: auto}}"];
+
+        var rules = new CompiledRun(steps, "preset: team", EnvironmentProfile.ProdStandard).Scenario.Current.OpenApproval!.Request.Rules;
+
+        rules.Any(rule => rule.Id == "undo.remote-unknown").ShouldBe(isUnknown);
+    }
+
     private static CompiledRun FailLastStep(string steps, EnvironmentProfile profile = EnvironmentProfile.ProdStandard) =>
         FinishRollback(RunToLastStep(steps, profile).Fail());
 

@@ -50,7 +50,7 @@ internal static class FailurePolicyFormatter
             var action = DescribeAction(session, step, forecaster);
             actions.Add((step, action));
             if (action is null && barriers.Count <= MaxListedSteps)
-                barriers.UnionWith(forecaster.Barriers.Select(GetOriginal));
+                barriers.UnionWith(ListStops(step, forecaster).Select(GetOriginal));
         }
 
         var pause = barriers.Count == 0 ? "" : DescribePause(session.Plan, barriers);
@@ -61,6 +61,12 @@ internal static class FailurePolicyFormatter
             sentences.Add($"The rollback goes past {FormatOriginals(session.Plan, passable)} where that fails without a change.");
         return sentences;
     }
+
+    /// <summary>If only the earlier hosts of a queue have a barrier, the rollback of the failed host ends at the changes that stay there.</summary>
+    private static IEnumerable<PlannedStep> ListStops(PlannedStep failed, RollbackForecaster forecaster) =>
+        forecaster.Barriers.Exists(barrier => barrier.QueueHost == failed.QueueHost)
+            ? forecaster.Barriers
+            : forecaster.Barriers.Concat(forecaster.Staying.Where(step => step.QueueHost == failed.QueueHost));
 
     /// <summary>Returns null for a rollback that pauses at a barrier.</summary>
     private static string? DescribeAction(Session session, PlannedStep step, RollbackForecaster forecaster) => step.OnFailure switch
