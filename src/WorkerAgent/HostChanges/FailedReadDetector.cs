@@ -24,18 +24,17 @@ internal static class FailedReadDetector
         return result with { Outcome = StepOutcome.Failed, HasOnlyFailedRead = true };
     }
 
-    /// <summary>Names the services that a failed command has left down instead of starting them. The failure is then the change's own.</summary>
-    internal static StepExecutionResult CheckServices(StepExecutionResult result, HostReport recorded)
+    /// <summary>Names the services that a failed command has left down instead of starting them, or returns null.</summary>
+    internal static string? DescribeOutage(StepExecutionResult result, HostReport recorded)
     {
         if (result is not { Outcome: StepOutcome.Failed, Reason: StepReason.ExitCode or StepReason.Timeout })
-            return result;
+            return null;
         var services = recorded.GetLines("service").Select(fields => (Unit: fields[0], Verb: fields[1], State: fields[2])).ToList();
         var started = ServiceIntent.ListStarted(services.Select(service => new HostChangeItem(HostChangeItem.Service, service.Unit, service.Verb)));
         var down = services.Where(service => service.State != "active" && started.Contains(ServiceIntent.RemoveSuffix(service.Unit)))
             .Select(service => service.Unit).Distinct(StringComparer.Ordinal).ToList();
         if (down.Count == 0)
-            return result;
-        var detail = $"{result.Detail}, and {string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} down";
-        return result with { HasOnlyFailedRead = false, Detail = detail };
+            return null;
+        return $"{string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} down";
     }
 }

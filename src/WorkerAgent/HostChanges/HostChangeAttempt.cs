@@ -90,7 +90,7 @@ internal sealed class HostChangeAttempt
             await _client.WriteAsync($"Warning: {service[0]} did not stay up after it was started.\n");
         if (result.Outcome == StepOutcome.Succeeded && recorded.GetValue("unmerged") is { } tree)
             result = Fail(result, StepReason.ExpectationFailed, $"git left conflict markers in some files of {tree}");
-        result = FailedReadDetector.CheckServices(result, recorded);
+        result = await ReportOutageAsync(result, recorded);
         if (_saved!.Has("offered") && result.Outcome != StepOutcome.NotRun)
             return CompleteOffered(result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) }, recorded);
         if (recorded.GetValue("unhealthy") is { } unhealthy)
@@ -107,6 +107,15 @@ internal sealed class HostChangeAttempt
         if (result.Health is { KeepReason: KeepReason.NewImage })
             return Fail(result, StepReason.DigestMismatch, mismatch);
         return await RestoreAsync(result, StepReason.DigestMismatch, mismatch);
+    }
+
+    /// <summary>If a service is down, the failure is the change's own, and not that of a read after it.</summary>
+    private async Task<StepExecutionResult> ReportOutageAsync(StepExecutionResult result, HostReport recorded)
+    {
+        if (FailedReadDetector.DescribeOutage(result, recorded) is not { } outage)
+            return result;
+        await _client.Invocation.Pump.WriteStatusAsync($"{_client.Invocation.Host!.Name}: {outage}\n");
+        return result with { HasOnlyFailedRead = false, Detail = $"{result.Detail}, and {outage}" };
     }
 
     /// <summary>An undo that is only offered adds no check, and so no failure or rollback.</summary>

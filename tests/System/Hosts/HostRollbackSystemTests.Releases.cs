@@ -20,6 +20,7 @@ public sealed partial class HostRollbackSystemTests
         effect.ShouldMention("ends the run and keeps the changes ... Only a requested undo reverses ... stays down");
         $"{failed["detail"]}".ShouldMention("the release stays on web-1 ... undo");
         $"{failed["steps"]!.AsArray()[^1]!["detail"]}".ShouldMention("shop.service is down");
+        (await _site.RunCliAsync("run", "logs", $"{run}")).ShouldMention("web-1: shop.service is down");
         (await ReadDeploymentAsync()).ShouldBe("2 1");
         await UndoAsync();
         (await ReadDeploymentAsync()).ShouldBe("1 1");
