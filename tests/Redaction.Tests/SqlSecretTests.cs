@@ -14,6 +14,7 @@ public sealed class SqlSecretTests
         "INSERT INTO users (name, email, password) VALUES ('bot', 'bot@example.com', '!')",
         "INSERT INTO users (name, password_changed_at, passport) VALUES ('ann', '2024-01-01 10:00', 'X1234567')",
         "SELECT id FROM users WHERE md5(email) = md5('ann@example.com')",
+        "SELECT md5('order-123'), sha1('INV_2024_17')",
         "SELECT md5('hello'), sha2('abc', 256), sha1('The quick brown fox')",
         "SELECT md5(string_agg(id::text, ',' ORDER BY id)) FROM orders",
         "SELECT md5(\"Email\") FROM \"Users\"",

@@ -17,7 +17,12 @@ public sealed class StalledProcessTests
     {
         var cli = Path.Combine(RunningCluster.BinariesRoot, "Cli", RunningCluster.BuildConfiguration, "Cavra.Actors.Cli.dll");
         var page = Path.Combine(WorkingCopy.Root, "runbooks", "rb-web-down.md");
-        var start = new ProcessStartInfo("dotnet", [cli, "runbook", "validate", page]) { RedirectStandardError = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("dotnet", [cli, "runbook", "validate", page])
+        {
+            RedirectStandardError = true,
+            RedirectStandardOutput = true,
+            UseShellExecute = false,
+        };
         start.Environment["CAVRA_DATA"] = start.Environment["XDG_CONFIG_HOME"] = "/no/such/folder";
         using var process = Process.Start(start)!;
         var errors = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);

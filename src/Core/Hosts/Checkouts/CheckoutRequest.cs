@@ -1,3 +1,5 @@
+using Cavra.Actors.Wire;
+
 namespace Cavra.Actors.Hosts.Checkouts;
 
 public enum CheckoutVerb
@@ -38,7 +40,7 @@ public sealed record CheckoutRequest(CheckoutVerb Verb)
     {
         (bool IsSet, char Letter)[] flags = [(DiscardsEdits, 'd'), (StashesEdits, 'a'), (UpdatesSubmodules, 'r'), (FollowsFetch, 'f')];
         var letters = string.Concat(flags.Where(flag => flag.IsSet).Select(flag => flag.Letter));
-        var text = string.Join(':', Verb.ToString().ToLowerInvariant(), letters, Remote, Name, Branch);
+        var text = string.Join(':', Verb.ToWireName(), letters, Remote, Name, Branch);
         return "g" + string.Concat(Encoding.UTF8.GetBytes(text).Select(value => Convert.ToString(value, 8).PadLeft(3, '0')));
     }
 }

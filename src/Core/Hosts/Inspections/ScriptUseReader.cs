@@ -105,7 +105,7 @@ internal static class ScriptUseReader
         return [ReadOperand(script) with { IsInOtherDirectory = arguments.ChangesDirectory }];
     }
 
-    private static IEnumerable<ScriptUse> ReadClient(string name, LauncherArguments arguments)
+    private static List<ScriptUse> ReadClient(string name, LauncherArguments arguments)
     {
         var scripts = arguments.Scripts.Concat(arguments.Operands.Where(word => name.StartsWith("mongo", StringComparison.Ordinal) && IsScript(word)));
         List<ScriptUse> uses = [.. scripts.Select(ReadOperand), .. arguments.Code.SelectMany(ReadIncludes)];

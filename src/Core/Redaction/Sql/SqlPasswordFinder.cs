@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Redaction.Rules;
 using Cavra.Actors.Redaction.Settings;
@@ -15,6 +16,8 @@ internal sealed partial class SqlPasswordFinder
     private const RegexOptions Options = SpanPatterns.Options | RegexOptions.IgnoreCase;
     private const int MaxArgumentLength = 1024;
     private const int MaxContextLength = 160;
+
+    private static readonly SearchValues<char> PasswordSymbols = SearchValues.Create("!@#$%^&*");
 
     private readonly string _text;
     private readonly List<SqlInsertedValue> _inserted;
@@ -81,6 +84,8 @@ internal sealed partial class SqlPasswordFinder
             var suspicion = call.Groups["password"].Success ? Suspicion.Certain : Judge(column, isInserted);
             if (onlyCertain && suspicion != Suspicion.Certain)
                 continue;
+            if (suspicion == Suspicion.Medium && !_isAboutAccounts)
+                literals.RemoveAll(literal => KeyRegex().IsMatch(_text.AsSpan(literal.Start..literal.End)));
             foreach (var literal in literals.Where(literal => IsPassword(literal, suspicion)))
                 yield return literal;
         }
@@ -154,7 +159,7 @@ internal sealed partial class SqlPasswordFinder
     private static bool LooksStrong(string value)
     {
         var isMixed = value.Any(char.IsUpper) && value.Any(char.IsLower) && value.Any(char.IsAsciiDigit);
-        return IsWord(value) && (isMixed || value.AsSpan().ContainsAny("!@#$%^&*") || GeneratedRunRegex().IsMatch(value));
+        return IsWord(value) && (isMixed || value.AsSpan().ContainsAny(PasswordSymbols) || GeneratedRunRegex().IsMatch(value));
     }
 
     [GeneratedRegex(@"\b(select|insert|replace|update|delete|merge|call|grant|create|alter)\s | \bset\s{1,8}(@|password\b)", Options, Timeout.Infinite)]
@@ -209,6 +214,10 @@ internal sealed partial class SqlPasswordFinder
 
     [GeneratedRegex("(?=[a-z]{0,6}[0-9])(?=[0-9]{0,6}[a-z])[a-z0-9]{7}", Options, Timeout.Infinite)]
     private static partial Regex GeneratedRunRegex();
+
+    /// <summary>A key such as <c>order-123</c>.</summary>
+    [GeneratedRegex("^[a-z]{1,32}([-_:/][0-9]{1,18}){1,4}$", Options, Timeout.Infinite)]
+    private static partial Regex KeyRegex();
 
     [GeneratedRegex("^[0-9]{4,32}$", Options, Timeout.Infinite)]
     private static partial Regex NumberRegex();

@@ -84,7 +84,9 @@ public sealed class ClockWatch
         var rows = await _database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(SelectSql),
             DatabaseExecutor.CreateListReader(row => new Observation(
-                row.GetDateTime(0), row.IsDBNull(1) ? null : new(row.GetDateTime(1), row.GetDateTime(2)), row.GetDateTime(3))),
+                row.GetFieldValue<DateTimeOffset>(0),
+                row.IsDBNull(1) ? null : new(row.GetFieldValue<DateTimeOffset>(1), row.GetFieldValue<DateTimeOffset>(2)),
+                row.GetFieldValue<DateTimeOffset>(3))),
             cancellationToken);
         var last = rows.SingleOrDefault();
         var now = _time.GetUtcNow();
