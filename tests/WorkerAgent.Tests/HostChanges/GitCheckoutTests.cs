@@ -111,7 +111,7 @@ public sealed class GitCheckoutTests(SandboxFixture sandbox, ChangeHostsFixture 
 
     [SshHostsTheory]
     [InlineData("echo mine >.env; git fetch -q", "git pull", "Replaces the local file: .env")]
-    [InlineData("echo mine >settings", "git fetch && git reset --hard origin/main", "Changed at present: settings")]
+    [InlineData("echo mine >settings", "git fetch && git reset --hard origin/main", "Discards the local changes to: settings")]
     [InlineData("echo mine >version; git fetch -q", "git pull --autostash", "conflict with ... version")]
     [InlineData("printf '#!/bin/sh\\nmake\\n' >.git/hooks/post-merge; chmod +x .git/hooks/post-merge", "git pull", "post-merge ... unknown")]
     [InlineData("git remote set-url origin ssh://127.0.0.1:1/shop", "git pull", "does not answer ... unknown")]

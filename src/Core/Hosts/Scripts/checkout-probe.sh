@@ -105,7 +105,7 @@ say_names() {
 say_local_files() (
   tree=$top
   cd -- "$tree" || exit
-  if [ -n "${1-}" ]; then list_edits | say_names 'Changed at present'; fi
+  if [ -n "${1-}" ]; then list_edits | say_names 'Discards the local changes to'; fi
   find_commit "$target" >/dev/null || exit 0
   files=$(list_occupants "$head" "$target" | head -n "$max_local_files" | while IFS= read -r name; do
     if [ -L "$name" ] || [ ! -d "$name" ]; then printf '%s\n' "$name"; fi
