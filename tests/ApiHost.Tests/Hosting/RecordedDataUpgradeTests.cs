@@ -13,7 +13,13 @@ namespace Cavra.Actors.ApiHost.Tests.Hosting;
 public sealed class RecordedDataUpgradeTests
 {
     // The effective policy lists every setting. These values keep the behavior of the recorded releases.
-    private const string AddedSettings = @"  source_and_socat: unanalyzable\n  read_grant_scope: command\n  root_logins: ordinary\n  slack_approvals: never\n";
+    private static readonly (int Format, string Text)[] AddedSettings =
+    [
+        (11, @"  runbook_failures: restricted\n"),
+        (11, @"  on_call_reads: approval\n"),
+        (11, @"  pod_reads: approval\n  replica_deletions: two_approvals\n"),
+        (10, @"  source_and_socat: unanalyzable\n  read_grant_scope: command\n  root_logins: ordinary\n  slack_approvals: never\n"),
+    ];
 
     public static TheoryData<string> Formats =>
         [.. StoredFormats.AllFolders.Where(folder => File.Exists(Path.Combine(folder, "answers.jsonl"))).Select(folder => Path.GetFileName(folder))];
@@ -36,10 +42,9 @@ public sealed class RecordedDataUpgradeTests
         foreach (var recorded in (await File.ReadAllLinesAsync(Path.Combine(folder, "answers.jsonl"))).Select(line => JsonNode.Parse(line)!))
         {
             var path = recorded["path"]!.ToString();
-            var current = (await admin.GetAsync(path)).Text.Replace(@"  runbook_failures: restricted\n", "", StringComparison.Ordinal);
-            current = current.Replace(@"  on_call_reads: approval\n", "", StringComparison.Ordinal);
-            current = current.Replace(@"  pod_reads: approval\n  replica_deletions: two_approvals\n", "", StringComparison.Ordinal);
-            if (int.Parse(format) < 10) current = current.Replace(AddedSettings, "", StringComparison.Ordinal);
+            var current = (await admin.GetAsync(path)).Text;
+            foreach (var setting in AddedSettings.Where(setting => setting.Format > int.Parse(format)))
+                current = current.Replace(setting.Text, "", StringComparison.Ordinal);
             differences.AddRange(FindDifferences(recorded["answer"], OmitAddedCredentialFiles(JsonNode.Parse(current), recorded["answer"]), path));
         }
 

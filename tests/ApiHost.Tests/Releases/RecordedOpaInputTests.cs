@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Policy;
+using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Documents;
 
@@ -8,13 +9,29 @@ namespace Cavra.Actors.ApiHost.Tests.Releases;
 
 /// <summary>Compares what OPA is asked with what the latest release asked it (<c>tests/Stored/README.md</c>).</summary>
 [Trait("Tier", "Slow")]
-public sealed class RecordedOpaInputTests(OpaServerFixture fixture) : IClassFixture<OpaServerFixture>
+public sealed class RecordedOpaInputTests : IAsyncLifetime
 {
     private const string FileName = "opa-inputs.json.br";
 
     private static readonly string Stored = Path.Combine(WorkingCopy.Root, "tests/Stored");
 
-    private readonly RecordedRequestPlanner _planner = new(fixture.Host);
+    private OpaStandIn _opa = null!;
+    private TestApiServer _host = null!;
+    private RecordedRequestPlanner _planner = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _opa = await OpaStandIn.StartAsync();
+        // After a timeout, the remaining questions of a plan would not be asked.
+        _host = await TestApiServer.StartAsync(new() { ["OPA:URL"] = _opa.Url, ["OPA:TIMEOUT"] = "20s" });
+        _planner = new(_host);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _host.DisposeAsync();
+        await _opa.DisposeAsync();
+    }
 
     [Fact]
     public async Task RecordRelease_SameRequests_AskOpaAsListed()
@@ -45,9 +62,9 @@ public sealed class RecordedOpaInputTests(OpaServerFixture fixture) : IClassFixt
     /// <summary>The questions of one plan are sent concurrently, so they are sorted.</summary>
     private async Task<JsonArray> ListQuestionsAsync(PlanInput input)
     {
-        fixture.Opa.Reset();
+        _opa.Reset();
         await _planner.PlanAsync(input);
-        var questions = fixture.Opa.Inputs.Select(question => question.GetRawText()).Distinct().Order(StringComparer.Ordinal);
+        var questions = _opa.Inputs.Select(question => question.GetRawText()).Distinct().Order(StringComparer.Ordinal);
         return [.. questions.Select(question => JsonNode.Parse(question))];
     }
 
