@@ -91,6 +91,26 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Fact]
+    public async Task GitPull_EarlierReleaseNoLongerStarts_ItsUndoPutsTheNewOneAndItsLocalFilesBack()
+    {
+        await CreateDeploymentAsync();
+        await RunAsDeployAsync("echo sample >source/.env; echo .env >app/.git/info/exclude; echo production >app/.env");
+        await ReleaseAsync(2);
+        var run = await ChangeAsync("web-1", [$"git -C {Deployment}/app pull && sudo systemctl restart shop"]);
+        await RunAsDeployAsync("echo repaired >app/.env");
+        await _site.RunOnWebAsync($"""
+            printf '[Service]\nExecStartPre=/bin/grep -qx 2 /run/shop\n' >>/etc/systemd/system/shop.service; systemctl daemon-reload
+            """);
+
+        var undo = await _site.UndoAsync(run);
+        await _site.ApproveAsync(undo, "paused");
+        await _site.RunCliAsync("run", "cancel", $"{undo}", "--reason", "the data was migrated");
+
+        (await ReadDeploymentAsync()).ShouldBe("2 2 M .env");
+        (await RunAsDeployAsync("cat app/.env")).Trim().ShouldBe("repaired");
+    }
+
+    [Fact]
     public async Task GitPull_WorkerKilledInItsHook_CanStillBeUndone()
     {
         await CreateDeploymentAsync();
