@@ -54,7 +54,7 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
     /// <summary>The edit whose patch a write applies, in place of <see cref="Content"/>.</summary>
     public FileEditCommand? Edit { get; init; }
 
-    /// <summary>What a call of git checks out.</summary>
+    /// <summary>The target of a git call, or null for any other operation.</summary>
     public CheckoutRequest? Checkout { get; init; }
 
     /// <summary>Whether the paths are patterns, as <see cref="PathPatternReader"/> defines them.</summary>

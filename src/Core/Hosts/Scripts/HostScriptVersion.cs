@@ -67,7 +67,7 @@ public sealed class HostScriptVersion
         ? ""
         : Load("trees", "tree-items", "patterns") + $"max_items={HostPaths.MaxItems} max_entries={HostPaths.MaxTreeEntries}\n";
 
-    /// <summary>What saving and restoring both need for git working trees.</summary>
+    /// <summary>The functions for git working trees that saving and restoring share.</summary>
     internal string Checkouts => Load("checkout-save", "checkout-lists", "checkout-snapshot");
 
     internal string CheckoutRestore => Load("checkout-restore", "checkout-plan");

@@ -44,7 +44,7 @@ internal static class SecretFalsePositiveFilter
         var key = before.TrimEnd(' ', '\t', '=', ':', '"', '\'');
         if (SecretNames.Any(name => key.EndsWith(name, StringComparison.OrdinalIgnoreCase))) return true;
         if (IsJoinCondition(key, value)) return true;
-        // In `password = MD5(...)`, only the argument can be the secret, and other rules judge it.
+        // In `password = MD5(...)`, only the argument can be the secret, and other rules check it.
         if (before.TrimEnd() is [.., '='] && SqlPasswordFinder.StartsWithHashCall(value)) return true;
         // Ignore volume mounts such as `-v /etc/passwd:/etc/passwd:ro`.
         if (before.EndsWith(':') && before[(before.LastIndexOf(' ') + 1)..].StartsWith('/')) return true;

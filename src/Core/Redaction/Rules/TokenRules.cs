@@ -88,7 +88,10 @@ internal static class TokenRules
         if (hasDigit && RandomTextDetector.HasAlphanumericRun(text, MinRunOfAnyShape))
             return true;
         var hasLongRun = RandomTextDetector.HasAlphanumericRun(text, MinLength);
-        return hasMixedCase ? pieces * (hasLongRun ? 6 : 5) > text.Length * 2 : hasLongRun && pieces * 5 > text.Length;
+        if (!hasMixedCase)
+            return hasLongRun && pieces * 5 > text.Length;
+        var weight = hasLongRun ? 6 : 5;
+        return pieces * weight > text.Length * 2;
     }
 
     /// <summary>Counts the numbers and the words. A word is in one case, or starts with a capital.</summary>
