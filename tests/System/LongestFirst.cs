@@ -23,11 +23,12 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] SlowestCollections =
     [
-        nameof(HostRollbackSystemTests), nameof(Compose.ComposeSystemTests), DefaultInstallationCollection.Name, ClusterCollection.Name,
+        nameof(HostAccessSystemTests), nameof(HostRollbackSystemTests), nameof(Compose.ComposeRollbackSystemTests),
+        nameof(Compose.ComposeApprovalSystemTests), nameof(HostApprovalSystemTests), DefaultInstallationCollection.Name, ClusterCollection.Name,
         DatabaseInstallationFixture.Name, NginxHostCollection.Name, FaultCollection.Name, EngineClusterCollection.Name, nameof(TaskGuideTests),
-        Kubernetes.KubeInstallationCollection.Name, nameof(Kubernetes.TeamClusterTests), nameof(RoutineRunbookTests), nameof(TutorialTests),
-        nameof(Approvals.ApprovalRealityTests), nameof(Privacy.PlantedSecretTests), nameof(ReadGrantSystemTests),
-        Credentials.VaultInstallationFixture.Name,
+        Kubernetes.KubeInstallationCollection.Name, nameof(GitDeploymentSystemTests), nameof(Kubernetes.TeamClusterTests),
+        nameof(RoutineRunbookTests), nameof(TutorialTests), nameof(Approvals.ApprovalRealityTests), nameof(Privacy.PlantedSecretTests),
+        nameof(ReadGrantSystemTests), Credentials.VaultInstallationFixture.Name,
         nameof(Compatibility.InterfaceCompatibilityTests), nameof(ServerRestartUnderLoadTests), nameof(Notifications.SlackPrivateEditTests),
         nameof(PolicyExampleTests), nameof(Backups.ColdBackupTests), nameof(KilledProcessesTests), nameof(SiloProgramTests),
         nameof(Backups.RestoredInstallationTests), nameof(DatabaseFailoverTests), nameof(Login.ProviderOutageTests),

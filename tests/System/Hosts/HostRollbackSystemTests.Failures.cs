@@ -7,7 +7,6 @@ namespace Cavra.Actors.SystemTests.Hosts;
 public sealed partial class HostRollbackSystemTests
 {
     private const int MaxVotes = 12;
-    private static readonly Poller JobPoller = new(TimeSpan.FromMinutes(3), TimeSpan.FromMilliseconds(100));
 
     [Fact]
     public async Task GeneratedJobs_KeepTheDataThatPlainSshKeeps()
@@ -40,14 +39,14 @@ public sealed partial class HostRollbackSystemTests
         using var output = new StringWriter();
         var (run, exit) = await TypeAsync(output, "--hosts", "signed mixed", "--", Command);
 
-        await _site.ApproveAsync(long.Parse(run, CultureInfo.InvariantCulture), "failed");
+        await Site.ApproveAsync(long.Parse(run, CultureInfo.InvariantCulture), "failed");
 
         (await exit).ShouldBe(1);
         output.ToString().Split('\n').Order().ShouldBe(["", "mixed   0", "signed  0"]);
-        (await _site.Hosts.RunCommandAsync("mixed", "cat /tmp/looked-at")).Output.ShouldBe("new\n");
-        (await _site.RunOnWebAsync("cat /tmp/looked-at")).ShouldBe("new");
-        await _site.ApproveAsync(await _site.UndoAsync(long.Parse(run, CultureInfo.InvariantCulture)), "completed");
-        (await _site.RunOnWebAsync("ls /tmp")).ShouldNotContain("looked-at");
+        (await Site.Hosts.RunCommandAsync("mixed", "cat /tmp/looked-at")).Output.ShouldBe("new\n");
+        (await Site.RunOnWebAsync("cat /tmp/looked-at")).ShouldBe("new");
+        await Site.ApproveAsync(await Site.UndoAsync(long.Parse(run, CultureInfo.InvariantCulture)), "completed");
+        (await Site.RunOnWebAsync("ls /tmp")).ShouldNotContain("looked-at");
     }
 
     [Theory]
@@ -55,45 +54,31 @@ public sealed partial class HostRollbackSystemTests
     [InlineData("sudo touch /etc/reversed && sudo systemctl start never && grep new /etc/reversed", null)]
     public async Task FinalRead_FailsWithARequestedRollbackOrAServiceDown_RollsBack(string command, string? rollback)
     {
-        await _site.RunOnWebAsync(@"printf '[Unit]\nConditionPathExists=/missing\n[Service]\nExecStart=/bin/true\n' >/etc/systemd/system/never.service");
+        await Site.RunOnWebAsync(@"printf '[Unit]\nConditionPathExists=/missing\n[Service]\nExecStart=/bin/true\n' >/etc/systemd/system/never.service");
 
         await ChangeAsync("web-1", [command], rollback, state: "failed");
 
-        (await _site.RunOnWebAsync("ls /etc")).ShouldNotContain("reversed");
-    }
-
-    [Fact]
-    public async Task FinalRead_AfterRemovingAKey_GuardRevertsOnlyALockout()
-    {
-        const string Keys = "/home/deploy/.ssh/authorized_keys";
-        var start = await _gate.PrepareAsync(_site);
-        await _gate.RunAsync($"echo ssh-ed25519 AAAA former@example >>{Keys}");
-
-        await ChangeAsync("gate", [$"sed -i /former@/d {Keys} && grep -c former@ {Keys}"], state: "failed");
-        (await _gate.ReadStateAsync()).ShouldBe(start);
-        await ChangeAsync("gate", [$"sed -i d {Keys} && grep -c ssh {Keys}"], state: "failed");
-
-        (await _gate.LogInAsync(), await _gate.ReadStateAsync()).ShouldBe(("root", start));
+        (await Site.RunOnWebAsync("ls /etc")).ShouldNotContain("reversed");
     }
 
     [Fact]
     public async Task Undo_StartAfterAStopThatWasUndone_DoesNotStopTheService()
     {
-        await _site.RunOnWebAsync("systemctl reset-failed");
+        await Site.RunOnWebAsync("systemctl reset-failed");
         var stop = await ChangeAsync("web-1", ["sudo systemctl stop consumer"]);
         var start = await ChangeAsync("web-1", ["sudo systemctl start consumer"]);
-        await _site.WaitForAsync(await _site.UndoAsync(stop), "completed");
+        await Site.WaitForAsync(await Site.UndoAsync(stop), "completed");
 
-        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{start}/undo", []);
+        using var response = await Site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{start}/undo", []);
 
         (await response.Content.ReadAsStringAsync()).ShouldMention($"bring back ... run {stop}");
     }
 
     private async Task<string> CompareJobAsync(HostJob job, string folder)
     {
-        await _site.RunOnWebAsync("systemctl reset-failed");
+        await Site.RunOnWebAsync("systemctl reset-failed");
         var plainExitCode = await RunWithSshAsync([HostJob.Setup, job.Interference, .. job.Commands], $"{folder}/plain");
-        await _site.RunOnWebAsync("systemctl reset-failed");
+        await Site.RunOnWebAsync("systemctl reset-failed");
         await RunWithSshAsync([HostJob.Setup], $"{folder}/managed");
 
         var run = await RunJobAsync(job, $"{folder}/managed");
@@ -102,7 +87,7 @@ public sealed partial class HostRollbackSystemTests
         var plain = await ListLinesAsync($"{folder}/plain");
         var managed = await ListLinesAsync($"{folder}/managed");
         ListRecords(plain).Except(ListRecords(managed)).ShouldBeEmpty(summary);
-        (await _site.RunOnWebAsync("systemctl is-active consumer || true")).ShouldBe("active", summary);
+        (await Site.RunOnWebAsync("systemctl is-active consumer || true")).ShouldBe("active", summary);
         var exitCode = run["steps"]!.AsArray()[^1]!["exit_code"]?.GetValue<int>();
         exitCode.ShouldBe(plainExitCode, summary);
         if (job.Fails)
@@ -117,12 +102,12 @@ public sealed partial class HostRollbackSystemTests
 
     /// <summary>Lists each line with its path. What Cavra has moved aside does not count.</summary>
     private async Task<string[]> ListLinesAsync(string folder) =>
-        (await _site.RunOnWebAsync($"cd {folder} && grep -r --exclude-dir='.cavra*' --exclude='.cavra*' . . | sort")).Split('\n');
+        (await Site.RunOnWebAsync($"cd {folder} && grep -r --exclude-dir='.cavra*' --exclude='.cavra*' . . | sort")).Split('\n');
 
     private async Task<int> RunWithSshAsync(string[] commands, string folder)
     {
         var script = string.Join(" && ", commands.Select(command => $"bash -euc '{command.Replace("@", folder)}'"));
-        var status = await SetupProgramRunner.RunAsync("/", "ssh", "-F", _site.Hosts.SshConfigPath, "-p", "2222", "web-1", $"({script}) >&2; echo $?");
+        var status = await SetupProgramRunner.RunAsync("/", "ssh", "-F", Site.Hosts.SshConfigPath, "-p", "2222", "web-1", $"({script}) >&2; echo $?");
         return int.Parse(status, CultureInfo.InvariantCulture);
     }
 
@@ -132,15 +117,15 @@ public sealed partial class HostRollbackSystemTests
         var id = await StartChangeAsync("web-1", [.. job.Commands.Select(command => command.Replace("@", folder))]);
         for (var votes = 0; ; votes++)
         {
-            var run = await _site.Client.WaitUntilSettledAsync(id);
+            var run = await Site.Client.WaitUntilSettledAsync(id);
             if ($"{run["state"]}" == "paused")
-                await _site.Client.CancelSessionAsync(id);
+                await Site.Client.CancelSessionAsync(id);
             if ($"{run["state"]}" != "waiting_for_approval")
                 return run;
             votes.ShouldBeLessThan(MaxVotes);
             if (votes == 0)
                 await RunWithSshAsync([job.Interference], folder);
-            await _site.Client.ApproveStepAsync(id, (int)run["current_step"]!, voter: votes % 2 == 0 ? "approver" : "approver2");
+            await Site.Client.ApproveStepAsync(id, (int)run["current_step"]!, voter: votes % 2 == 0 ? "approver" : "approver2");
         }
     }
 }

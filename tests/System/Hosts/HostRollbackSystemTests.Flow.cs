@@ -6,8 +6,8 @@ public sealed partial class HostRollbackSystemTests
     [Fact]
     public async Task Cleanup_AfterAFailedBackup_StartsTheService_AndARetryStopsItAgain()
     {
-        await _site.RunOnWebAsync("rm -rf /srv/backup; systemctl reset-failed consumer; systemctl start consumer");
-        var run = await _site.StartAsync("""
+        await Site.RunOnWebAsync("rm -rf /srv/backup; systemctl reset-failed consumer; systemctl start consumer");
+        var run = await Site.StartAsync("""
             hosts: web-1
             become: root
             steps:
@@ -16,33 +16,33 @@ public sealed partial class HostRollbackSystemTests
               - {command: systemctl start consumer, always: true, irreversible: true}
             """);
 
-        await _site.ApproveAsync(run, "paused");
+        await Site.ApproveAsync(run, "paused");
         (await ReadConsumerStateAsync()).ShouldBe("active");
 
-        await _site.RunOnWebAsync("mkdir -p /srv/backup");
-        await _site.RunCliAsync("run", "retry", $"{run}", "--reason", "the directory exists now");
-        await _site.ApproveAsync(run, "completed");
-        (await _site.RunOnWebAsync("cat /srv/backup/state; systemctl is-active consumer")).ShouldBe("inactive\nactive");
+        await Site.RunOnWebAsync("mkdir -p /srv/backup");
+        await Site.RunCliAsync("run", "retry", $"{run}", "--reason", "the directory exists now");
+        await Site.ApproveAsync(run, "completed");
+        (await Site.RunOnWebAsync("cat /srv/backup/state; systemctl is-active consumer")).ShouldBe("inactive\nactive");
     }
 
     [Fact]
     public async Task Loop_OverEachHostsList_TreatsItemsAsData_AndSkipsAHostWithoutAny()
     {
         const string Prepare = "rm -rf ~/old; mkdir ~/old; cd ~/old; touch keep";
-        await _site.Hosts.RunCommandAsync("job-1", Prepare + "; touch 'a b.log' '$(rm keep).log' '*.log'");
-        await _site.Hosts.RunCommandAsync("job-2", Prepare);
-        var run = await _site.StartAsync("""
+        await Site.Hosts.RunCommandAsync("job-1", Prepare + "; touch 'a b.log' '$(rm keep).log' '*.log'");
+        await Site.Hosts.RunCommandAsync("job-2", Prepare);
+        var run = await Site.StartAsync("""
             hosts: [job-1, job-2]
             steps:
               - {id: find, command: [find, old, -name, "*.log"], outputs: [{name: files, type: list}]}
               - {command: [rm, --, "{{item}}"], for_each: "{{steps.find.files}}", irreversible: true}
             """);
-        await _site.WaitForAsync(run, "waiting_for_approval");
+        await Site.WaitForAsync(run, "waiting_for_approval");
 
-        (await _site.RunCliAsync("approvals", $"{run}", "--as", "approver")).ShouldContain("a b.log");
-        var session = await _site.ApproveAsync(run, "completed");
+        (await Site.RunCliAsync("approvals", $"{run}", "--as", "approver")).ShouldContain("a b.log");
+        var session = await Site.ApproveAsync(run, "completed");
 
-        (await _site.Hosts.RunCommandAsync("job-1", "ls ~/old")).Output.ShouldBe("keep\n");
+        (await Site.Hosts.RunCommandAsync("job-1", "ls ~/old")).Output.ShouldBe("keep\n");
         session["steps"]![1]!["hosts"]!.AsArray().Select(host => $"{host!["state"]}").ShouldBe(["succeeded", "skipped"]);
     }
 }

@@ -20,15 +20,15 @@ public sealed partial class HostRollbackSystemTests
     public async Task RequestFailsDuringASlowStart_RollsBackOnlyIfTheServiceNeverAnswers(string meanwhile, string timeout, string content)
     {
         const string Command = "echo /run/ready | sudo tee /etc/slow.conf && sudo systemctl restart slow && curl -fsS http://localhost:8099/";
-        await _site.RunOnWebAsync(StartSlowService);
+        await Site.RunOnWebAsync(StartSlowService);
         var run = await SubmitCommandAsync(Command, "signed", new() { ["timeout"] = timeout });
-        await _site.ApproveWithoutWaitingAsync(run);
-        await JobPoller.UntilAsync(async () => (await _site.RunCliAsync("run", "logs", $"{run}")).Contains("repeating"));
+        await Site.ApproveWithoutWaitingAsync(run);
+        await JobPoller.UntilAsync(async () => (await Site.RunCliAsync("run", "logs", $"{run}")).Contains("repeating"));
 
-        await _site.RunOnWebAsync(meanwhile);
+        await Site.RunOnWebAsync(meanwhile);
 
-        (await _site.WaitForAsync(run, "failed"))["steps"]![0]!["exit_code"]!.GetValue<int>().ShouldBe(7);
-        (await _site.RunOnWebAsync("curl -fs --noproxy '*' localhost:8099 && cat /etc/slow.conf")).ShouldBe(content);
+        (await Site.WaitForAsync(run, "failed"))["steps"]![0]!["exit_code"]!.GetValue<int>().ShouldBe(7);
+        (await Site.RunOnWebAsync("curl -fs --noproxy '*' localhost:8099 && cat /etc/slow.conf")).ShouldBe(content);
     }
 
     [Theory]
@@ -37,23 +37,23 @@ public sealed partial class HostRollbackSystemTests
     [NightlyData("sleep 600", null, "failed", 1)]
     public async Task FinalRead_ReachesTheTimeLimit_ChangeStays(string read, string? preference, string state, int stepCount)
     {
-        await _site.RunOnWebAsync("rm -f /tmp/followed");
+        await Site.RunOnWebAsync("rm -f /tmp/followed");
         var run = await SubmitCommandAsync($"cd /tmp && echo new >followed && {read}", "signed", new() { ["timeout"] = "5s" }, preference);
 
-        (await _site.ApproveAsync(run, state))["steps"]!.AsArray().Count.ShouldBe(stepCount);
+        (await Site.ApproveAsync(run, state))["steps"]!.AsArray().Count.ShouldBe(stepCount);
 
-        (await _site.RunOnWebAsync("cat /tmp/followed")).ShouldBe("new");
+        (await Site.RunOnWebAsync("cat /tmp/followed")).ShouldBe("new");
     }
 
     [Fact]
     public async Task CommandWithoutAnUndo_Fails_EndsAsItsApprovalSaysAndReleasesTheHost()
     {
-        await _site.RunOnWebAsync(@"printf '[Service]\nType=oneshot\nExecStart=/bin/false\n' >/etc/systemd/system/failing-job.service");
+        await Site.RunOnWebAsync(@"printf '[Service]\nType=oneshot\nExecStart=/bin/false\n' >/etc/systemd/system/failing-job.service");
         var run = await SubmitCommandAsync("sudo systemctl start failing-job", "web-1");
-        await _site.WaitForAsync(run, "waiting_for_approval");
-        var request = JsonNode.Parse(await _site.RunCliAsync("approvals", $"{run}", "-o", "json"))!["items"]![0]!;
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        var request = JsonNode.Parse(await Site.RunCliAsync("approvals", $"{run}", "-o", "json"))!["items"]![0]!;
 
-        await _site.ApproveAsync(run, "failed");
+        await Site.ApproveAsync(run, "failed");
 
         $"{request["failure_effect"]}".ShouldMention("ends the run");
         await ChangeAsync("web-1", ["touch /tmp/corrected"]);

@@ -4,14 +4,12 @@ namespace Cavra.Actors.SystemTests.Hosts;
 
 public sealed partial class HostRollbackSystemTests
 {
-    private readonly string _ticket = $"JOB-{Guid.NewGuid():N}";
-
     [Fact]
     public async Task UndoAll_QueuesAndWrittenRollback_RestoresFilesAndThenServicesWithOneApproval()
     {
         const string Unit = "/etc/systemd/system/consumer.service";
         const string State = $"{ListState}; cat {Unit}; ls /etc/held; tr '\\0' ' ' </proc/$(systemctl show --value -p MainPID consumer)/cmdline";
-        var start = await _site.RunOnWebAsync($"exec 2>&1; {State}");
+        var start = await Site.RunOnWebAsync($"exec 2>&1; {State}");
         var first = await ChangeAsync("signed", ["sudo sed -i s/768/1024/ /etc/nginx/nginx.conf", "sudo nginx -t && sudo systemctl reload nginx"]);
         await ChangeAsync("signed", ["sudo touch /etc/held"], rollback: "sudo rm /etc/held");
         await ChangeAsync("signed", ["sudo sed -i s/1024/2048/ /etc/nginx/nginx.conf"]);
@@ -19,25 +17,25 @@ public sealed partial class HostRollbackSystemTests
         var lasting = await ChangeAsync("signed", ["sudo truncate -s 0 /var/log/lasting"], rollback: "true");
         await ChangeAsync("signed", [$"sudo sed -i s/infinity/9999/ {Unit}", "sudo systemctl daemon-reload", "sudo systemctl restart consumer"]);
 
-        var printed = await _site.RunCliAsync("run", "undo", "--all", _ticket);
+        var printed = await Site.RunCliAsync("run", "undo", "--all", Ticket);
 
-        var undo = JsonNode.Parse(await _site.RunCliAsync("run", "list", "--ticket", _ticket, "-o", "json"))!["items"]![0]!["session_id"]!.GetValue<long>();
-        await _site.ApproveAsync(undo, "completed");
-        (await _site.RunOnWebAsync($"exec 2>&1; {State}")).ShouldBe(start);
+        var undo = JsonNode.Parse(await Site.RunCliAsync("run", "list", "--ticket", Ticket, "-o", "json"))!["items"]![0]!["session_id"]!.GetValue<long>();
+        await Site.ApproveAsync(undo, "completed");
+        (await Site.RunOnWebAsync($"exec 2>&1; {State}")).ShouldBe(start);
         printed.Split('\n').Single(line => line.StartsWith("not undone", StringComparison.Ordinal)).ShouldMention($"run {lasting} ... truncate");
-        var isEstimate = (await _site.RunCliAsync("run", "logs", $"{undo}")).Split('\n')
+        var isEstimate = (await Site.RunCliAsync("run", "logs", $"{undo}")).Split('\n')
             .ToLookup(line => line.StartsWith("before ", StringComparison.Ordinal));
         string.Join('\n', isEstimate[false]).ShouldNotContain("Warning");
         string.Join('\n', isEstimate[true]).ShouldContain("delete /etc/held");
-        var shown = await _site.RunCliAsync("run", "show", $"{first}");
+        var shown = await Site.RunCliAsync("run", "show", $"{first}");
         shown.ShouldContain($"undone by run {undo}");
         shown.ShouldNotContain("run undo");
         shown.ShouldMatch(@"(?s)approved changes.*\+events \{ worker_connections 1024");
-        (await _site.RunCliAsync("run", "hosts", $"{first}")).ShouldContain(" 2 of 2");
-        (await _site.RunCliAsync("host", "show", "signed")).ShouldNotMatch($" {undo} +{_ticket} +What would change");
+        (await Site.RunCliAsync("run", "hosts", $"{first}")).ShouldContain(" 2 of 2");
+        (await Site.RunCliAsync("host", "show", "signed")).ShouldNotMatch($" {undo} +{Ticket} +What would change");
         foreach (var path in new[] { $"{first}/undo", "undo" })
         {
-            using var again = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{path}", new() { ["ticket_id"] = _ticket });
+            using var again = await Site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{path}", new() { ["ticket_id"] = Ticket });
             (await again.Content.ReadAsStringAsync()).ShouldContain("nothing_to_undo");
         }
     }
@@ -54,12 +52,12 @@ public sealed partial class HostRollbackSystemTests
             await ChangeAsync(Hosts, ["sudo service web restart"], rollback: "sudo service web restart"),
         ];
 
-        var undo = await _site.RunCliAsync(["run", "undo", "--all", _ticket, "-o", "json", .. runs.Select(run => $"--only={run}")]);
+        var undo = await Site.RunCliAsync(["run", "undo", "--all", Ticket, "-o", "json", .. runs.Select(run => $"--only={run}")]);
 
-        await _site.ApproveAsync(JsonNode.Parse(undo)!["session_id"]!.GetValue<long>(), "completed");
+        await Site.ApproveAsync(JsonNode.Parse(undo)!["session_id"]!.GetValue<long>(), "completed");
         const string ListPorts = "sed -n 's/.*starting on port //p' /var/log/web.log";
-        (await _site.Hosts.RunCommandAsync("job-1", ListPorts)).Output.ShouldBe("443\n1444\n1443\n");
-        (await _site.Hosts.RunCommandAsync("job-2", ListPorts)).Output.ShouldBe("443\n445\n443\n");
+        (await Site.Hosts.RunCommandAsync("job-1", ListPorts)).Output.ShouldBe("443\n1444\n1443\n");
+        (await Site.Hosts.RunCommandAsync("job-2", ListPorts)).Output.ShouldBe("443\n445\n443\n");
     }
 
     [Theory]
@@ -68,7 +66,7 @@ public sealed partial class HostRollbackSystemTests
     public async Task Undo_LinkThatALaterRestartMadeLive_RepeatsTheRestart(string owner, string sudo)
     {
         var service = $"release-{owner}";
-        await _site.RunOnWebAsync($"""
+        await Site.RunOnWebAsync($"""
             mkdir -p /srv/{owner}/old /srv/{owner}/new; ln -s old /srv/{owner}/current; chown -hR {owner}: /srv/{owner}
             printf '[Service]\nWorkingDirectory=/srv/{owner}/current\nExecStart=/bin/sleep infinity\n' >/etc/systemd/system/{service}.service
             systemctl daemon-reload; systemctl start {service}
@@ -76,33 +74,11 @@ public sealed partial class HostRollbackSystemTests
         var link = await ChangeAsync("signed", [$"{sudo}ln -sfn new /srv/{owner}/current"]);
         await ChangeAsync("signed", [$"sudo systemctl restart {service}"]);
 
-        var undo = await _site.UndoAsync(link);
+        var undo = await Site.UndoAsync(link);
 
-        await _site.WaitForAsync(undo, "waiting_for_approval");
-        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldMention($"repeats ... restart of {service}");
-        await _site.ApproveAsync(undo, "completed");
-        (await _site.RunOnWebAsync($"readlink /proc/$(systemctl show --value -p MainPID {service})/cwd")).ShouldEndWith("/old");
-    }
-
-    /// <summary>Runs the commands as one approved run of the test's ticket.</summary>
-    private async Task<long> ChangeAsync(string hosts, string[] commands, string? rollback = null, string state = "completed")
-    {
-        var run = await StartChangeAsync(hosts, commands, rollback);
-        await _site.ApproveAsync(run, state);
-        return run;
-    }
-
-    private async Task<long> StartChangeAsync(string hosts, string[] commands, string? rollback = null)
-    {
-        var body = Describe(commands[0]);
-        body["then"] = new JsonArray([.. commands.Skip(1).Select(Describe)]);
-        body["ticket_id"] = _ticket;
-        body["diff"] = true;
-        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);
-        var text = await response.Content.ReadAsStringAsync();
-        return JsonNode.Parse(text)!["session_id"].ShouldNotBeNull(text).GetValue<long>();
-
-        JsonObject Describe(string command) =>
-            new() { ["command"] = command, ["hosts"] = new JsonArray([.. hosts.Split().Select(host => JsonValue.Create(host))]), ["rollback"] = rollback };
+        await Site.WaitForAsync(undo, "waiting_for_approval");
+        (await Site.RunCliAsync("run", "logs", $"{undo}")).ShouldMention($"repeats ... restart of {service}");
+        await Site.ApproveAsync(undo, "completed");
+        (await Site.RunOnWebAsync($"readlink /proc/$(systemctl show --value -p MainPID {service})/cwd")).ShouldEndWith("/old");
     }
 }

@@ -15,12 +15,12 @@ public sealed partial class HostRollbackSystemTests
         var later = await ChangeAsync("web-1", ["sudo truncate -s 0 /var/log/later"]);
         await WaitForLimitAsync(7680);
 
-        var undo = JsonNode.Parse(await _site.RunCliAsync("run", "undo", $"{edit}", "-o", "json"))!;
+        var undo = JsonNode.Parse(await Site.RunCliAsync("run", "undo", $"{edit}", "-o", "json"))!;
 
         ((long)undo["not_undone"]!.AsArray().ShouldHaveSingleItem()!["session_id"]!).ShouldBe(later);
-        await _site.WaitForAsync((long)undo["session_id"]!, "waiting_for_approval");
-        (await _site.RunCliAsync("approvals", $"{undo["session_id"]}")).ShouldMatch("(?s)truncate.*nginx -s reload");
-        await _site.ApproveAsync((long)undo["session_id"]!, "completed");
+        await Site.WaitForAsync((long)undo["session_id"]!, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{undo["session_id"]}")).ShouldMatch("(?s)truncate.*nginx -s reload");
+        await Site.ApproveAsync((long)undo["session_id"]!, "completed");
         await WaitForLimitAsync(768);
     }
 
@@ -35,15 +35,15 @@ public sealed partial class HostRollbackSystemTests
     [Fact]
     public async Task UndoAll_CopyBeforeAnIrreversibleChange_KeepsItUnlessItIsSelected()
     {
-        await _site.RunOnWebAsync("mkdir -p /srv/kept; echo data >/srv/kept/original");
+        await Site.RunOnWebAsync("mkdir -p /srv/kept; echo data >/srv/kept/original");
         string[] commands = ["sudo cp /srv/kept/original /srv/kept/copy", "sudo truncate -s 0 /srv/kept/original", "sudo touch /srv/kept/flag"];
         var run = await ChangeAsync("web-1", commands);
 
-        (await UndoTicketAsync(_ticket))["not_undone"]![0]!["detail"]!.ToString().ShouldContain($"--only {run}");
-        (await _site.RunOnWebAsync("ls /srv/kept")).ShouldBe("copy\noriginal");
+        (await UndoTicketAsync(Ticket))["not_undone"]![0]!["detail"]!.ToString().ShouldContain($"--only {run}");
+        (await Site.RunOnWebAsync("ls /srv/kept")).ShouldBe("copy\noriginal");
 
-        await UndoTicketAsync(_ticket, $"--only={run}");
-        (await _site.RunOnWebAsync("ls /srv/kept")).ShouldBe("original");
+        await UndoTicketAsync(Ticket, $"--only={run}");
+        (await Site.RunOnWebAsync("ls /srv/kept")).ShouldBe("original");
     }
 
     [Fact]
@@ -51,37 +51,37 @@ public sealed partial class HostRollbackSystemTests
     {
         const string ReadPid = "systemctl show --value -p MainPID consumer";
         await ChangeAsync("web-1", ["sudo rm -f /etc/absent", "sudo systemctl restart consumer"]);
-        var pid = await _site.RunOnWebAsync(ReadPid);
+        var pid = await Site.RunOnWebAsync(ReadPid);
 
-        var undo = JsonNode.Parse(await _site.RunCliAsync("run", "undo", "--all", _ticket, "-o", "json"))!;
+        var undo = JsonNode.Parse(await Site.RunCliAsync("run", "undo", "--all", Ticket, "-o", "json"))!;
 
-        await _site.WaitForAsync((long)undo["session_id"]!, "completed");
-        (await _site.RunOnWebAsync(ReadPid)).ShouldBe(pid);
+        await Site.WaitForAsync((long)undo["session_id"]!, "completed");
+        (await Site.RunOnWebAsync(ReadPid)).ShouldBe(pid);
     }
 
     [Fact]
     public async Task UndoAll_AfterAnOlderTicketWasUndone_DoesNotBringItBack()
     {
         const string State = "cd /srv/shared; stat -c '%n %a' *; cat *";
-        var start = await _site.RunOnWebAsync($"mkdir -p /srv/shared; cd /srv/shared; echo old | tee lines mode own >/dev/null; {State}");
+        var start = await Site.RunOnWebAsync($"mkdir -p /srv/shared; cd /srv/shared; echo old | tee lines mode own >/dev/null; {State}");
         await ChangeAsync("web-1", ["sudo sed -i s/old/first/ /srv/shared/lines && sudo chmod 666 /srv/shared/mode"]);
         var edit = "sudo sed -i 1isecond /srv/shared/lines /srv/shared/mode /srv/shared/own";
-        var second = await _site.StartAsync($"steps: [{{command: {edit}, hosts: web-1, rollback: auto}}]");
-        await _site.ApproveAsync(second, "completed");
-        await UndoTicketAsync(_ticket);
+        var second = await Site.StartAsync($"steps: [{{command: {edit}, hosts: web-1, rollback: auto}}]");
+        await Site.ApproveAsync(second, "completed");
+        await UndoTicketAsync(Ticket);
 
-        await _site.ApproveAsync(await _site.UndoAsync(second), "completed");
+        await Site.ApproveAsync(await Site.UndoAsync(second), "completed");
 
-        (await _site.RunOnWebAsync(State)).ShouldBe(start);
+        (await Site.RunOnWebAsync(State)).ShouldBe(start);
     }
 
     private async Task<JsonNode> UndoTicketAsync(string ticket, params string[] options)
     {
-        var undo = JsonNode.Parse(await _site.RunCliAsync(["run", "undo", "--all", ticket, "-o", "json", .. options]))!;
-        await _site.ApproveAsync((long)undo["session_id"]!, "completed");
+        var undo = JsonNode.Parse(await Site.RunCliAsync(["run", "undo", "--all", ticket, "-o", "json", .. options]))!;
+        await Site.ApproveAsync((long)undo["session_id"]!, "completed");
         return undo;
     }
 
     private Task WaitForLimitAsync(int limit) => new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100))
-        .UntilAsync(async () => await _site.RunOnWebAsync("curl -s --noproxy '*' localhost") == $"worker_connections {limit}");
+        .UntilAsync(async () => await Site.RunOnWebAsync("curl -s --noproxy '*' localhost") == $"worker_connections {limit}");
 }

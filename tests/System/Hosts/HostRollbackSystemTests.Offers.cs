@@ -4,8 +4,6 @@ namespace Cavra.Actors.SystemTests.Hosts;
 
 public sealed partial class HostRollbackSystemTests
 {
-    private const string UnknownCheck = "/srv/check-settings";
-
     [Fact]
     public async Task UndoOffer_AfterAnUnknownProgram_RestoresEdits_AndLeavesTheBackupToTheRequester()
     {
@@ -18,9 +16,9 @@ public sealed partial class HostRollbackSystemTests
 
         $"{released["code"]}".ShouldBe("nothing_to_undo");
         $"{offer["undone"]!.AsArray().ShouldHaveSingleItem()}".ShouldStartWith("sed");
-        (await _site.RunOnWebAsync($"cd {folder}; cat app.conf data.bak")).Trim().ShouldBe("workers=5\norders");
+        (await Site.RunOnWebAsync($"cd {folder}; cat app.conf data.bak")).Trim().ShouldBe("workers=5\norders");
         await UndoAsync(ListSelectionIds(offer).ShouldHaveSingleItem());
-        (await _site.RunOnWebAsync($"ls {folder}")).Trim().ShouldBe("app.conf\ndata");
+        (await Site.RunOnWebAsync($"ls {folder}")).Trim().ShouldBe("app.conf\ndata");
     }
 
     [Fact]
@@ -29,16 +27,16 @@ public sealed partial class HostRollbackSystemTests
         var folder = await CreateJobFolderAsync("mkdir 1 2 empty; touch 1/gone-a 1/gone-b; ln -s 1 current; echo old >release");
         await ChangeAsync("signed", [$"ln -sfn 2 {folder}/current", $"sed -i s/old/new/ {folder}/release"]);
         var mirror = await StartChangeAsync("signed", [$"rsync -av --delete {folder}/empty/ {folder}/1/ && rmdir {folder}/1"]);
-        await _site.WaitForAsync(mirror, "waiting_for_approval");
-        (await _site.RunCliAsync("approvals", $"{mirror}")).ShouldMatch("(?s)destroys data.*delete 2 entries.*gone-a");
-        await _site.ApproveAsync(mirror, "completed");
+        await Site.WaitForAsync(mirror, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{mirror}")).ShouldMatch("(?s)destroys data.*delete 2 entries.*gone-a");
+        await Site.ApproveAsync(mirror, "completed");
 
         var offer = await PostUndoAsync("undo/preview", new());
         var undo = await UndoAsync(ListSelectionIds(offer));
 
         offer["undone"]!.AsArray().ShouldBeEmpty();
-        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldMention("current stays ... missing");
-        (await _site.RunOnWebAsync($"cd {folder}; readlink current; cat release")).Trim().ShouldBe("2\nold");
+        (await Site.RunCliAsync("run", "logs", $"{undo}")).ShouldMention("current stays ... missing");
+        (await Site.RunOnWebAsync($"cd {folder}; readlink current; cat release")).Trim().ShouldBe("2\nold");
     }
 
     /// <summary>The oracle is the host: every record that exists before the undo must exist after it, outside Cavra's own copies.</summary>
@@ -66,7 +64,7 @@ public sealed partial class HostRollbackSystemTests
         var offer = await PostUndoAsync("undo/preview", new());
         await UndoAsync();
 
-        var state = await _site.RunOnWebAsync($"cat {folder}/* | sort -u");
+        var state = await Site.RunOnWebAsync($"cat {folder}/* | sort -u");
         state.Trim().ShouldBe("record-0\nrecord-1\nrecord-2\nrecord-3\nsize=1", string.Join('\n', commands));
         (offer["undone"]!.AsArray().Count, ListSelectionIds(offer).Length).ShouldBe((jobCount, jobCount), "undone and withheld");
     }
@@ -78,7 +76,7 @@ public sealed partial class HostRollbackSystemTests
             mkdir 1 2; ln -s 1 current; echo port=1 | tee app.conf old.conf rooted.conf .env >inplace.conf; chmod 600 .env
             """, owner: "nobody");
         var listState = $"cd {folder} || exit; find . -mindepth 1 -printf '%p %y %m %u:%g %l\\n' | sort; head *.conf .env; stat -c '%i %y' inplace.conf";
-        var start = await _site.RunOnWebAsync(listState);
+        var start = await Site.RunOnWebAsync(listState);
         string[] commands =
         [
             $"sudo sed -i.bak s/1/2/ {folder}/app.conf", $"sudo sed -i s/1/2/ {folder}/.env {folder}/rooted.conf",
@@ -86,14 +84,14 @@ public sealed partial class HostRollbackSystemTests
             $"sudo ln -sfn 2 {folder}/current && sudo systemctl reload nginx && false",
         ];
         var run = await StartChangeAsync("signed", commands);
-        await _site.WaitForAsync(run, "waiting_for_approval");
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldNotContain("no automatic undo");
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldNotContain("no automatic undo");
 
-        await _site.ApproveAsync(run, "failed");
+        await Site.ApproveAsync(run, "failed");
 
-        (await _site.RunOnWebAsync($"readlink {folder}/current")).Trim().ShouldBe("2");
+        (await Site.RunOnWebAsync($"readlink {folder}/current")).Trim().ShouldBe("2");
         await UndoAsync();
-        (await _site.RunOnWebAsync(listState)).ShouldBe(start);
+        (await Site.RunOnWebAsync(listState)).ShouldBe(start);
     }
 
     [Theory]
@@ -102,17 +100,17 @@ public sealed partial class HostRollbackSystemTests
     public async Task Undo_AnotherUserReplacesThePathWithALink_RootDoesNotFollowIt(string swap, string state)
     {
         var folder = await CreateJobFolderAsync("mkdir app; echo port=1 >app/app.conf");
-        await _site.RunOnWebAsync($"cd {folder} || exit; mkdir -m 700 victim; echo hidden-text >victim/app.conf");
+        await Site.RunOnWebAsync($"cd {folder} || exit; mkdir -m 700 victim; echo hidden-text >victim/app.conf");
         await ChangeAsync("signed", [$"echo port=2 | sudo tee {folder}/app/app.conf"]);
-        await _site.RunOnWebAsync($"cd {folder} || exit; {swap}");
+        await Site.RunOnWebAsync($"cd {folder} || exit; {swap}");
 
         var undo = (long)(await PostUndoAsync("undo", new()))["session_id"]!;
-        await _site.ApproveAsync(undo, state);
+        await Site.ApproveAsync(undo, state);
 
-        (await _site.RunOnWebAsync($"cat {folder}/victim/app.conf")).Trim().ShouldBe("hidden-text");
-        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldNotContain("hidden-text");
+        (await Site.RunOnWebAsync($"cat {folder}/victim/app.conf")).Trim().ShouldBe("hidden-text");
+        (await Site.RunCliAsync("run", "logs", $"{undo}")).ShouldNotContain("hidden-text");
         if (state == "paused")
-            await _site.RunCliAsync("run", "cancel", $"{undo}", "--reason", "the path is gone");
+            await Site.RunCliAsync("run", "cancel", $"{undo}", "--reason", "the path is gone");
     }
 
     [Fact]
@@ -123,22 +121,9 @@ public sealed partial class HostRollbackSystemTests
         var run = await ChangeAsync("signed", [$"sed -i s/1/2/ {folder}/.env"]);
         var undo = await UndoAsync();
 
-        (await _site.RunCliAsync("run", "logs", $"{run}")).ShouldMention("No diff ... credentials");
-        (await _site.RunCliAsync("run", "logs", $"{undo}")).ShouldNotContain("plain-text");
-        (await _site.RunOnWebAsync($"cat {folder}/.env")).ShouldStartWith("TAG=1");
-    }
-
-    [Fact]
-    public async Task Restart_ServiceThatDiesAtOnce_IsReported()
-    {
-        await _site.RunOnWebAsync("""
-            printf '[Service]\nExecStart=/bin/sh -c "sleep 0.2; exit 1"\n' >/etc/systemd/system/brief.service; systemctl daemon-reload
-            """);
-
-        var run = await ChangeAsync("signed", ["sudo systemctl restart brief"]);
-
-        (await _site.RunCliAsync("run", "logs", $"{run}")).ShouldMention("brief.service did not stay up");
-        await _site.RunOnWebAsync("systemctl reset-failed brief");
+        (await Site.RunCliAsync("run", "logs", $"{run}")).ShouldMention("No diff ... credentials");
+        (await Site.RunCliAsync("run", "logs", $"{undo}")).ShouldNotContain("plain-text");
+        (await Site.RunOnWebAsync($"cat {folder}/.env")).ShouldStartWith("TAG=1");
     }
 
     [Fact]
@@ -146,37 +131,27 @@ public sealed partial class HostRollbackSystemTests
     {
         await ChangeAsync("signed", ["sudo useradd -m newcomer", "sudo -u newcomer touch /home/newcomer/ready"]);
 
-        (await _site.RunOnWebAsync("stat -c %U /home/newcomer/ready")).Trim().ShouldBe("newcomer");
+        (await Site.RunOnWebAsync("stat -c %U /home/newcomer/ready")).Trim().ShouldBe("newcomer");
+    }
+
+    [Fact]
+    public async Task UndoOffer_QueueOnTwoHosts_NamesBoth()
+    {
+        JsonObject CreateLine(string command) => new() { ["command"] = command, ["hosts"] = new JsonArray("job-1,job-2") };
+        var request = CreateLine("touch offered-copy && cp offered-copy offered-copy.bak");
+        request["then"] = new JsonArray(CreateLine("sync"), CreateLine("touch offered-marker"));
+        request["host_by_host"] = true;
+        request["ticket_id"] = Ticket;
+        using var response = await Site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", request);
+        await Site.ApproveAsync((long)JsonNode.Parse(await response.Content.ReadAsStringAsync())!["session_id"]!, "completed");
+
+        var offer = await PostUndoAsync("undo/preview", new());
+
+        var choices = offer["not_undone"]!.AsArray().Where(change => change!["selection_id"] is not null).Select(change => $"{change!["name"]}");
+        choices.Distinct().ShouldHaveSingleItem().ShouldEndWith("(job-1, job-2)");
+        $"{offer["undone"]!.AsArray().ShouldHaveSingleItem()}".ShouldEndWith("(job-1, job-2)");
     }
 
     private static string[] ListSelectionIds(JsonNode offer) =>
         [.. offer["not_undone"]!.AsArray().Select(change => (string?)change!["selection_id"]).OfType<string>()];
-
-    /// <summary>Creates a folder, and a program that removes the files in its arguments without Cavra knowing.</summary>
-    private async Task<string> CreateJobFolderAsync(string setup, string owner = "deploy")
-    {
-        var folder = $"/srv/{_ticket}";
-        await _site.RunOnWebAsync($$"""
-            set -e; mkdir -p {{folder}}; cd {{folder}}
-            printf '#!/bin/sh\nrm -f "$@"\n' >{{UnknownCheck}}; chmod 755 {{UnknownCheck}}
-            {{setup}}
-            find {{folder}} ! -name rooted.conf -exec chown -h {{owner}}: {} +
-            """);
-        return folder;
-    }
-
-    private async Task<long> UndoAsync(params string[] selectionIds)
-    {
-        var started = await PostUndoAsync("undo", new() { ["also_undo"] = new JsonArray([.. selectionIds.Select(id => JsonValue.Create(id))]) });
-        var undo = started["session_id"].ShouldNotBeNull(started.ToJsonString()).GetValue<long>();
-        await _site.ApproveAsync(undo, "completed");
-        return undo;
-    }
-
-    private async Task<JsonNode> PostUndoAsync(string route, JsonObject body)
-    {
-        body["ticket_id"] = _ticket;
-        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, $"/api/v1/executions/{route}", body);
-        return JsonNode.Parse(await response.Content.ReadAsStringAsync())!;
-    }
 }

@@ -8,35 +8,35 @@ public sealed partial class HostRollbackSystemTests
     public async Task RejectedCommand_RequestedAgain_IsApprovedAndUndoneByItsTicket()
     {
         string[] request = ["do", "--ticket", "AGAIN-1", "--hosts", "web-1", "--detach", "touch /home/deploy/again"];
-        await _site.RunCliAsync("investigate", "AGAIN-1", "--env", "prod", "--reason", "a second try");
+        await Site.RunCliAsync("investigate", "AGAIN-1", "--env", "prod", "--reason", "a second try");
         await RequestAsync();
-        await _site.RunCliAsync("reject", "AGAIN-1", "--comment", "not now");
+        await Site.RunCliAsync("reject", "AGAIN-1", "--comment", "not now");
         var run = await RequestAsync();
 
-        await _site.RunCliAsync("approve", "AGAIN-1");
-        await _site.WaitForAsync(run, "completed");
-        await _site.RunCliAsync("run", "undo", "AGAIN-1", "-o", "json");
+        await Site.RunCliAsync("approve", "AGAIN-1");
+        await Site.WaitForAsync(run, "completed");
+        await Site.RunCliAsync("run", "undo", "AGAIN-1", "-o", "json");
         var undo = await FindPendingAsync();
-        await _site.ApproveAsync(undo, "completed");
+        await Site.ApproveAsync(undo, "completed");
 
-        var timeline = await _site.RunCliAsync("investigate", "AGAIN-1");
-        await _site.RunCliAsync("run", "cancel", "AGAIN-1", "--reason", "replaced");
-        await _site.RunCliAsync("investigate", "AGAIN-1", "--close", "done");
+        var timeline = await Site.RunCliAsync("investigate", "AGAIN-1");
+        await Site.RunCliAsync("run", "cancel", "AGAIN-1", "--reason", "replaced");
+        await Site.RunCliAsync("investigate", "AGAIN-1", "--close", "done");
         timeline.ShouldMention("again ... rejected");
         timeline.ShouldMention($"undone by run {undo} ... run {run}");
 
         async Task<long> RequestAsync()
         {
-            await _site.RunCliAsync(request);
+            await Site.RunCliAsync(request);
             return await FindPendingAsync();
         }
 
         async Task<long> FindPendingAsync()
         {
             JsonArray pending = [];
-            await EditPoller.UntilAsync(async () =>
+            await JobPoller.UntilAsync(async () =>
             {
-                var output = await _site.RunCliAsync("approvals", "AGAIN-1", "-o", "json");
+                var output = await Site.RunCliAsync("approvals", "AGAIN-1", "-o", "json");
                 pending = JsonNode.Parse(output[output.IndexOf('{', StringComparison.Ordinal)..])!["items"]!.AsArray();
                 return pending.Count > 0;
             });
@@ -49,17 +49,17 @@ public sealed partial class HostRollbackSystemTests
     [InlineData("old-down", "still_failing")]
     public async Task Rollback_RepeatsTheCheck_WhoseResultIsTheOutcome(string content, string outcome)
     {
-        await _site.RunOnWebAsync($"echo {content} >/etc/{outcome}.conf");
-        var run = await _site.StartAsync($$"""
+        await Site.RunOnWebAsync($"echo {content} >/etc/{outcome}.conf");
+        var run = await Site.StartAsync($$"""
             hosts: web-1
             steps:
               - {command: sed -i s/old/new/ /etc/{{outcome}}.conf, become: root, rollback: auto}
               - {command: grep -q old-healthy /etc/{{outcome}}.conf, on_failure: rollback}
             """);
 
-        var session = await _site.ApproveAsync(run, "failed");
+        var session = await Site.ApproveAsync(run, "failed");
 
         $"{session["recap"]!["outcome"]}".ShouldBe(outcome);
-        (await _site.RunCliAsync("run", "list", "--search", $"{outcome}.conf", "-o", "json")).ShouldContain($"\"{outcome}\"");
+        (await Site.RunCliAsync("run", "list", "--search", $"{outcome}.conf", "-o", "json")).ShouldContain($"\"{outcome}\"");
     }
 }

@@ -5,7 +5,7 @@ namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>
 /// A host with its own network, on which systemd runs the distribution's <c>ssh.service</c>. It is in the inventory as <c>gate</c> with a key,
-/// and as <c>gate-signed</c> with certificates. It starts on first use, and has firewall programs in the nightly run.
+/// and as <c>gate-signed</c> with certificates. It starts on first use. Only the nightly run enables its <c>ufw</c>.
 /// </summary>
 public sealed class LockoutHost : IAsyncDisposable
 {

@@ -69,6 +69,87 @@ public sealed class LiveHostRollbackTests(SandboxFixture sandbox, LiveHost host)
         (await host.ListRunningAsync()).ShouldBe(LiveHost.AllUp);
     }
 
+    [SshHostsFact]
+    public async Task Rollback_DisabledAndStoppedService_RestoresLinksAndDependents()
+    {
+        const string ListLinks = "find /etc/systemd/system -type l -printf '%p %l\n' | sort";
+        await using var rig = await host.CreateRigAsync(sandbox);
+        var start = await host.RunAsync($"ln -sf ../store.service /etc/systemd/system/started.service.wants/; {ListLinks}");
+        await RunStepsAsync(rig, FormatStep("systemctl disable --now store"), FormatStep("systemctl enable store"));
+        (await host.ListRunningAsync()).ShouldNotMatch("store|front");
+        (await host.RunAsync(ListLinks)).ShouldNotBe(start);
+
+        (await rig.RollBackAsync(2)).Detail.ShouldBeNull(rig.Output);
+
+        (await host.ListRunningAsync(), await host.RunAsync(ListLinks)).ShouldBe((LiveHost.AllUp, start));
+    }
+
+    [SshHostsFact]
+    public async Task Rollback_StartedServiceIsNowNeeded_SaysThatItStays()
+    {
+        await using var rig = await host.CreateRigAsync(sandbox);
+        await host.RunAsync("systemctl stop store");
+        await RunStepsAsync(rig, FormatStep("systemctl start store"));
+        await host.RunAsync("systemctl start front");
+
+        (await rig.RollBackAsync(1)).Detail.ShouldBeNull(rig.Output);
+
+        rig.Output.ShouldMention("Warning: store.service ... need it");
+        (await host.ListRunningAsync()).ShouldBe(LiveHost.AllUp);
+    }
+
+    [SshHostsFact]
+    public async Task Step_RestartedServiceDiesAtOnce_Warns()
+    {
+        await using var rig = await host.CreateRigAsync(sandbox);
+        await host.RunAsync("""
+            printf '[Service]\nExecStart=/bin/sh -c "sleep 0.2; exit 1"\n' >/run/systemd/system/brief.service; systemctl daemon-reload
+            """);
+
+        await RunStepsAsync(rig, FormatStep("systemctl restart brief"));
+
+        rig.Output.ShouldMention("brief.service did not stay up");
+    }
+
+    [SshHostsTheory]
+    [InlineData("chgrp -R 1 /srv/mounting")]
+    [InlineData("mv /srv/mounting /srv/moved")]
+    public async Task Step_DirectoryContainsAMount_IsRefused(string command)
+    {
+        await using var rig = await host.CreateRigAsync(sandbox);
+        await host.RunAsync("mkdir -p /srv/mounting/disk; mount -t tmpfs none /srv/mounting/disk");
+        rig.Plan("root", FormatStep(command)).ShouldBeNull();
+
+        var result = await rig.RunAsync(1);
+
+        (await host.RunAsync("stat -c %g /srv/mounting /srv/mounting/disk; umount /srv/mounting/disk")).ShouldBe("0\n0");
+        result.Outcome.ShouldBe(StepOutcome.NotRun);
+        result.Detail.ShouldMention("/srv/mounting/disk ... mount point");
+    }
+
+    [SshHostsFact]
+    public async Task Signal_ProcessIdIsReusedAfterThePreview_IsNotSent()
+    {
+        // clone3 can choose a process's ID in the host's own namespace.
+        const string StartProcess = """
+            python3 -c 'import ctypes, os
+            pid = ctypes.c_int(30123)
+            arguments = (ctypes.c_uint64 * 10)(0, 0, 0, 0, 17, 0, 0, 0, ctypes.addressof(pid), 1)
+            if ctypes.PyDLL(None).syscall(435, arguments, 80) == 0: os.execvp("sleep", ["sleep", "600"])' </dev/null >/dev/null 2>&1
+            ps -o pid= 30123 || true
+            """;
+        await using var rig = await host.CreateRigAsync(sandbox);
+        Assert.SkipWhen((await host.RunAsync(StartProcess)).Length == 0, "needs Python and clone3");
+        rig.Plan("root", "{command: kill 30123, preview: auto, irreversible: true}").ShouldBeNull();
+        (await rig.RunAsync(1)).Detail.ShouldBeNull();
+        rig.Matches.Lists.ShouldHaveSingleItem().Count.ShouldBe(1);
+        await host.RunAsync($"kill 30123; timeout 60 tail -s 0.05 --pid=30123 -f /dev/null\n{StartProcess}");
+
+        (await rig.RunAsync(2)).Outcome.ShouldNotBe(StepOutcome.Succeeded);
+
+        (await host.RunAsync("ps -o args= 30123")).ShouldBe("sleep 600");
+    }
+
     [SshHostsTheory]
     [InlineData("systemctl restart nginx", StepOutcome.Succeeded)]
     [InlineData("sed -i s/768/many/ /etc/nginx/nginx.conf; nginx -t && systemctl restart nginx; true", StepOutcome.Succeeded)]

@@ -21,7 +21,7 @@ case $1 in
     write_unit login Before=started.service Wants=dbus.service After=dbus.service '[Service]' Type=notify RuntimeDirectory=sshd \
       'ExecStart=/usr/sbin/sshd -D -p 2222'
     write_unit store '[Service]' RuntimeDirectory=store 'ExecStartPre=/bin/grep -q good /etc/store.conf' 'ExecStart=/live store' \
-      'ExecStartPost=/bin/sh -c "until [ -e /run/store/ready ]; do sleep 0.02; done"'
+      'ExecStartPost=/bin/sh -c "until [ -e /run/store/ready ]; do sleep 0.02; done"' '[Install]' WantedBy=multi-user.target
     write_unit front Requires=store.service After=store.service '[Service]' "$idle"
     # It needs the store without declaring that.
     write_unit app '[Service]' 'ExecStartPre=/bin/test -e /run/store/ready' "$idle"

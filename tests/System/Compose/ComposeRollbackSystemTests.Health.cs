@@ -3,7 +3,7 @@ using Cavra.Actors.SystemTests.Hosts;
 namespace Cavra.Actors.SystemTests.Compose;
 
 /// <summary>What a default rollback does to an unhealthy release. Version 3 serves, but fails its check until <c>/healthy</c> exists.</summary>
-public sealed partial class ComposeSystemTests
+public sealed partial class ComposeRollbackSystemTests
 {
     private const string UnhealthyUpgrade = "sed -i s/shop:1/shop:3/ compose.yaml";
     private const string Heal = "docker exec shop-api-1 sh -c 'echo >/healthy'";
@@ -24,13 +24,13 @@ public sealed partial class ComposeSystemTests
     public async Task NewImageWithData_RunFails_ReleaseStaysUntilItIsUndone(string lines, string versions)
     {
         await StartShopAsync();
-        var run = await _site.SubmitAsync(lines, timeout: ShortTimeout);
+        var run = await Site.SubmitAsync(lines, timeout: ShortTimeout);
 
-        (await _site.ApproveAsync(run, "failed")).ShouldMention("stay ... migrated");
+        (await Site.ApproveAsync(run, "failed")).ShouldMention("stay ... migrated");
 
         (await ReadVersionsAsync()).ShouldBe(versions);
-        (await _site.RunAsync("cat compose.yaml")).ShouldNotBe(Shop);
-        await _site.ApproveAsync(await _site.UndoAsync(run), "completed");
+        (await Site.RunAsync("cat compose.yaml")).ShouldNotBe(Shop);
+        await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
         (await ReadVersionsAsync()).ShouldBe("1 1");
     }
 
@@ -38,14 +38,14 @@ public sealed partial class ComposeSystemTests
     public async Task SlowStartBesideAFailingJob_Completes()
     {
         await StartShopAsync($"{WithoutData}; {WithFailingJob}");
-        await _site.RunAsync("docker wait shop-setup-1");
-        var run = await _site.SubmitAsync($"{UnhealthyUpgrade} && {Up}");
-        await _site.ApproveWithoutWaitingAsync(run);
-        await ComposeFixture.RunPoller.UntilAsync(async () => (await _site.RunCliAsync("run", "logs", $"{run}")).Contains("api-1 is unhealthy"));
+        await Site.RunAsync("docker wait shop-setup-1");
+        var run = await Site.SubmitAsync($"{UnhealthyUpgrade} && {Up}");
+        await Site.ApproveWithoutWaitingAsync(run);
+        await ComposeFixture.RunPoller.UntilAsync(async () => (await Site.RunCliAsync("run", "logs", $"{run}")).Contains("api-1 is unhealthy"));
 
-        await _site.RunAsync(Heal);
+        await Site.RunAsync(Heal);
 
-        await _site.WaitForAsync(run, "completed");
+        await Site.WaitForAsync(run, "completed");
         (await ReadVersionsAsync()).ShouldBe("3 1");
     }
 
@@ -58,9 +58,9 @@ public sealed partial class ComposeSystemTests
     public async Task FailedRelease_IsRolledBackOnlyIfThatRestoresAService(string setup, string lines, string versions)
     {
         await StartShopAsync(WithoutData);
-        await _site.RunAsync(setup);
+        await Site.RunAsync(setup);
 
-        await _site.ApproveAsync(await _site.SubmitAsync(lines, timeout: ShortTimeout), "failed");
+        await Site.ApproveAsync(await Site.SubmitAsync(lines, timeout: ShortTimeout), "failed");
 
         (await ReadVersionsAsync()).ShouldBe(versions);
     }
@@ -73,18 +73,18 @@ public sealed partial class ComposeSystemTests
     {
         await StartShopAsync();
         await using var terminal = new TmuxTerminal();
-        await terminal.StartAsync(_site.Installation, "true", "shell", "signed");
-        var prompt = new PromptDriver(terminal, _site.Client);
+        await terminal.StartAsync(Site.Installation, "true", "shell", "signed");
+        var prompt = new PromptDriver(terminal, Site.Client);
         await prompt.PasteAsync($"cd {ComposeFixture.Folder}", "page=ready", Upgrade, $"{Up} && curl -fsS 127.0.0.1:8081/$page", "touch done");
         await terminal.EnterAsync(":submit", "waiting for approval");
-        await _site.ApproveWithoutWaitingAsync(long.Parse(terminal.Screen.Split(' ')[^1], CultureInfo.InvariantCulture));
+        await Site.ApproveWithoutWaitingAsync(long.Parse(terminal.Screen.Split(' ')[^1], CultureInfo.InvariantCulture));
         (await terminal.WaitForAsync("[k]eep")).ShouldMention("may have migrated");
         await terminal.EnterAsync("c", "[k]eep");
-        await _site.RunAsync("docker exec shop-api-1 sh -c 'echo >/www/ready'");
+        await Site.RunAsync("docker exec shop-api-1 sh -c 'echo >/www/ready'");
 
         await terminal.EnterAsync(answer, $"signed:{ComposeFixture.Folder}");
 
         (await ReadVersionsAsync()).ShouldBe(versions);
-        (await _site.RunAsync("ls done || true")).ShouldBe(laterLine);
+        (await Site.RunAsync("ls done || true")).ShouldBe(laterLine);
     }
 }

@@ -3,12 +3,12 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.SystemTests.Compose;
 
 /// <summary>Compares each preview with what the same commands then do without Cavra.</summary>
-public sealed partial class ComposeSystemTests
+public sealed partial class ComposeApprovalSystemTests
 {
     [Fact]
     public async Task Preview_RelatedServices_EqualsWhatComposeDoes()
     {
-        await _site.ResetAsync("""
+        await Site.ResetAsync("""
             x-base: &base {image: "127.0.0.1:5000/shop:2", network_mode: host}
             services:
               db: {<<: *base, image: "127.0.0.1:5000/shop:1", volumes: [/scratch]}
@@ -28,14 +28,14 @@ public sealed partial class ComposeSystemTests
     [Fact]
     public async Task Preview_PullReplacesOneOfManyContainers_NamesItsLostFiles()
     {
-        await _site.ResetAsync("""
+        await Site.ResetAsync("""
             services:
               api: {image: "127.0.0.1:5000/shop:2", network_mode: host, scale: 15}
               web: {image: "127.0.0.1:5000/shop:1", network_mode: host, depends_on: [api]}
             """);
-        await _site.RunAsync($"{Up}; docker exec shop-web-1 sh -c 'echo x >/tmp/upload'; {Upgrade}");
+        await Site.RunAsync($"{Up}; docker exec shop-web-1 sh -c 'echo x >/tmp/upload'; {Upgrade}");
 
-        (await _site.WaitForAsync(await _site.SubmitAsync($"{Up} --pull always"), Waiting)).ShouldMention("web loses ... /tmp/upload");
+        (await Site.WaitForAsync(await Site.SubmitAsync($"{Up} --pull always"), Waiting)).ShouldMention("web loses ... /tmp/upload");
     }
 
     /// <summary>Each folder has a <c>compose.yaml</c> for the host's network, in which some services use the image <c>shop:1</c>.</summary>
@@ -47,9 +47,9 @@ public sealed partial class ComposeSystemTests
         foreach (var project in Directory.GetDirectories(folder).Order(StringComparer.Ordinal))
         {
             TestContext.Current.TestOutputHelper!.WriteLine(project);
-            await _site.ResetAsync("");
+            await Site.ResetAsync("");
             var archive = await Testing.SetupProgramRunner.RunAsync(project, "sh", "-c", "tar cz . | base64 -w 0");
-            await _site.RunAsync($"echo {archive} | base64 -d | tar xz");
+            await Site.RunAsync($"echo {archive} | base64 -d | tar xz");
             await CompareAsync(Up, $"{Upgrade}\ndocker compose pull && {Up}");
         }
     }
@@ -73,15 +73,15 @@ public sealed partial class ComposeSystemTests
         var before = await ReadContainersAsync("true");
         foreach (var lines in queues)
         {
-            var run = await _site.SubmitAsync(lines);
-            var request = await _site.WaitForAsync(run, Waiting);
+            var run = await Site.SubmitAsync(lines);
+            var request = await Site.WaitForAsync(run, Waiting);
             var entries = EntryRegex().Matches(request);
-            await _site.Client.CancelSessionAsync(run);
+            await Site.Client.CancelSessionAsync(run);
 
             var after = await ReadContainersAsync(lines);
 
             var real = before.Concat(after).Select(service => service.Key).Distinct(StringComparer.Ordinal)
-                .Where(service => _site.ReportsVersion || !request.Contains($"not known yet  {service}: ", StringComparison.Ordinal))
+                .Where(service => Site.ReportsVersion || !request.Contains($"not known yet  {service}: ", StringComparison.Ordinal))
                 .Select(service => (Action: NameChange([.. before[service]], [.. after[service]]), service))
                 .Where(change => change.Action is not null).Select(change => $"{change.Action} {change.service}").ToList();
             real.ShouldNotBeEmpty(lines);
@@ -93,7 +93,7 @@ public sealed partial class ComposeSystemTests
     private async Task<ILookup<string, string[]>> ReadContainersAsync(string firstCommands)
     {
         const string Format = """{{index .Config.Labels "com.docker.compose.service"}} {{.Id}} {{.State.Running}} {{.State.StartedAt}}""";
-        var output = await _site.RunAsync($"({firstCommands}) >&2; docker ps -aq | xargs -r docker inspect -f '{Format}' | sort");
+        var output = await Site.RunAsync($"({firstCommands}) >&2; docker ps -aq | xargs -r docker inspect -f '{Format}' | sort");
         var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' '));
         return lines.ToLookup(fields => fields[0], StringComparer.Ordinal);
     }

@@ -4,7 +4,7 @@ using Cavra.Actors.SystemTests.Callers;
 namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>Tests what the inspection before an approval shows, and to whom.</summary>
-public sealed partial class HostRollbackSystemTests
+public sealed partial class HostApprovalSystemTests
 {
     private const string InspectedFiles = """
         rm -rf /srv/seen; mkdir -p /srv/seen/app; cd /srv/seen; chown nobody app
@@ -22,24 +22,24 @@ public sealed partial class HostRollbackSystemTests
         string command, string reversal, string shown, string? shownForRunbook = null)
     {
         const string ListFiles = "cd /srv/seen; find . -type f -exec sha256sum {} + | sort";
-        var expected = await _site.RunOnWebAsync($"({InspectedFiles}); {command.Replace("sudo ", "", StringComparison.Ordinal)} >/dev/null; {ListFiles}");
+        var expected = await Site.RunOnWebAsync($"({InspectedFiles}); {command.Replace("sudo ", "", StringComparison.Ordinal)} >/dev/null; {ListFiles}");
         var effects = new HashSet<string>();
         // In another user's directory, only a typed command has an undo.
         var isRunbookIrreversible = reversal == "none" || command.Contains("/app/", StringComparison.Ordinal);
-        var table = new CallerTable(_site.Installation, _site.Client, "hosts", "web-1")
+        var table = new CallerTable(Site.Installation, Site.Client, "hosts", "web-1")
         {
             RunbookRollback = isRunbookIrreversible ? "irreversible: true" : "rollback: auto",
         };
         foreach (var caller in table.Callers)
         {
-            await _site.RunOnWebAsync(InspectedFiles);
+            await Site.RunOnWebAsync(InspectedFiles);
 
             var (review, request, session) = await table.RunAsync(caller, command);
 
             review.ShouldContain(caller == "runbook" ? shownForRunbook ?? shown : shown, customMessage: caller);
             if (caller != "runbook")
                 effects.Add(request["steps"]![0]!["effect"]!.ToJsonString());
-            (await _site.RunOnWebAsync(ListFiles)).ShouldBe(expected, caller);
+            (await Site.RunOnWebAsync(ListFiles)).ShouldBe(expected, caller);
             (session["undoable_until"] is null).ShouldBe(caller == "runbook" ? isRunbookIrreversible : reversal == "none", caller);
             if (caller != "script")
                 session["steps"]!.AsArray().Count.ShouldBe(1, caller);
@@ -55,18 +55,18 @@ public sealed partial class HostRollbackSystemTests
     [InlineData("link.cnf", null, false)]
     public async Task Inspection_PrivateFile_ShowsAtMostTheChangedLinesToApprovers(string file, bool? diff, bool isShown)
     {
-        await _site.RunOnWebAsync(InspectedFiles);
+        await Site.RunOnWebAsync(InspectedFiles);
         var run = await SubmitCommandAsync($"sudo sed -i s/old/new/ /srv/seen/{file}", "web-1", new() { ["diff"] = diff });
-        await _site.WaitForAsync(run, "waiting_for_approval");
+        await Site.WaitForAsync(run, "waiting_for_approval");
 
-        var review = await _site.RunCliAsync("approvals", $"{run}", "--as", "approver");
+        var review = await Site.RunCliAsync("approvals", $"{run}", "--as", "approver");
 
         review.Contains("-mode=old", StringComparison.Ordinal).ShouldBe(isShown, review);
         review.ShouldNotContain("neighbor");
-        (await _site.RunCliAsync("approvals", $"{run}", "--as", "operator")).ShouldNotContain("mode=old");
-        await _site.RunOnWebAsync("echo unrelated >>/srv/seen/private.conf");
-        await _site.ApproveAsync(run, "completed");
-        string.Concat(await _site.Client.WaitForEndAsync(run)).ShouldNotContain("mode=old");
+        (await Site.RunCliAsync("approvals", $"{run}", "--as", "operator")).ShouldNotContain("mode=old");
+        await Site.RunOnWebAsync("echo unrelated >>/srv/seen/private.conf");
+        await Site.ApproveAsync(run, "completed");
+        string.Concat(await Site.Client.WaitForEndAsync(run)).ShouldNotContain("mode=old");
     }
 
     [Theory]
@@ -74,20 +74,20 @@ public sealed partial class HostRollbackSystemTests
     [InlineData("echo other=old >>/srv/seen/a.conf", "failed", "mode=old\n1\n2\n3\nother=old")]
     public async Task Inspection_FileChangesDuringApproval_OnlyTheApprovedDiffIsApplied(string interference, string state, string content)
     {
-        await _site.RunOnWebAsync(InspectedFiles + "; seq 3 >>a.conf");
+        await Site.RunOnWebAsync(InspectedFiles + "; seq 3 >>a.conf");
         var run = await SubmitCommandAsync("sudo sed -i s/old/new/ /srv/seen/a.conf", "web-1");
-        await _site.WaitForAsync(run, "waiting_for_approval");
-        await _site.RunOnWebAsync(interference);
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        await Site.RunOnWebAsync(interference);
 
-        await _site.ApproveAsync(run, state);
+        await Site.ApproveAsync(run, state);
 
         if (state == "completed")
         {
-            (await _site.RunOnWebAsync("cat /srv/seen/a.conf")).ShouldBe(content);
-            await _site.ApproveAsync(await _site.UndoAsync(run), "completed");
+            (await Site.RunOnWebAsync("cat /srv/seen/a.conf")).ShouldBe(content);
+            await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
         }
 
-        (await _site.RunOnWebAsync("cat /srv/seen/a.conf")).ShouldBe(content.Replace("new", "old", StringComparison.Ordinal));
+        (await Site.RunOnWebAsync("cat /srv/seen/a.conf")).ShouldBe(content.Replace("new", "old", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -95,36 +95,36 @@ public sealed partial class HostRollbackSystemTests
     [NightlyData("web-1", "find /srv/seen -name '*.log' -size +1M -delete", "big.log")]
     public async Task Estimate_RunbookStep_InformsWithoutBindingTheStep(string host, string command, string shown)
     {
-        await _site.RunOnWebAsync(InspectedFiles + "; chown -R deploy .");
-        var run = await _site.StartAsync($"hosts: {host}\nsteps: [{{command: \"{command}\", irreversible: true}}]");
-        await _site.WaitForAsync(run, "waiting_for_approval");
+        await Site.RunOnWebAsync(InspectedFiles + "; chown -R deploy .");
+        var run = await Site.StartAsync($"hosts: {host}\nsteps: [{{command: \"{command}\", irreversible: true}}]");
+        await Site.WaitForAsync(run, "waiting_for_approval");
 
-        var review = await _site.RunCliAsync("approvals", $"{run}");
+        var review = await Site.RunCliAsync("approvals", $"{run}");
 
         review.ShouldContain("Estimate");
         review.ShouldContain(shown);
-        (await _site.RunOnWebAsync("cd /srv/seen; cat a.conf; ls big.log")).ShouldBe("mode=old\nbig.log");
-        await _site.RunOnWebAsync("cd /srv/seen; echo other=old >>a.conf; cp big.log later.log");
-        (await _site.ApproveAsync(run, "completed"))["steps"]!.AsArray().Count.ShouldBe(1);
-        (await _site.RunOnWebAsync("cd /srv/seen; grep -q other=new a.conf || test ! -e later.log; echo $?")).ShouldBe("0");
+        (await Site.RunOnWebAsync("cd /srv/seen; cat a.conf; ls big.log")).ShouldBe("mode=old\nbig.log");
+        await Site.RunOnWebAsync("cd /srv/seen; echo other=old >>a.conf; cp big.log later.log");
+        (await Site.ApproveAsync(run, "completed"))["steps"]!.AsArray().Count.ShouldBe(1);
+        (await Site.RunOnWebAsync("cd /srv/seen; grep -q other=new a.conf || test ! -e later.log; echo $?")).ShouldBe("0");
     }
 
     /// <summary>Both hosts are one machine, so they share all storage.</summary>
     [Theory]
     [CoveredBy(
-        "HostRollbackSystemTests.Inspection_QueueChangesASharedFile_CompletesOnEveryHost",
-        "HostRollbackSystemTests.Inspection_FileChangesDuringApproval_OnlyTheApprovedDiffIsApplied",
+        "HostApprovalSystemTests.Inspection_QueueChangesASharedFile_CompletesOnEveryHost",
+        "HostApprovalSystemTests.Inspection_FileChangesDuringApproval_OnlyTheApprovedDiffIsApplied",
         "HostChangeTests.Step_FileChangedAfterPreview_DoesNotStart")]
     [InlineData("echo new >/srv/shared.conf", "completed")]
     [InlineData("echo other >/srv/shared.conf", "failed")]
     public async Task Inspection_SharedFileHasChanged_RunsOnlyIfItHasTheApprovedResult(string change, string state)
     {
-        await _site.RunOnWebAsync("mkdir -p /srv; echo old >/srv/shared.conf");
+        await Site.RunOnWebAsync("mkdir -p /srv; echo old >/srv/shared.conf");
         var run = await SubmitCommandAsync("sudo sed -i s/old/new/ /srv/shared.conf", "signed, web-1");
-        await _site.WaitForAsync(run, "waiting_for_approval");
-        await _site.RunOnWebAsync(change);
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        await Site.RunOnWebAsync(change);
 
-        (await _site.ApproveAsync(run, state)).ToJsonString().Contains("digest_mismatch", StringComparison.Ordinal).ShouldBe(state == "failed");
+        (await Site.ApproveAsync(run, state)).ToJsonString().Contains("digest_mismatch", StringComparison.Ordinal).ShouldBe(state == "failed");
     }
 
     [Theory]
@@ -132,11 +132,11 @@ public sealed partial class HostRollbackSystemTests
     [NightlyData("sudo cp /srv/shared.new /srv/shared.conf")]
     public async Task Inspection_QueueChangesASharedFile_CompletesOnEveryHost(string edit)
     {
-        await _site.RunOnWebAsync("mkdir -p /srv; echo old >/srv/shared.conf; echo new >/srv/shared.new");
+        await Site.RunOnWebAsync("mkdir -p /srv; echo old >/srv/shared.conf; echo new >/srv/shared.new");
         var check = new JsonObject { ["command"] = "grep new /srv/shared.conf", ["hosts"] = new JsonArray("signed, web-1") };
         var run = await SubmitCommandAsync(edit, "signed, web-1", new() { ["then"] = new JsonArray(check), ["host_by_host"] = true });
 
-        var session = await _site.ApproveAsync(run, "completed");
+        var session = await Site.ApproveAsync(run, "completed");
 
         session["steps"]!.AsArray().Count.ShouldBe(4, "each host has its own steps");
     }

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>Tests edits of a file that its service rewrites as it stops, and that someone else may edit too.</summary>
-public sealed partial class HostRollbackSystemTests
+public sealed partial class HostApprovalSystemTests
 {
     private const string StopSaver = "sudo systemctl stop saver";
     private const string EditSaver = "sudo sed -i s/old/new/ /srv/saver/state";
@@ -21,9 +21,9 @@ public sealed partial class HostRollbackSystemTests
     {
         await StartSaverAsync($"chmod {mode} state");
         var run = await SubmitLinesAsync(string.Join(separator, StopSaver, EditSaver, StartSaver).Split('\n'), host, diff);
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain("not known yet");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldContain("not known yet");
 
-        await _site.ApproveAsync(run, "completed");
+        await Site.ApproveAsync(run, "completed");
 
         (await ReadSaverAsync()).ShouldBe("active new saved");
     }
@@ -33,16 +33,16 @@ public sealed partial class HostRollbackSystemTests
     {
         await StartSaverAsync();
 
-        await _site.ApproveAsync(await SubmitLinesAsync([StopSaver, "sudo cp /srv/saver/state /srv/saver/next", StartSaver], "signed"), "completed");
+        await Site.ApproveAsync(await SubmitLinesAsync([StopSaver, "sudo cp /srv/saver/state /srv/saver/next", StartSaver], "signed"), "completed");
 
-        (await _site.RunOnWebAsync("cat /srv/saver/next")).ShouldBe("old\nsaved");
+        (await Site.RunOnWebAsync("cat /srv/saver/next")).ShouldBe("old\nsaved");
     }
 
     [Fact]
     public async Task Drift_ServiceWritesTheFileOfARunbook_NeedsOneApproval()
     {
         await StartSaverAsync();
-        var run = await _site.StartAsync($$"""
+        var run = await Site.StartAsync($$"""
             hosts: signed
             steps:
               - {command: {{StopSaver}}, rollback: auto}
@@ -50,7 +50,7 @@ public sealed partial class HostRollbackSystemTests
               - {command: {{StartSaver}}, rollback: auto}
             """);
 
-        await _site.ApproveAsync(run, "completed");
+        await Site.ApproveAsync(run, "completed");
 
         (await ReadSaverAsync()).ShouldBe("active new saved");
     }
@@ -62,9 +62,9 @@ public sealed partial class HostRollbackSystemTests
     {
         await StartSaverAsync();
         var run = await SubmitLinesAsync([StopSaver, EditSaver, StartSaver], diff: diff);
-        await _site.RunOnWebAsync(EditByOthers);
+        await Site.RunOnWebAsync(EditByOthers);
 
-        await _site.ApproveAsync(run, "failed");
+        await Site.ApproveAsync(run, "failed");
 
         (await ReadSaverAsync()).ShouldBe("active old other");
     }
@@ -76,49 +76,49 @@ public sealed partial class HostRollbackSystemTests
     {
         await StartSaverAsync();
         await BuildRepositoryAsync();
-        var run = await _site.StartAsync($$"""
+        var run = await Site.StartAsync($$"""
             hosts: {{host}}
             steps:
               - {command: {{StopSaver}}, rollback: auto}
               - {command: sudo apt-get install -y thumbs=1.0, irreversible: true, preview: auto}
               - {command: {{StartSaver}}, rollback: auto}
             """);
-        await _site.WaitForAsync(run, "waiting_for_approval");
-        await _site.RunOnWebAsync("unset TMPDIR; /packages publish");
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        await Site.RunOnWebAsync("unset TMPDIR; /packages publish");
 
-        await _site.ApproveAsync(run, "waiting_for_approval");
+        await Site.ApproveAsync(run, "waiting_for_approval");
 
         (await ReadSaverAsync()).ShouldBe("active old");
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain("libthumb 1.10");
-        await _site.ApproveAsync(run, "completed");
-        (await _site.RunOnWebAsync("/packages state")).ShouldStartWith("libthumb=1.10");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldContain("libthumb 1.10");
+        await Site.ApproveAsync(run, "completed");
+        (await Site.RunOnWebAsync("/packages state")).ShouldStartWith("libthumb=1.10");
     }
 
     [Fact]
     public async Task Drift_WithAnApprovalPerStep_IsFoundAtItsOwnStep_AndRestartsNothing()
     {
         await StartSaverAsync();
-        await _site.Client.PutRunbookAsync("rb-per-step", $$"""
+        await Site.Client.PutRunbookAsync("rb-per-step", $$"""
             hosts: web-1
             steps: [{command: {{StopSaver}}, rollback: auto}, {command: {{EditSaver}}, rollback: auto, preview: auto}]
             """);
         var request = RetryingSessionClient.BuildCreateRequest("STEP-1", "rb-per-step", "prod-standard");
         request["validation_mode"] = "per_step";
-        using var response = await _site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/executions", request);
+        using var response = await Site.Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/executions", request);
         var body = await response.Content.ReadAsStringAsync();
         var run = (long)JsonNode.Parse(body)!["session_id"].ShouldNotBeNull(body);
-        while ((await _site.WaitForAsync(run, "waiting_for_approval"))["current_step"]!.GetValue<int>() < 3)
-            await _site.ApproveWithoutWaitingAsync(run);
-        var shown = await _site.RunCliAsync("approvals", $"{run}");
-        await _site.RunOnWebAsync(EditByOthers);
+        while ((await Site.WaitForAsync(run, "waiting_for_approval"))["current_step"]!.GetValue<int>() < 3)
+            await Site.ApproveWithoutWaitingAsync(run);
+        var shown = await Site.RunCliAsync("approvals", $"{run}");
+        await Site.RunOnWebAsync(EditByOthers);
 
-        var session = await _site.ApproveAsync(run, "paused");
+        var session = await Site.ApproveAsync(run, "paused");
 
         session["steps"]![2]!["reason"]!.ToString().ShouldBe("digest_mismatch");
         (await ReadSaverAsync()).ShouldBe("inactive old saved other");
         shown.ShouldNotContain("not known yet");
         shown.ShouldNotContain("Down now");
-        await _site.Client.CancelSessionAsync(run);
+        await Site.Client.CancelSessionAsync(run);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed partial class HostRollbackSystemTests
         await StartSaverAsync();
         var run = await SubmitLinesAsync([StopSaver, HoldQueue, EditSaver, StartSaver]);
 
-        await Task.WhenAll(_site.ApproveAsync(run, "failed"), EditWhileHeldAsync());
+        await Task.WhenAll(Site.ApproveAsync(run, "failed"), EditWhileHeldAsync());
 
         (await ReadSaverAsync()).ShouldBe("active old saved other");
     }
@@ -138,11 +138,11 @@ public sealed partial class HostRollbackSystemTests
         await StartSaverAsync();
         var run = await SubmitLinesAsync([StopSaver, "sudo touch /srv/saver/mark", HoldQueue, EditSaver, StartSaver]);
 
-        await Task.WhenAll(_site.ApproveAsync(run, "waiting_for_approval"), EditWhileHeldAsync());
+        await Task.WhenAll(Site.ApproveAsync(run, "waiting_for_approval"), EditWhileHeldAsync());
 
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention("Down ... saver on web-1");
-        await _site.RunCliAsync("approve", $"{run}");
-        await _site.WaitForAsync(run, "completed");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldMention("Down ... saver on web-1");
+        await Site.RunCliAsync("approve", $"{run}");
+        await Site.WaitForAsync(run, "completed");
         (await ReadSaverAsync()).ShouldBe("active new saved other");
     }
 
@@ -155,31 +155,31 @@ public sealed partial class HostRollbackSystemTests
         await StartSaverAsync("echo 'echo three >/srv/saver/state' >fetch; chmod +x fetch");
         var run = await SubmitLinesAsync($"sudo /srv/saver/fetch{separator}{command}".Split('\n'));
 
-        var request = await _site.RunCliAsync("approvals", $"{run}");
+        var request = await Site.RunCliAsync("approvals", $"{run}");
 
         request.ShouldContain("not known yet");
         request.ShouldNotContain("unchanged");
-        await _site.ApproveAsync(run, "completed");
+        await Site.ApproveAsync(run, "completed");
         (await ReadSaverAsync()).ShouldBe(state);
     }
 
-    private Task<string> StartSaverAsync(string setup = "true") => _site.RunOnWebAsync($"""
+    private Task<string> StartSaverAsync(string setup = "true") => Site.RunOnWebAsync($"""
         mkdir -p /srv/saver; cd /srv/saver
         printf '[Service]\nExecStart=sleep infinity\nExecStopPost=sh -c "echo saved >>/srv/saver/state"\n' >/etc/systemd/system/saver.service
         systemctl daemon-reload; systemctl start saver; systemctl reset-failed saver
         rm -f ./*; mkfifo pipe; echo old >state; {setup}
         """);
 
-    private Task<string> ReadSaverAsync() => _site.RunOnWebAsync("echo $(systemctl is-active saver) $(cat /srv/saver/state 2>/dev/null)");
+    private Task<string> ReadSaverAsync() => Site.RunOnWebAsync("echo $(systemctl is-active saver) $(cat /srv/saver/state 2>/dev/null)");
 
-    private Task<string> EditWhileHeldAsync() => _site.RunOnWebAsync($"timeout 120 sh -c 'exec 3>/srv/saver/pipe; {EditByOthers}'");
+    private Task<string> EditWhileHeldAsync() => Site.RunOnWebAsync($"timeout 120 sh -c 'exec 3>/srv/saver/pipe; {EditByOthers}'");
 
     private async Task<long> SubmitLinesAsync(string[] lines, string host = "web-1", bool? diff = null)
     {
         var rest = lines.Skip(1).Select(line => new JsonObject { ["command"] = line, ["hosts"] = new JsonArray(host) });
         var fields = new JsonObject { ["then"] = new JsonArray([.. rest]), ["diff"] = diff, ["pause_on_failure"] = true };
         var run = await SubmitCommandAsync(lines[0], host, fields);
-        await _site.WaitForAsync(run, "waiting_for_approval");
+        await Site.WaitForAsync(run, "waiting_for_approval");
         return run;
     }
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.SystemTests.Credentials;
 namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>Tests that approvers can read the scripts that commands name, and that those are what runs.</summary>
-public sealed partial class HostRollbackSystemTests
+public sealed partial class HostApprovalSystemTests
 {
     private const string ScriptFiles = """
         rm -rf /srv/named; mkdir -p -m 777 /srv/named; cd /srv/named
@@ -21,23 +21,23 @@ public sealed partial class HostRollbackSystemTests
     [NightlyData("source /srv/named/.env && sudo mkdir /srv/named/$MODE", "web-1", false, false)]
     public async Task NamedScript_IsShownUnderThePrivacyRules_AndRunsOnlyUnchanged(string command, string host, bool isShown, bool isPublic)
     {
-        await _site.RunOnWebAsync(ScriptFiles);
+        await Site.RunOnWebAsync(ScriptFiles);
         var outdated = await SubmitCommandAsync(command, host);
-        await _site.WaitForAsync(outdated, "waiting_for_approval");
+        await Site.WaitForAsync(outdated, "waiting_for_approval");
 
-        var review = await _site.RunCliAsync("approvals", $"{outdated}", "--as", "approver");
-        await _site.RunOnWebAsync("cd /srv/named; echo 'touch /srv/named/unseen' | tee -a fix.sh private.sh settings .env");
-        await _site.ApproveAsync(outdated, "failed");
+        var review = await Site.RunCliAsync("approvals", $"{outdated}", "--as", "approver");
+        await Site.RunOnWebAsync("cd /srv/named; echo 'touch /srv/named/unseen' | tee -a fix.sh private.sh settings .env");
+        await Site.ApproveAsync(outdated, "failed");
 
         review.Contains("reviewed", StringComparison.Ordinal).ShouldBe(isShown, review);
-        (await VaultInstallationFixture.ReadEvidenceTextAsync(_site.Installation, outdated)).Contains("reviewed", StringComparison.Ordinal).ShouldBe(isPublic);
-        (await _site.RunOnWebAsync("ls /srv/named")).ShouldNotMatch("unseen|reviewed");
+        (await VaultInstallationFixture.ReadEvidenceTextAsync(Site.Installation, outdated)).Contains("reviewed", StringComparison.Ordinal).ShouldBe(isPublic);
+        (await Site.RunOnWebAsync("ls /srv/named")).ShouldNotMatch("unseen|reviewed");
 
         var current = await SubmitCommandAsync(command, host);
-        await _site.WaitForAsync(current, "waiting_for_approval");
-        await _site.RunOnWebAsync("touch /srv/named/* /srv/named/.env");
-        await _site.ApproveAsync(current, "completed");
-        (await _site.RunOnWebAsync("ls /srv/named")).ShouldMatch("(?s)reviewed.*unseen");
+        await Site.WaitForAsync(current, "waiting_for_approval");
+        await Site.RunOnWebAsync("touch /srv/named/* /srv/named/.env");
+        await Site.ApproveAsync(current, "completed");
+        (await Site.RunOnWebAsync("ls /srv/named")).ShouldMatch("(?s)reviewed.*unseen");
     }
 
     [Theory]
@@ -45,40 +45,40 @@ public sealed partial class HostRollbackSystemTests
     [InlineData("sudo sed -i s/reviewed/first/ /srv/named/fix.sh", "completed")]
     public async Task NamedScript_InALaterLine_IsCheckedBeforeTheFirstChange_UnlessThatWritesIt(string first, string state)
     {
-        await _site.RunOnWebAsync(ScriptFiles);
+        await Site.RunOnWebAsync(ScriptFiles);
         var later = new JsonArray(new JsonObject { ["command"] = "sudo /srv/named/fix.sh", ["hosts"] = new JsonArray("web-1") });
         var run = await SubmitCommandAsync(first, "web-1", new() { ["then"] = later });
-        await _site.WaitForAsync(run, "waiting_for_approval");
+        await Site.WaitForAsync(run, "waiting_for_approval");
 
-        var review = await _site.RunCliAsync("approvals", $"{run}", "--as", "approver");
+        var review = await Site.RunCliAsync("approvals", $"{run}", "--as", "approver");
         if (state == "failed")
-            await _site.RunOnWebAsync("echo true >>/srv/named/fix.sh");
-        await _site.ApproveAsync(run, state);
+            await Site.RunOnWebAsync("echo true >>/srv/named/fix.sh");
+        await Site.ApproveAsync(run, state);
 
         review.Contains("does not cover the content", StringComparison.Ordinal).ShouldBe(state == "completed", review);
-        (await _site.RunOnWebAsync("ls /srv/named")).Contains("first", StringComparison.Ordinal).ShouldBe(state == "completed");
+        (await Site.RunOnWebAsync("ls /srv/named")).Contains("first", StringComparison.Ordinal).ShouldBe(state == "completed");
     }
 
     [Fact]
     public async Task StoredScript_IsInTheApprovalAndTheEvidence_WithoutRaisingTheQuorum()
     {
-        var folder = Directory.CreateDirectory(Path.Combine(_site.Installation.Data.Root, "tidy-scripts")).FullName;
+        var folder = Directory.CreateDirectory(Path.Combine(Site.Installation.Data.Root, "tidy-scripts")).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "tidy.sh"), "#!/bin/sh\n. ./common.sh\nrm -rf /srv/named/exports\ncat token.txt\n");
         await File.WriteAllTextAsync(Path.Combine(folder, "common.sh"), "echo from-common\n");
         await File.WriteAllTextAsync(Path.Combine(folder, "token.txt"), "only-data\n");
         await File.WriteAllTextAsync(
-            Path.Combine(_site.Installation.Data.Root, "rb-tidy.yaml"),
+            Path.Combine(Site.Installation.Data.Root, "rb-tidy.yaml"),
             "runbook_id: rb-tidy\nsteps: [{hosts: web-1, folder: tidy-scripts, command: [sh, tidy.sh], irreversible: true}]\n");
-        await _site.RunCliAsync("runbook", "apply", "rb-tidy.yaml");
-        var run = await _site.Client.StartSessionAsync("INC-tidy", "rb-tidy", "prod-standard");
-        var waiting = await _site.WaitForAsync(run, "waiting_for_approval");
+        await Site.RunCliAsync("runbook", "apply", "rb-tidy.yaml");
+        var run = await Site.Client.StartSessionAsync("INC-tidy", "rb-tidy", "prod-standard");
+        var waiting = await Site.WaitForAsync(run, "waiting_for_approval");
 
-        var review = await _site.RunCliAsync("approvals", $"{run}", "--as", "approver");
-        await _site.RunCliAsync("run", "cancel", $"{run}", "--reason", "test");
+        var review = await Site.RunCliAsync("approvals", $"{run}", "--as", "approver");
+        await Site.RunCliAsync("run", "cancel", $"{run}", "--reason", "test");
 
         review.ShouldMatch("(?s)rm -rf /srv/named/exports.*need two approvers.*script common.sh.*from-common");
         review.ShouldNotContain("only-data");
         waiting["approvals"]![0]!["quorum"]!.ToString().ShouldStartWith("1 of");
-        (await VaultInstallationFixture.ReadEvidenceTextAsync(_site.Installation, run)).ShouldContain("/srv/named/exports");
+        (await VaultInstallationFixture.ReadEvidenceTextAsync(Site.Installation, run)).ShouldContain("/srv/named/exports");
     }
 }

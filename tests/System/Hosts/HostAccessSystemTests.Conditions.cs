@@ -5,7 +5,7 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>Tests ad hoc commands on sick and hardened hosts. <c>host-condition.sh</c> defines the conditions.</summary>
-public sealed partial class HostRollbackSystemTests
+public sealed partial class HostAccessSystemTests
 {
     private static readonly (string Command, string Check)[] RepairJob =
     [
@@ -39,12 +39,12 @@ public sealed partial class HostRollbackSystemTests
         foreach (var (command, check) in job)
         {
             await ApplyConditionAsync("refill");
-            await _gate.LogInAsync(ToPlainSsh(command.Replace("WHO", "ssh", StringComparison.Ordinal), conditions));
+            await gate.LogInAsync(ToPlainSsh(command.Replace("WHO", "ssh", StringComparison.Ordinal), conditions));
             if (!await HoldsAsync(check.Replace("WHO", "ssh", StringComparison.Ordinal)))
                 continue;
             await ApplyConditionAsync("refill");
 
-            await _site.ApproveAsync(await SubmitCommandAsync(command.Replace("WHO", "cavra", StringComparison.Ordinal), host), "completed");
+            await Site.ApproveAsync(await SubmitCommandAsync(command.Replace("WHO", "cavra", StringComparison.Ordinal), host), "completed");
 
             (await HoldsAsync(check.Replace("WHO", "cavra", StringComparison.Ordinal))).ShouldBeTrue(command);
             performed++;
@@ -58,20 +58,20 @@ public sealed partial class HostRollbackSystemTests
     {
         const string Search = """{ echo 1 | xargs sudo echo root; sudo -E env; set; cat; "$(dirname "$(command -v sudo)")/.askpass"; } >/tmp/seen""";
 
-        await _site.ApproveAsync(await SubmitCommandAsync(Search), "completed");
+        await Site.ApproveAsync(await SubmitCommandAsync(Search, "gate"), "completed");
 
-        var seen = await _gate.RunAsync("cat /tmp/seen; rm /tmp/seen");
+        var seen = await gate.RunAsync("cat /tmp/seen; rm /tmp/seen");
         seen.ShouldStartWith("root 1");
         seen.ShouldNotContain(LockoutHost.Password);
         await new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(200))
-            .UntilAsync(async () => await _gate.RunAsync("find /dev/shm /run /tmp /home -name 'cavra-sudo.*'") == "");
-        (await _site.RunCliAsync("host", "test", "gate")).ShouldMention("sudo: yes ... password");
+            .UntilAsync(async () => await gate.RunAsync("find /dev/shm /run /tmp /home -name 'cavra-sudo.*'") == "");
+        (await Site.RunCliAsync("host", "test", "gate")).ShouldMention("sudo: yes ... password");
     });
 
     [Fact]
     public Task Condition_SudoListsRulesOnlyWithAPassword_RunsTheChange() => WithConditionsAsync("listpw", async () =>
     {
-        await _site.ApproveAsync(await SubmitCommandAsync("sudo touch /srv/job/listed"), "completed");
+        await Site.ApproveAsync(await SubmitCommandAsync("sudo touch /srv/job/listed", "gate"), "completed");
 
         (await HoldsAsync("test -e /srv/job/listed")).ShouldBeTrue();
     });
@@ -87,31 +87,31 @@ public sealed partial class HostRollbackSystemTests
         ];
         foreach (var (command, fields, reason) in refused)
         {
-            var session = await _site.WaitForAsync(await SubmitCommandAsync(command, fields: fields), "failed");
+            var session = await Site.WaitForAsync(await SubmitCommandAsync(command, "gate", fields), "failed");
 
             session["approvals"]!.AsArray().ShouldBeEmpty();
             session["steps"]![0]!["detail"]!.ToString().ShouldMention(reason);
         }
 
-        (await _site.RunCliAsync("host", "test", "gate")).ShouldMention("lockout guard: no ... no shell");
+        (await Site.RunCliAsync("host", "test", "gate")).ShouldMention("lockout guard: no ... no shell");
     });
 
     [Fact]
     public Task Condition_DiskFillsDuringApproval_AsksAgainAndStillUndoesServices() => WithConditionsAsync("plain", async () =>
     {
-        var run = await SubmitCommandAsync("echo workers=2 | sudo tee /srv/job/cavra.conf");
-        await _site.WaitForAsync(run, "waiting_for_approval");
+        var run = await SubmitCommandAsync("echo workers=2 | sudo tee /srv/job/cavra.conf", "gate");
+        await Site.WaitForAsync(run, "waiting_for_approval");
         await ApplyConditionAsync("full");
 
-        await _site.ApproveAsync(run, "waiting_for_approval");
+        await Site.ApproveAsync(run, "waiting_for_approval");
 
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention("no automatic undo");
-        (await _gate.RunAsync("cat /srv/job/cavra.conf")).ShouldBe("workers=1");
-        await _site.ApproveAsync(run, "completed");
-        var stop = await SubmitCommandAsync("sudo systemctl stop job");
-        await _site.ApproveAsync(stop, "completed");
-        await _site.ApproveAsync(await _site.UndoAsync(stop), "completed");
-        (await _gate.RunAsync("cat /srv/job/cavra.conf; systemctl is-active job")).ShouldBe("workers=2\nactive");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldMention("no automatic undo");
+        (await gate.RunAsync("cat /srv/job/cavra.conf")).ShouldBe("workers=1");
+        await Site.ApproveAsync(run, "completed");
+        var stop = await SubmitCommandAsync("sudo systemctl stop job", "gate");
+        await Site.ApproveAsync(stop, "completed");
+        await Site.ApproveAsync(await Site.UndoAsync(stop), "completed");
+        (await gate.RunAsync("cat /srv/job/cavra.conf; systemctl is-active job")).ShouldBe("workers=2\nactive");
     });
 
     [Theory]
@@ -120,23 +120,23 @@ public sealed partial class HostRollbackSystemTests
     public Task Condition_SudoLogsInput_CredentialsAreNotSent(string command) => WithConditionsAsync("iolog", async () =>
     {
         await StoreGatePasswordAsync();
-        var run = await _site.StartAsync($$"""
+        var run = await Site.StartAsync($$"""
             steps: [{hosts: gate, become: root, command: {{command}}, irreversible: true, on_failure: fail, credentials: [{id: gate-sudo, env: KEY}]}]
             """);
 
-        await _site.ApproveWithoutWaitingAsync(run);
+        await Site.ApproveWithoutWaitingAsync(run);
 
-        var events = await _site.Client.WaitForEventAsync(run, "execution.step.failed");
+        var events = await Site.Client.WaitForEventAsync(run, "execution.step.failed");
         events[^1]["payload"]!["detail"]!.ToString().ShouldMention("credentials ... I/O log");
         (await HoldsAsync("test ! -e /srv/job/ran -a ! -e /var/log/sudo-io/00")).ShouldBeTrue();
-        using var http = _site.Installation.CreateClient();
+        using var http = Site.Installation.CreateClient();
         (await http.PostAsJsonAsync($"/api/v1/executions/{run}/cancel", new { reason = "checked" })).Dispose();
     });
 
     [Theory]
     [NightlyData("gate")]
     public Task Condition_SlowLogin_ReadSucceeds(string host) => WithConditionsAsync("slow_login", async () =>
-        (await _site.RunCliAsync("do", "--ticket", "SLOW-1", "--hosts", host, "id -un")).ShouldContain("deploy"));
+        (await Site.RunCliAsync("do", "--ticket", "SLOW-1", "--hosts", host, "id -un")).ShouldContain("deploy"));
 
     private static string ToPlainSsh(string command, string conditions)
     {
@@ -147,7 +147,7 @@ public sealed partial class HostRollbackSystemTests
 
     private async Task WithConditionsAsync(string conditions, Func<Task> test)
     {
-        await _gate.PrepareAsync(_site);
+        await gate.PrepareAsync(Site);
         if (conditions.Contains("password", StringComparison.Ordinal))
             await StoreGatePasswordAsync();
         try
@@ -163,29 +163,15 @@ public sealed partial class HostRollbackSystemTests
 
     private async Task StoreGatePasswordAsync()
     {
-        using var admin = _site.Installation.CreateClient("admin");
+        using var admin = Site.Installation.CreateClient("admin");
         using var secret = new StringContent(LockoutHost.Password) { Headers = { ContentType = new("application/octet-stream") } };
         (await admin.PutAsync(new Uri("/api/v1/credentials/gate-sudo?scope=prod", UriKind.Relative), secret)).EnsureSuccessStatusCode().Dispose();
-        await _site.RunCliAsync("host", "edit", "gate", "--become-credential", "gate-sudo");
-        await _site.RunCliAsync("host", "edit", "gate-signed", "--become-credential", "gate-sudo");
+        await Site.RunCliAsync("host", "edit", "gate", "--become-credential", "gate-sudo");
+        await Site.RunCliAsync("host", "edit", "gate-signed", "--become-credential", "gate-sudo");
     }
 
     private async Task ApplyConditionAsync(string functions) =>
-        await _gate.RunAsync(await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, "tests/System/Hosts/host-condition.sh")) + functions);
+        await gate.RunAsync(await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, "tests/System/Hosts/host-condition.sh")) + functions);
 
-    private async Task<bool> HoldsAsync(string check) => await _gate.RunAsync($"({check}) >/dev/null 2>&1; echo $?") == "0";
-
-    private async Task<long> SubmitCommandAsync(string command, string host = "gate", JsonObject? fields = null, string? preference = null)
-    {
-        using var http = _site.Installation.CreateClient();
-        if (preference is not null)
-            http.DefaultRequestHeaders.Add("Prefer", preference);
-        fields ??= [];
-        fields["command"] = command;
-        fields["hosts"] = new JsonArray(host);
-        fields["ticket_id"] ??= $"SICK-{Guid.NewGuid():N}";
-        using var response = await http.PostAsJsonAsync("/api/v1/commands", fields);
-        var body = await response.Content.ReadAsStringAsync();
-        return JsonNode.Parse(body)!["session_id"].ShouldNotBeNull(body).GetValue<long>();
-    }
+    private async Task<bool> HoldsAsync(string check) => await gate.RunAsync($"({check}) >/dev/null 2>&1; echo $?") == "0";
 }

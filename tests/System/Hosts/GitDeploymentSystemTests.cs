@@ -4,17 +4,17 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>Tests the preview and the offered undo of git deployments and downloads, in prod.</summary>
-public sealed partial class HostRollbackSystemTests
+public sealed partial class GitDeploymentSystemTests(NginxHostFixture site) : HostSystemTestBase(site)
 {
     private const string AsDeploy = "setpriv --reuid=deploy --regid=$(id -g deploy) --init-groups env HOME=/nonexistent";
 
-    private string Deployment => $"/srv/{_ticket}";
+    private string Deployment => $"/srv/{Ticket}";
 
     [Fact]
     public async Task GitPull_EveryCaller_ShowsTheCommits_AndItsUndoRestartsTheEarlierOne()
     {
         await CreateDeploymentAsync();
-        var table = new CallerTable(_site.Installation, _site.Client, "hosts", "signed");
+        var table = new CallerTable(Site.Installation, Site.Client, "hosts", "signed");
         var version = 1;
         long last = 0;
         foreach (var caller in table.Callers)
@@ -29,8 +29,8 @@ public sealed partial class HostRollbackSystemTests
             last = (long)run["session_id"]!;
         }
 
-        await _site.RunOnWebAsync($"echo mine >>{Deployment}/app/settings");
-        await _site.ApproveAsync(await _site.UndoAsync(last), "completed");
+        await Site.RunOnWebAsync($"echo mine >>{Deployment}/app/settings");
+        await Site.ApproveAsync(await Site.UndoAsync(last), "completed");
         (await ReadDeploymentAsync()).ShouldBe($"{version - 1} {version - 1} M settings");
     }
 
@@ -41,13 +41,13 @@ public sealed partial class HostRollbackSystemTests
         await ReleaseAsync(2);
         string[] lines = [$"touch {Deployment}/first", $"cd {Deployment}/app && git pull && sudo systemctl restart shop && sudo systemctl start absent"];
         var run = await StartChangeAsync("web-1", lines);
-        await _site.WaitForAsync(run, "waiting_for_approval");
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldContain("has not fetched");
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldContain("has not fetched");
         await ReleaseAsync(3);
 
-        await _site.ApproveAsync(run, "waiting_for_approval");
-        (await _site.RunOnWebAsync($"ls {Deployment}")).ShouldNotContain("first");
-        await _site.ApproveAsync(run, "failed");
+        await Site.ApproveAsync(run, "waiting_for_approval");
+        (await Site.RunOnWebAsync($"ls {Deployment}")).ShouldNotContain("first");
+        await Site.ApproveAsync(run, "failed");
 
         (await ReadDeploymentAsync()).ShouldBe("3 3");
         await UndoAsync();
@@ -61,12 +61,12 @@ public sealed partial class HostRollbackSystemTests
         await ReleaseAsync(2);
         string[] lines = [$"git -C {Deployment}/app fetch --tags", $"git -C {Deployment}/app checkout v2", "sudo systemctl restart shop"];
         var run = await ChangeAsync("web-1", lines);
-        await _site.RunOnWebAsync($"echo mine >{Deployment}/app/version");
+        await Site.RunOnWebAsync($"echo mine >{Deployment}/app/version");
 
-        var undo = await _site.UndoAsync(run);
-        await _site.WaitForAsync(undo, "waiting_for_approval");
-        var review = await _site.RunCliAsync("approvals", $"{undo}");
-        await _site.ApproveAsync(undo, "completed");
+        var undo = await Site.UndoAsync(run);
+        await Site.WaitForAsync(undo, "waiting_for_approval");
+        var review = await Site.RunCliAsync("approvals", $"{undo}");
+        await Site.ApproveAsync(undo, "completed");
 
         review.ShouldMention("version was changed ... restores it anyway");
         (await ReadDeploymentAsync()).ShouldBe("1 1");
@@ -98,13 +98,13 @@ public sealed partial class HostRollbackSystemTests
         await ReleaseAsync(2);
         var run = await ChangeAsync("web-1", [$"git -C {Deployment}/app pull && sudo systemctl restart shop"]);
         await RunAsDeployAsync("echo repaired >app/.env");
-        await _site.RunOnWebAsync($"""
+        await Site.RunOnWebAsync($"""
             printf '[Service]\nExecStartPre=/bin/grep -qx 2 /run/shop\n' >>/etc/systemd/system/shop.service; systemctl daemon-reload
             """);
 
-        var undo = await _site.UndoAsync(run);
-        await _site.ApproveAsync(undo, "paused");
-        await _site.RunCliAsync("run", "cancel", $"{undo}", "--reason", "the data was migrated");
+        var undo = await Site.UndoAsync(run);
+        await Site.ApproveAsync(undo, "paused");
+        await Site.RunCliAsync("run", "cancel", $"{undo}", "--reason", "the data was migrated");
 
         (await ReadDeploymentAsync()).ShouldBe("2 2 M .env");
         (await RunAsDeployAsync("cat app/.env")).Trim().ShouldBe("repaired");
@@ -116,18 +116,18 @@ public sealed partial class HostRollbackSystemTests
         await CreateDeploymentAsync();
         await ReleaseAsync(2, $"mkfifo gate; printf '#!/bin/sh\\ncat {Deployment}/gate\\n' >app/.git/hooks/post-merge; chmod +x app/.git/hooks/*-merge");
         var run = await StartChangeAsync("web-1", [$"git -C {Deployment}/app pull"]);
-        await _site.ApproveWithoutWaitingAsync(run);
+        await Site.ApproveWithoutWaitingAsync(run);
         await new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100)).UntilAsync(async () => await ReadDeploymentAsync() == "2 1");
 
-        _site.Installation.WorkerProcesses["local-1"].Kill();
-        await _site.Installation.WorkerProcesses["local-1"].WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
-        _site.Installation.StartWorker("local-1", "--policy", "team");
-        await _site.WaitForAsync(run, "paused");
-        await _site.RunOnWebAsync($"true 3<>{Deployment}/gate");
-        await _site.RunCliAsync("run", "cancel", $"{run}", "--reason", "the worker was lost");
+        Site.Installation.WorkerProcesses["local-1"].Kill();
+        await Site.Installation.WorkerProcesses["local-1"].WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        Site.Installation.StartWorker("local-1", "--policy", "team");
+        await Site.WaitForAsync(run, "paused");
+        await Site.RunOnWebAsync($"true 3<>{Deployment}/gate");
+        await Site.RunCliAsync("run", "cancel", $"{run}", "--reason", "the worker was lost");
 
         (await ReadDeploymentAsync()).ShouldBe("2 1");
-        await _site.ApproveAsync(await _site.UndoAsync(run), "completed");
+        await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
         (await ReadDeploymentAsync()).ShouldBe("1 1");
     }
 
@@ -139,10 +139,10 @@ public sealed partial class HostRollbackSystemTests
     {
         await CreateDeploymentAsync();
         var run = await StartChangeAsync("web-1", [$"cd {Deployment}/app; {command} || true"]);
-        await _site.WaitForAsync(run, "waiting_for_approval");
+        await Site.WaitForAsync(run, "waiting_for_approval");
 
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention($"has no automatic undo ... {reason}");
-        await _site.ApproveAsync(run, "completed");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldMention($"has no automatic undo ... {reason}");
+        await Site.ApproveAsync(run, "completed");
     }
 
     [Fact]
@@ -152,14 +152,14 @@ public sealed partial class HostRollbackSystemTests
         string[] lines = [$"cd {folder} && curl -fsSLo a http://localhost/ && sed -i s/768/1/ {folder}/a", $"sudo wget -q -O {folder}/b localhost && cp a/b c"];
 
         var run = await StartChangeAsync("signed", lines);
-        await _site.WaitForAsync(run, "waiting_for_approval");
-        (await _site.RunCliAsync("approvals", $"{run}")).ShouldMention("remote side is unknown");
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldMention("remote side is unknown");
 
-        await _site.ApproveAsync(run, "failed");
+        await Site.ApproveAsync(run, "failed");
 
-        (await _site.RunOnWebAsync($"cd {folder} || exit; cat a b")).Trim().ShouldBe("worker_connections 1worker_connections 768");
+        (await Site.RunOnWebAsync($"cd {folder} || exit; cat a b")).Trim().ShouldBe("worker_connections 1worker_connections 768");
         await UndoAsync();
-        (await _site.RunOnWebAsync($"cd {folder} || exit; cat a b")).Trim().ShouldBe("old\nold");
+        (await Site.RunOnWebAsync($"cd {folder} || exit; cat a b")).Trim().ShouldBe("old\nold");
     }
 
     /// <summary>Creates a remote, its clone <c>app</c>, and a service that copies the version with which it starts.</summary>
@@ -168,7 +168,7 @@ public sealed partial class HostRollbackSystemTests
         await CreateJobFolderAsync("true");
         await RunAsDeployAsync("git init -qb main source; echo size=1 >source/settings");
         await ReleaseAsync(1, "git clone -q source app");
-        await _site.RunOnWebAsync($"""
+        await Site.RunOnWebAsync($"""
             printf '[Service]\nExecStartPre=/bin/cp {Deployment}/app/version /run/shop\nExecStart=/bin/sleep infinity\n' >/etc/systemd/system/shop.service
             printf '[Unit]\nStartLimitIntervalSec=0\n' >>/etc/systemd/system/shop.service
             systemctl daemon-reload; systemctl restart shop
@@ -183,5 +183,5 @@ public sealed partial class HostRollbackSystemTests
     /// <summary>Returns the version on disk, the running one and the local changes.</summary>
     private async Task<string> ReadDeploymentAsync() => (await RunAsDeployAsync("echo $(cat app/version /run/shop; git -C app status -s)")).Trim();
 
-    private Task<string> RunAsDeployAsync(string script) => _site.RunOnWebAsync($"cd {Deployment} && {AsDeploy} sh -es <<'SCRIPT'\n{script}\nSCRIPT");
+    private Task<string> RunAsDeployAsync(string script) => Site.RunOnWebAsync($"cd {Deployment} && {AsDeploy} sh -es <<'SCRIPT'\n{script}\nSCRIPT");
 }

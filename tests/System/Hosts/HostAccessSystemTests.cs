@@ -4,8 +4,8 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Hosts;
 
-/// <summary>Tests the lockout guard. With <c>CAVRA_NIGHTLY=1</c>, it tries every lockout, with and without killing the worker.</summary>
-public sealed partial class HostRollbackSystemTests
+/// <summary>Tests the lockout guard and sudo. With <c>CAVRA_NIGHTLY=1</c>, it tries every lockout, with and without killing the worker.</summary>
+public sealed partial class HostAccessSystemTests(NginxHostFixture site, LockoutHost gate) : HostSystemTestBase(site), IClassFixture<LockoutHost>
 {
     private const string KeepEstablished = "INPUT -m conntrack --ctstate ESTABLISHED -j ACCEPT";
     private static readonly Poller GuardPoller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(500));
@@ -36,12 +36,12 @@ public sealed partial class HostRollbackSystemTests
     [MemberData(nameof(LockoutNames))]
     public async Task Guard_Lockout_IsRevertedAndStopsTheRollout(string name)
     {
-        var start = await _gate.PrepareAsync(_site);
+        var start = await gate.PrepareAsync(Site);
         var run = await StartLockoutAsync(name, "hosts: [gate, gate-signed], rollout: {stop_after: 2}");
 
-        var session = await _site.ApproveAsync(run, "failed");
+        var session = await Site.ApproveAsync(run, "failed");
 
-        (await _gate.LogInAsync(), await _gate.ReadStateAsync()).ShouldBe(("root", start));
+        (await gate.LogInAsync(), await gate.ReadStateAsync()).ShouldBe(("root", start));
         var hosts = session["steps"]![0]!["hosts"]!;
         (hosts[0]!["reason"]!.ToString(), hosts[1]!["state"]!.ToString()).ShouldBe(("guard_reverted", "pending"));
         await ShouldWarnAboutAccessAsync(run);
@@ -51,32 +51,32 @@ public sealed partial class HostRollbackSystemTests
     [MemberData(nameof(Interruptions))]
     public async Task Guard_WorkerKilled_HostRevertsByItself(string name, bool cutsPower)
     {
-        var start = await _gate.PrepareAsync(_site);
-        await _gate.RunAsync("mkfifo /run/hold");
+        var start = await gate.PrepareAsync(Site);
+        await gate.RunAsync("mkfifo /run/hold");
         var run = await StartLockoutAsync(name, "hosts: gate", suffix: "; cat /run/hold");
-        await _site.ApproveWithoutWaitingAsync(run);
-        await GuardPoller.UntilAsync(async () => await _gate.RunAsync("pgrep -cxf 'cat /run/hold' || true") == "1");
+        await Site.ApproveWithoutWaitingAsync(run);
+        await GuardPoller.UntilAsync(async () => await gate.RunAsync("pgrep -cxf 'cat /run/hold' || true") == "1");
         if (NightlyRun.IsActive)
-            (await _gate.LogInAsync()).ShouldBeEmpty();
+            (await gate.LogInAsync()).ShouldBeEmpty();
 
-        var worker = _site.Installation.WorkerProcesses["local-1"];
+        var worker = Site.Installation.WorkerProcesses["local-1"];
         worker.Kill();
         await worker.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
         try
         {
-            await (cutsPower ? _gate.CutPowerAsync() : _gate.RunAsync(": <>/run/hold; rm /run/hold"));
-            await GuardPoller.UntilAsync(() => !File.Exists(_gate.BootUnitPath));
-            (await _gate.LogInAsync()).ShouldBe("root");
+            await (cutsPower ? gate.CutPowerAsync() : gate.RunAsync(": <>/run/hold; rm /run/hold"));
+            await GuardPoller.UntilAsync(() => !File.Exists(gate.BootUnitPath));
+            (await gate.LogInAsync()).ShouldBe("root");
         }
         finally
         {
-            _site.Installation.StartWorker("local-1", "--policy", "team");
+            Site.Installation.StartWorker("local-1", "--policy", "team");
         }
 
-        var session = await _site.WaitForAsync(run, "paused");
-        await _site.RunCliAsync("run", "cancel", $"{run}", "--reason", "it was reverted");
+        var session = await Site.WaitForAsync(run, "paused");
+        await Site.RunCliAsync("run", "cancel", $"{run}", "--reason", "it was reverted");
         session["steps"]![0]!["state"]!.ToString().ShouldBe("rolled_back");
-        (await _gate.ReadStateAsync()).ShouldBe(start);
+        (await gate.ReadStateAsync()).ShouldBe(start);
         await ShouldWarnAboutAccessAsync(run);
     }
 
@@ -84,20 +84,20 @@ public sealed partial class HostRollbackSystemTests
     public async Task Guard_RollbackDoesNotEndTheLockout_OutcomeIsUnknown()
     {
         Assert.SkipUnless(NightlyRun.IsActive, "takes a minute; set CAVRA_NIGHTLY=1");
-        var start = await _gate.PrepareAsync(_site);
-        var run = await _site.StartAsync("""
+        var start = await gate.PrepareAsync(Site);
+        var run = await Site.StartAsync("""
             hosts: gate-signed
             become: root
             steps: [{command: "ip rule add blackhole priority 9", rollback: {command: "ip rule del priority 8"}, timeout: 10s, guard: {timeout: 10s}}]
             """);
 
-        var session = await _site.ApproveAsync(run, "paused");
-        await _gate.RunAsync("ip rule add priority 8 lookup main; ip rule del priority 9");
-        await _site.Client.SendDirectiveAsync(run, "rollback");
+        var session = await Site.ApproveAsync(run, "paused");
+        await gate.RunAsync("ip rule add priority 8 lookup main; ip rule del priority 9");
+        await Site.Client.SendDirectiveAsync(run, "rollback");
 
         session["steps"]![0]!["outcome"]!.ToString().ShouldBe("unknown");
-        await _site.WaitForAsync(run, "failed");
-        (await _gate.ReadStateAsync()).ShouldBe(start);
+        await Site.WaitForAsync(run, "failed");
+        (await gate.ReadStateAsync()).ShouldBe(start);
     }
 
     [Fact]
@@ -108,22 +108,22 @@ public sealed partial class HostRollbackSystemTests
         "LockoutGuardPlanTests.Compile_UndoOfAGuardedStep_IsGuardedOrElseWarnedAbout")]
     public async Task Guard_EditWithQueuedReload_StaysOnlyIfALoginWorks()
     {
-        var start = await _gate.PrepareAsync(_site);
+        var start = await gate.PrepareAsync(Site);
 
         await EditAndReloadAsync("gate", "sed -i s/deploy/robin/", "failed", ExitCodes.Failed);
-        (await _gate.LogInAsync(), await _gate.ReadStateAsync()).ShouldBe(("root", start));
+        (await gate.LogInAsync(), await gate.ReadStateAsync()).ShouldBe(("root", start));
         var run = await EditAndReloadAsync("gate-signed", "sed -i 's/^SetEnv/& EDITED=yes/'", "completed", ExitCodes.Ok);
-        (await _gate.LogInAsync("echo $EDITED")).ShouldBe("yes");
-        await _site.ApproveAsync(await _site.UndoAsync(run), "completed");
+        (await gate.LogInAsync("echo $EDITED")).ShouldBe("yes");
+        await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
 
-        (await _gate.LogInAsync("echo ${EDITED-no}"), await _gate.ReadStateAsync()).ShouldBe(("no", start));
+        (await gate.LogInAsync("echo ${EDITED-no}"), await gate.ReadStateAsync()).ShouldBe(("no", start));
     }
 
     private async Task<long> EditAndReloadAsync(string host, string editor, string state, int exitCode)
     {
         var edit = EditAsync(editor, $"{host}:/etc/ssh/sshd_config", "--then", "sudo systemctl reload ssh");
         var run = await FindWaitingRunAsync(edit, "edit /etc/ssh/sshd_config");
-        await _site.ApproveAsync(run, state);
+        await Site.ApproveAsync(run, state);
         (await edit).Code.ShouldBe(exitCode);
         return run;
     }
@@ -137,12 +137,12 @@ public sealed partial class HostRollbackSystemTests
             ["rollback"] = rollback is null ? "auto" : new JsonObject { ["command"] = rollback },
             ["guard"] = new JsonObject { ["timeout"] = "10s" },
         };
-        return _site.StartAsync($"{{{fields}, become: root, steps: [{step.ToJsonString()}]}}");
+        return Site.StartAsync($"{{{fields}, become: root, steps: [{step.ToJsonString()}]}}");
     }
 
     private async Task ShouldWarnAboutAccessAsync(long run)
     {
-        var notice = await _site.Failures.WaitForRequestAsync(request => request.Json.GetProperty("session_id").GetInt64() == run);
+        var notice = await Site.Failures.WaitForRequestAsync(request => request.Json.GetProperty("session_id").GetInt64() == run);
         notice.Json.GetProperty("access_warning").GetString()!.ShouldMention("was rolled back on gate ... revoked");
     }
 }
