@@ -56,11 +56,15 @@ internal sealed class ShellBlockGenerator(Random random)
 
     private string GenerateBashChange()
     {
-        var (name, value) = (Pick(Names), ShellQuoting.QuoteAlways(Pick(Values)));
+        var name = Pick(Names);
+        var text = Pick(Values);
+        var value = ShellQuoting.QuoteAlways(text);
+        // An array that contains the value of API_TOKEN holds a secret, which Cavra refuses to carry.
+        var element = ShellQuoting.QuoteAlways(string.Concat(text.Reverse()));
         return Pick(
         [
-            $"{name}+={value}", $"declare -x {name}={value}", $"export -n {name}", $"printf -v {name} %s {value}", $"list+=({value})",
-            $"list=({value} second)", "mapfile -t list < <(seq 2)", "((++n))", $"[[ $n == 1 ]] || {name}=unequal", $"read -r {name} <<<\"$n\"",
+            $"{name}+={value}", $"declare -x {name}={value}", $"export -n {name}", $"printf -v {name} %s {value}", $"list+=({element})",
+            $"list=({element} second)", "mapfile -t list < <(seq 2)", "((++n))", $"[[ $n == 1 ]] || {name}=unequal", $"read -r {name} <<<\"$n\"",
         ]);
     }
 
