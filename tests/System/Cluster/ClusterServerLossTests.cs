@@ -4,7 +4,7 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.SystemTests.Cluster;
 
 /// <summary>
-/// Tests a real cluster that loses servers while sessions run, through SIGKILL or a rolling restart. Uses 24 sessions, or 200 with
+/// Tests a real cluster that loses servers while sessions run, through SIGKILL or a rolling restart. Uses 12 sessions, or 200 with
 /// <c>CAVRA_NIGHTLY=1</c>.
 /// </summary>
 [Collection(EngineClusterCollection.Name)]
