@@ -332,7 +332,7 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
     }
 
     [Theory]
-    [NightlyData(false)]
+    [InlineData(false)]
     [InlineData(true)]
     public async Task WorkerKilledAtCommit_Rollback_RestoresOnlyACommittedChangeAndPausesAtALaterEdit(bool isDelivered)
     {

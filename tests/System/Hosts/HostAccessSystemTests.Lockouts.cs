@@ -95,7 +95,6 @@ public sealed partial class HostAccessSystemTests
     [Fact]
     public async Task Guard_PowerFailsWithinAUnit_BootRestoresTheFilesAndTheSocket()
     {
-        Assert.SkipUnless(NightlyRun.IsActive, "boots the host again; set CAVRA_NIGHTLY=1");
         var start = await gate.PrepareAsync(Site, usesSocket: true);
         await gate.RunAsync("mkfifo /run/hold");
         var change = ChangeAsync("gate", [ChangePort, "chmod 777 /home/deploy", "cat /run/hold", ReloadSsh], state: "failed");

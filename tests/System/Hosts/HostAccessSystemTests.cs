@@ -26,11 +26,11 @@ public sealed partial class HostAccessSystemTests(NginxHostFixture site, Lockout
         ["other sudoers"] = ("echo 'robin ALL=(' >/etc/sudoers.d/robin", null),
     };
 
-    public static TheoryData<string> LockoutNames => NightlyRun.IsActive ? [.. Lockouts.Keys] : ["configuration", "nft"];
+    public static TheoryData<string> LockoutNames => NightlyRun.IsActive ? [.. Lockouts.Keys] : ["configuration", "nft", "sudoers", "other sudoers"];
 
     public static TheoryData<string, bool> Interruptions => NightlyRun.IsActive
         ? [.. Lockouts.Keys.Take(10).Select(name => (name, false)), ("users", true), ("keys", true), ("route", true)]
-        : [("route", true)];
+        : [("users", false), ("route", true)];
 
     [Theory]
     [MemberData(nameof(LockoutNames))]
@@ -83,7 +83,6 @@ public sealed partial class HostAccessSystemTests(NginxHostFixture site, Lockout
     [Fact]
     public async Task Guard_RollbackDoesNotEndTheLockout_OutcomeIsUnknown()
     {
-        Assert.SkipUnless(NightlyRun.IsActive, "takes a minute; set CAVRA_NIGHTLY=1");
         var start = await gate.PrepareAsync(Site);
         var run = await Site.StartAsync("""
             hosts: gate-signed
@@ -101,11 +100,6 @@ public sealed partial class HostAccessSystemTests(NginxHostFixture site, Lockout
     }
 
     [Fact]
-    [CoveredBy(
-        "HostRollbackSystemTests.Guard_Queue_IsKeptOrRevertedWhole",
-        "HostRollbackSystemTests.Edit_CheckFails_FileIsRestored",
-        "HostRollbackSystemTests.Edit_FileChangesDuringApproval_DraftIsAppliedToTheNewVersion",
-        "LockoutGuardPlanTests.Compile_UndoOfAGuardedStep_IsGuardedOrElseWarnedAbout")]
     public async Task Guard_EditWithQueuedReload_StaysOnlyIfALoginWorks()
     {
         var start = await gate.PrepareAsync(Site);

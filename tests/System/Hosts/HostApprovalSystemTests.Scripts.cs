@@ -18,7 +18,7 @@ public sealed partial class HostApprovalSystemTests
     [InlineData("flock -n /srv/named/lock bash -o errexit </srv/named/fix.sh", "web-1", true, true)]
     [NightlyData("sudo cat /srv/named/private.sh | sh", "signed", true, false)]
     [NightlyData("source /srv/named/settings && sudo mkdir /srv/named/$MODE", "web-1", true, false)]
-    [NightlyData("source /srv/named/.env && sudo mkdir /srv/named/$MODE", "web-1", false, false)]
+    [InlineData("source /srv/named/.env && sudo mkdir /srv/named/$MODE", "web-1", false, false)]
     public async Task NamedScript_IsShownUnderThePrivacyRules_AndRunsOnlyUnchanged(string command, string host, bool isShown, bool isPublic)
     {
         await Site.RunOnWebAsync(ScriptFiles);

@@ -5,9 +5,6 @@ namespace Cavra.Actors.SystemTests.Hosts;
 public sealed partial class HostRollbackSystemTests
 {
     [Fact]
-    [CoveredBy(
-        "TreeRollbackTests.Rollback_PatternsAndTrees_RestoresEverything",
-        "HostRollbackSystemTests.UndoAll_QueuesAndWrittenRollback_RestoresFilesAndThenServicesWithOneApproval")]
     public async Task UndoAll_ReleaseOfADirectory_RestoresTheOldTree()
     {
         const string State = "find /srv/shop -printf '%p %m %u\\n' | sort; cat /srv/shop/app/*.conf";

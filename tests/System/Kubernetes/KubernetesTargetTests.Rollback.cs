@@ -105,9 +105,6 @@ public sealed partial class KubernetesTargetTests
     }
 
     [RealKubernetesFact]
-    [CoveredBy(
-        "KubernetesTargetTests.Undo_FinishedRun_PreviewsAndRestoresItsObjects",
-        "RowChangeSystemTests.UndoAll_RowChangedTwiceAndWrittenRollback_NeedsOneApproval")]
     public async Task UndoAll_ObjectChangedByTwoRunsAndWrittenRollback_RestoresTheFirstState()
     {
         var name = await fixture.CreateDeploymentAsync();

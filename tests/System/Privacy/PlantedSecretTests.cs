@@ -34,9 +34,9 @@ public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixt
     [Theory]
     [InlineData("P=$(grep RELAY .env | cut -d= -f2)\nq=${P%-*}-x\n./migrate\n./migrate $q\nsed -i \"s/old/$P/\" app.conf", "x", 2)]
     [InlineData($"ROWS=$({Query})\nread -r l < <(sudo cat licence)\n./migrate $l ${{ROWS##*|}}", "licence bob", 3)]
-    [NightlyData("touch a\nL=`sudo cat licence`\nM=$(echo $L | tr c k)\n:submit\nmkdir $M\n./migrate $M", "likenke", 2)]
+    [InlineData("touch a\nL=`sudo cat licence`\nM=$(echo $L | tr c k)\n:submit\nmkdir $M\n./migrate $M", "likenke", 2)]
     [InlineData("set -a && source .env && cd . && ./migrate ${PARTNER##*/}\n./migrate", "path mail mail", 1)]
-    [NightlyData("echo $(sudo cat licence) >>app.conf && echo $(sudo cat licence)\n. <(cat settings) && ./migrate", "region", 2)]
+    [InlineData("echo $(sudo cat licence) >>app.conf && echo $(sudo cat licence)\n. <(cat settings) && ./migrate", "region", 2)]
     [NightlyData("export $(grep RELAY .env | xargs) && ./migrate", "mail", 1)]
     [NightlyData("sudo -i\ncd /srv/shop\nL=$(cat licence)\n./migrate $L", "licence", 2)]
     public async Task Shell_UsesPrivateValues_NobodyElseSeesThem(string lines, string used, int votes)

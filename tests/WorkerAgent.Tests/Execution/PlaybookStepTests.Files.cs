@@ -58,7 +58,7 @@ public sealed partial class PlaybookStepTests
 
     [SshHostsTheory]
     [InlineData(1, 3, "the available space is 3 bytes")]
-    [NightlyData(KeptFile.MaxFiles + 1, 100, "at most 20 files for each host")]
+    [InlineData(KeptFile.MaxFiles + 1, 100, "at most 20 files for each host")]
     public async Task Playbook_FetchedFileCannotBeSaved_StopsBeforeTheOriginalIsDeleted(int copies, long maxBytes, string expectedError)
     {
         const string Play = """

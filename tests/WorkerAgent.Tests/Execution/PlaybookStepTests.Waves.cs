@@ -27,7 +27,7 @@ public sealed partial class PlaybookStepTests
     [NightlyData("{setup: }, {raw: 'echo {{ hostvars[item].address }}', loop: '{{ groups.web }}'}", "reads 'address' of web-2")]
     [NightlyData("{raw: id, register: who}, {raw: id, when: 'hostvars[groups.web[0]].who is defined'}", "reads 'who' of web-1")]
     [InlineData("{include_vars: secrets.yml}, {raw: 'echo {{ db_password }}'}", "each wave ... 'db_password'")]
-    [NightlyData("{raw: 'echo {{ item }}', with_password: credentials/db}", "another password in each wave")]
+    [InlineData("{raw: 'echo {{ item }}', with_password: credentials/db}", "another password in each wave")]
     [InlineData("{raw: hostname, register: leader, run_once: true, changed_when: false}, {raw: 'echo {{ leader.stdout }}'}", "own value of 'leader'")]
     [NightlyData("{set_fact: {leader: '{{ inventory_hostname }}'}, run_once: true}, {raw: 'echo {{ leader }}'}", "own value of 'leader'")]
     [InlineData("{include_tasks: once.yml}", "once.yml:1: The task 'Migrate' has run_once")]

@@ -35,7 +35,7 @@ public sealed class LiveHostRollbackTests(SandboxFixture sandbox, LiveHost host)
     [SshHostsTheory]
     [InlineData("systemctl stop store && mv /srv/live/data /srv/live/data.bak", "")]
     [InlineData("systemctl stop store && cp /srv/live/backup /srv/live/data", "")]
-    [NightlyData("mv /srv/live/data /srv/live/data.bak", "")]
+    [InlineData("mv /srv/live/data /srv/live/data.bak", "")]
     [InlineData("rm /srv/live/data", "")]
     [InlineData("chmod 600 /srv/live/data", "preview: auto")]
     [NightlyData("mv /srv/live/data /srv/live/data.bak", "preview: auto")]
