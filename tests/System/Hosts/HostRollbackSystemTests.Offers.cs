@@ -127,6 +127,19 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Fact]
+    public async Task Restart_ServiceThatDiesAtOnce_IsReported()
+    {
+        await Site.RunOnWebAsync("""
+            printf '[Service]\nExecStart=/bin/sh -c "sleep 0.2; exit 1"\n' >/etc/systemd/system/brief.service; systemctl daemon-reload
+            """);
+
+        var run = await ChangeAsync("signed", ["sudo systemctl restart brief"]);
+
+        (await Site.RunCliAsync("run", "logs", $"{run}")).ShouldMention("brief.service did not stay up");
+        await Site.RunOnWebAsync("systemctl reset-failed brief");
+    }
+
+    [Fact]
     public async Task Queue_UserThatAnEarlierLineCreates_IsNotRefused()
     {
         await ChangeAsync("signed", ["sudo useradd -m newcomer", "sudo -u newcomer touch /home/newcomer/ready"]);

@@ -127,6 +127,21 @@ public sealed partial class HostRollbackSystemTests(NginxHostFixture site) : Hos
     }
 
     [Fact]
+    public async Task Undo_StartedServiceIsNowNeeded_SaysThatItStays()
+    {
+        await Site.RunOnWebAsync("systemctl stop queue");
+        var run = await Site.StartAsync("{hosts: web-1, become: root, steps: [{command: systemctl start queue, rollback: auto}]}");
+        await Site.ApproveAsync(run, "completed");
+        await Site.RunOnWebAsync("systemctl start consumer");
+
+        var undo = await Site.UndoAsync(run);
+        await Site.WaitForAsync(undo, "completed");
+
+        (await Site.RunCliAsync("run", "logs", $"{undo}", "--step", "1")).ShouldMention("Warning: queue.service ... need it");
+        (await Site.RunOnWebAsync("systemctl is-active queue consumer")).ShouldBe("active\nactive");
+    }
+
+    [Fact]
     public async Task Undo_RestartAfterDrainSteps_WarnsFirstThatItSkipsThem()
     {
         var run = await Site.StartAsync("""

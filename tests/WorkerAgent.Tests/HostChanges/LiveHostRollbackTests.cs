@@ -84,33 +84,6 @@ public sealed class LiveHostRollbackTests(SandboxFixture sandbox, LiveHost host)
         (await host.ListRunningAsync(), await host.RunAsync(ListLinks)).ShouldBe((LiveHost.AllUp, start));
     }
 
-    [SshHostsFact]
-    public async Task Rollback_StartedServiceIsNowNeeded_SaysThatItStays()
-    {
-        await using var rig = await host.CreateRigAsync(sandbox);
-        await host.RunAsync("systemctl stop store");
-        await RunStepsAsync(rig, FormatStep("systemctl start store"));
-        await host.RunAsync("systemctl start front");
-
-        (await rig.RollBackAsync(1)).Detail.ShouldBeNull(rig.Output);
-
-        rig.Output.ShouldMention("Warning: store.service ... need it");
-        (await host.ListRunningAsync()).ShouldBe(LiveHost.AllUp);
-    }
-
-    [SshHostsFact]
-    public async Task Step_RestartedServiceDiesAtOnce_Warns()
-    {
-        await using var rig = await host.CreateRigAsync(sandbox);
-        await host.RunAsync("""
-            printf '[Service]\nExecStart=/bin/sh -c "sleep 0.2; exit 1"\n' >/run/systemd/system/brief.service; systemctl daemon-reload
-            """);
-
-        await RunStepsAsync(rig, FormatStep("systemctl restart brief"));
-
-        rig.Output.ShouldMention("brief.service did not stay up");
-    }
-
     [SshHostsTheory]
     [InlineData("chgrp -R 1 /srv/mounting")]
     [InlineData("mv /srv/mounting /srv/moved")]
