@@ -26,6 +26,8 @@ SCRIPT
     mkdir -p opt/firewalls etc/default
     cd opt/firewalls
     apt-get download -qq iptables nftables ufw libnftables1 libnftnl11 libxtables12 libmnl0 libjansson4 libnetfilter-conntrack3 libnfnetlink0
+    # The nightly run also tries these login shells.
+    [[ ${CAVRA_NIGHTLY:-} != 1 ]] || apt-get download -qq fish fish-common libpcre2-32-0 tcsh
     for package in *.deb; do dpkg -x "$package" .; done
     [[ ! -d lib ]] || cp -a lib usr/
     for name in ip{,6}tables{,-save,-restore}; do ln -s xtables-nft-multi "usr/sbin/$name"; done
