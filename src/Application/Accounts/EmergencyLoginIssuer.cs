@@ -21,7 +21,7 @@ public sealed class EmergencyLoginIssuer(
     public async Task<EditResult<BreakGlassItem>> IssueAsync(EmergencyLoginOrder order, string tokenHash, string? ip, string traceId)
     {
         // An earlier release would take the login for break-glass access, and would not mark its votes.
-        if (format.Level < FormatLevel.Ninth)
+        if (!format.Supports(FormatFeature.EmergencyLogins))
             return Refuse(ApiError.ClusterUpgrading, "Emergency logins are available when all servers have been upgraded.");
 
         var recent = await store.ListPeopleAsync(time.GetUtcNow().AddDays(-MaxIdleDays));

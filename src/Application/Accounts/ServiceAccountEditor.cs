@@ -27,7 +27,7 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
     public Task<EditResult<ServiceAccount>> PutAccountAsync(ServiceAccount account, ChangeAuthor author, bool? isReadOnly = null)
     {
         // An older server would ignore both limits.
-        var hasReadLimits = format.Level >= FormatLevel.Eleventh;
+        var hasReadLimits = format.Supports(FormatFeature.AccountReadLimits);
         if (!hasReadLimits && (isReadOnly == true || account.ReadsPerDay is not null))
         {
             return Task.FromResult(EditResult<ServiceAccount>.FromRefusal(

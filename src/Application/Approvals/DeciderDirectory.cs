@@ -30,7 +30,7 @@ public sealed class DeciderDirectory(
     /// <summary>Returns the tenant's two approvers if they could be a team of two, or none. A confirmation needs a built-in account.</summary>
     public ImmutableArray<BuiltInUser> FindPair(TenantId tenant)
     {
-        if (!IsComplete || format.Level < FormatLevel.Tenth || ListPeople(tenant, Roles.Approver) is not [var first, var second]) return [];
+        if (!IsComplete || !format.Supports(FormatFeature.TeamsOfTwo) || ListPeople(tenant, Roles.Approver) is not [var first, var second]) return [];
         return users.Find(tenant, first) is { } one && users.Find(tenant, second) is { } other ? [one, other] : [];
     }
 

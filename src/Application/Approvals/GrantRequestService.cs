@@ -31,7 +31,7 @@ public sealed class GrantRequestService(
     /// <summary>Returns why the tenant cannot have standing approvals, or null.</summary>
     public Refusal? CheckPolicy(TenantId tenant)
     {
-        if (format.Level < FormatLevel.Ninth)
+        if (!format.Supports(FormatFeature.StandingApprovals))
             return Refusal.Create(ApiError.ClusterUpgrading, "Standing approvals need every server and worker to run this release.");
         if (policy.GetForTenant(tenant).Settings.AllowsStandingApprovals) return null;
         return Refusal.Create(ApiError.GrantNotOffered,
@@ -55,7 +55,7 @@ public sealed class GrantRequestService(
             Schedule = holder.Schedule,
             Hook = holder.Hook,
             OpenInputs = planned.AcceptedInputs,
-            SurvivesFailures = holder.Schedule is not null && format.Level >= FormatLevel.Eleventh,
+            SurvivesFailures = holder.Schedule is not null && format.Supports(FormatFeature.GrantsThatSurviveFailures),
         };
         var plan = new GrantRequestPlanner(planned.Items).CreatePlan(terms);
         var approvers = await access.FilterApproversAsync(actor.Tenant, subjects.GetSubjects(actor.Tenant), plan);

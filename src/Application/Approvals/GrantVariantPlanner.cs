@@ -44,11 +44,11 @@ public sealed class GrantVariantPlanner(
 
         var templates = run.InputsJson.Keys.Where(name => holder.Hook is not null && Trigger.HasPlaceholder(run.InputsJson[name])).ToImmutableArray();
         var behavior = new RunbookBehavior(runbook);
-        var sqlOnlyInputs = format.Level >= FormatLevel.Eleventh ? behavior.SqlOnlyInputs : [];
+        var sqlOnlyInputs = format.Supports(FormatFeature.OpenSqlInputs) ? behavior.SqlOnlyInputs : [];
         var expander = new GrantInputExpander(
             runbook.Inputs, run.InputsJson.RemoveRange(templates), templates, AddSelectedHosts(request, run, runbook, behavior))
         {
-            HostOnlyInputs = format.Level >= FormatLevel.Tenth ? behavior.HostOnlyInputs : [],
+            HostOnlyInputs = format.Supports(FormatFeature.HostOnlyInputs) ? behavior.HostOnlyInputs : [],
             SqlOnlyInputs = sqlOnlyInputs,
         };
         if (expander.FindRefusal() is { } unbounded) return new([], unbounded) { OpenInputs = expander.OpenInputs };

@@ -36,9 +36,9 @@ public sealed class DatabaseEditor(
 
     protected override Refusal? ValidateSave(InventoryDatabase target, Registry<InventoryDatabase> inventory)
     {
-        if (SharedFormatLevel < FormatLevel.Eighth)
+        if (SharedFormatLevel < FormatFeature.Databases)
             return UpgradeRefusal;
-        if (SharedFormatLevel < FormatLevel.Eleventh && target is { AllowPreviews: true, IsPostgres: false })
+        if (SharedFormatLevel < FormatFeature.MySqlPreviews && target is { AllowPreviews: true, IsPostgres: false })
             return Refusal.Create(ApiError.ClusterUpgrading, "Previews on MySQL and MariaDB are unavailable until all servers and workers are upgraded.");
         var problem = JumpHostValidator.ValidateChain(target, hosts.GetItems(inventory.Tenant));
         return problem is null ? null : Refusal.Create(ApiError.JumpHostInvalid, problem);

@@ -11,6 +11,6 @@ public sealed class LoginSharingPolicy(IInvestigationStore investigations, IClus
 
     /// <summary>Returns whether the step belongs to an open investigation and every worker and server supports shared logins.</summary>
     public async Task<bool> CanShareLoginsAsync(CredentialPermit permit) =>
-        permit is { ParentId: { } parent, Requester: not null } && format.Level >= FormatLevel.Seventh
+        permit is { ParentId: { } parent, Requester: not null } && format.Supports(FormatFeature.SharedLogins)
         && (await _finder.FindOpenAsync([(permit.Tenant, parent)])).Count > 0;
 }

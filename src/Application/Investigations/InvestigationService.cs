@@ -77,7 +77,7 @@ public sealed class InvestigationService(
     public async Task<EditResult<Investigation>> OpenOrJoinAsync(
         ChangeAuthor author, InvestigationRequest request, CancellationToken cancellationToken)
     {
-        if (format.Level < FormatLevel.Fourth)
+        if (!format.Supports(FormatFeature.Investigations))
         {
             return EditResult<Investigation>.FromRefusal(
                 ApiError.ClusterUpgrading, "Investigations are unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");

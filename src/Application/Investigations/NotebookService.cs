@@ -47,7 +47,7 @@ public sealed class NotebookService(
     public async Task<EditResult<Notebook>> UpdateNotebookAsync(
         ChangeAuthor author, StoredInvestigation stored, NotebookChange change, CancellationToken cancellationToken)
     {
-        if (format.Level < FormatLevel.Seventh)
+        if (!format.Supports(FormatFeature.Notebooks))
             return new(null, UpgradingRefusal);
         var (tenant, id) = (author.Actor.Tenant, stored.Investigation.InvestigationId);
         var (history, _) = await histories.ReadHistoryAsync(author.Actor, id, cancellationToken);
@@ -87,7 +87,7 @@ public sealed class NotebookService(
         Actor actor, StoredInvestigation stored, string blockId, AdHocCommand command, string? idempotencyKey,
         bool isPreview, CancellationToken cancellationToken)
     {
-        if (format.Level < FormatLevel.Seventh)
+        if (!format.Supports(FormatFeature.Notebooks))
             return new(null, UpgradingRefusal);
         var id = stored.Investigation.InvestigationId;
         var (history, isTruncated) = await histories.ReadHistoryAsync(actor, id, cancellationToken);

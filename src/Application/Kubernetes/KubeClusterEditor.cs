@@ -28,7 +28,7 @@ public sealed class KubeClusterEditor(
 
     // A server of an earlier release would run a cluster's commands without the cluster, and would pass its credential to steps.
     protected override Refusal? ValidateSave(KubernetesCluster target, Registry<KubernetesCluster> inventory) =>
-        SharedFormatLevel < FormatLevel.Seventh
+        SharedFormatLevel < FormatFeature.KubernetesClusters
             ? Refusal.Create(
                 ApiError.ClusterUpgrading,
                 "Kubernetes support is unavailable until all Cavra servers and workers are upgraded. Some still run an earlier release.")

@@ -27,10 +27,10 @@ public sealed class NotificationChannelEditor(
         NotificationChannel requested, IReadOnlyDictionary<string, string> settings, ChangeAuthor author)
     {
         // A server of an earlier release would queue nothing for the channel, and would discard its queue at startup.
-        if (format.Level < FormatLevel.Eighth)
+        if (!format.Supports(FormatFeature.StoredChannels))
             return EditResult<NotificationChannel>.FromRefusal(ApiError.ClusterUpgrading,
                 "Channels cannot be added until all Cavra servers and workers are upgraded. Until then, use the server's configuration file.");
-        if (format.Level < FormatLevel.Tenth && (settings.ContainsKey("assurance") || settings.ContainsKey("channel")))
+        if (!format.Supports(FormatFeature.AssuranceAndSlackChannels) && (settings.ContainsKey("assurance") || settings.ContainsKey("channel")))
             return EditResult<NotificationChannel>.FromRefusal(
                 ApiError.ClusterUpgrading, "A channel cannot serve assurance or use a Slack app until all Cavra servers and workers are upgraded.");
         if (IsConfigured(requested.Name, author)) return RefuseConfigured(requested.Name, "Choose another name.");

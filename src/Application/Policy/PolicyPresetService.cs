@@ -45,7 +45,7 @@ public sealed class PolicyPresetService(
         if (policy.FilePath is { } file)
             return EditResult<PresetChoice>.FromRefusal(
                 ApiError.PolicyInFile, $"This instance reads its policy from {file}. Set `preset: {preset}` in that file.");
-        if (clusterFormat.Level < FormatLevel.Eighth) return new(null, PolicyProposalService.PresetUnreadableRefusal);
+        if (!clusterFormat.Supports(FormatFeature.PolicyPresets)) return new(null, PolicyProposalService.PresetUnreadableRefusal);
         if (change.Policy is not { } switched) return EditResult<PresetChoice>.FromRefusal(ApiError.PolicyCustomized, change.Problem!);
         reason = string.IsNullOrWhiteSpace(reason) ? $"Use the {preset} preset" : reason;
         if (canChooseAlone)

@@ -99,27 +99,28 @@ public sealed class PolicyProposalService(
 
     private Refusal? ValidateAcceptance(Actor actor, PolicyProposal proposal)
     {
-        if (clusterFormat.Level < FormatLevel.Fourth)
+        if (!clusterFormat.Supports(FormatFeature.PolicyProposals))
             return Refusal.Create(ApiError.ClusterUpgrading, "Some servers run an older release and would ignore this policy. Upgrade them first; see GET /api/v1/cluster.");
-        if (clusterFormat.Level < FormatLevel.Ninth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _)?.AccessRules is [_, ..])
+        var proposed = new Lazy<PolicyData?>(() => PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _));
+        if (!clusterFormat.Supports(FormatFeature.AccessRules) && proposed.Value?.AccessRules is [_, ..])
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read the policy's `access` list. Upgrade them first; see GET /api/v1/cluster.");
-        if (clusterFormat.Level < FormatLevel.Tenth
-            && WrittenSettingsEditor.FindUnreadable(PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _), clusterFormat.Level) is { } setting)
+        if (!clusterFormat.Supports(FormatFeature.RootLoginAndSlackSettings)
+            && WrittenSettingsEditor.FindUnreadable(proposed.Value, clusterFormat.Level) is { } setting)
             return Refusal.Create(ApiError.ClusterUpgrading,
                 $"Older servers and workers cannot read the setting `{setting}`. Upgrade them first; see GET /api/v1/cluster.");
-        if (clusterFormat.Level < FormatLevel.Seventh && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { DeclaresTools: true })
+        if (!clusterFormat.Supports(FormatFeature.DeclaredTools) && proposed.Value is { DeclaresTools: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read the policy's `tools` section. Upgrade them first; see GET /api/v1/cluster.");
-        if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _)?.CriticalRunbooks is [_, ..])
+        if (!clusterFormat.Supports(FormatFeature.CriticalRunbooks) && proposed.Value?.CriticalRunbooks is [_, ..])
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read `critical_runbooks`. Upgrade them first; see GET /api/v1/cluster.");
-        if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { LimitsArguments: true })
+        if (!clusterFormat.Supports(FormatFeature.PolicyArgumentLimits) && proposed.Value is { LimitsArguments: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read `arguments` in an `allow` entry. Upgrade them first; see GET /api/v1/cluster.");
-        if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { Preset: not null })
+        if (!clusterFormat.Supports(FormatFeature.PolicyPresets) && proposed.Value is { Preset: not null })
             return PresetUnreadableRefusal;
-        if (clusterFormat.Level < FormatLevel.Eighth && PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _) is { RefersToAllReads: true })
+        if (!clusterFormat.Supports(FormatFeature.RulesOnAllReads) && proposed.Value is { RefersToAllReads: true })
             return Refusal.Create(ApiError.ClusterUpgrading,
                 "Older servers and workers cannot read `programs: [\"*\"]` or `except_reads`. Upgrade them first; see GET /api/v1/cluster.");
         return RefuseIfPolicyIsInFile() ?? (proposal.Replaces == policy.GetForTenant(actor.Tenant).Revision ? null : PolicyChangedRefusal);

@@ -23,7 +23,7 @@ public sealed class JobUndoSelector(
     public async Task<UndoSelection> SelectAsync(Actor actor, UndoJob job, CancellationToken cancellationToken)
     {
         var (ticket, ids, _) = job;
-        if (format.Level < FormatLevel.Ninth)
+        if (!format.Supports(FormatFeature.JobUndo))
             return UndoSelection.Refuse(ApiError.ClusterUpgrading, "Until all servers and workers are upgraded, undo one run at a time.");
         var wanted = ids.IsEmpty ? [.. (await history.ListTicketAsync(actor, ticket!, cancellationToken)).Select(run => run.SessionId)] : ids;
         if (wanted.Length > UndoHistoryReader.MaxRuns)

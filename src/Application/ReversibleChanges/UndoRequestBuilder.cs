@@ -66,7 +66,7 @@ public sealed class UndoRequestBuilder(
         var newest = changes[0].Run;
         var titles = changes.DistinctBy(change => change.Run.Id).Select(change => change.Run.Plan.Title).Reverse();
         var parts = outline.BuildParts(finder.HasUnappliedRestore(changes));
-        if (format.Level >= FormatLevel.Tenth)
+        if (format.Supports(FormatFeature.RevivedUndo))
             parts = [.. parts.Select(part => revivals.AddEarlierUndo(part, changes))];
         var undo = new UndoableChanges(string.Join('\n', titles), parts, [])
         {
@@ -103,7 +103,7 @@ public sealed class UndoRequestBuilder(
     {
         if (!change.IsWritten)
             return UndoableChangeFinder.IsAutomatic(change.Step);
-        return format.Level >= FormatLevel.Ninth && change.Run.Plan.RunbookId == AdHocCommand.RunbookId
+        return format.Supports(FormatFeature.UndoOfWrittenRollbacks) && change.Run.Plan.RunbookId == AdHocCommand.RunbookId
             && UndoableChangeFinder.FindProblem(change, time.GetUtcNow()) is null;
     }
 

@@ -71,6 +71,6 @@ public sealed class FolderArchiveService(IInputFileStore files, IClusterFormat f
     }
 
     // An older server would delete the parts as unused files.
-    private Refusal? RefuseDuringUpgrade() => format.Level >= FormatLevel.Seventh ? null : Refusal.Create(ApiError.FileTooLarge,
+    private Refusal? RefuseDuringUpgrade() => format.Supports(FormatFeature.ExtendedStepFolders) ? null : Refusal.Create(ApiError.FileTooLarge,
         $"Folders larger than {InputFile.MaxBytes >> 20} MiB can be saved only after all servers and workers have been upgraded.");
 }

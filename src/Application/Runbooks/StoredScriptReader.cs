@@ -18,7 +18,7 @@ public sealed class StoredScriptReader(IInputFileStore files, PolicyDataProvider
     public async Task<ImmutableArray<StoredScript>> ReadAsync(TenantId tenant, SessionPlan plan, CancellationToken cancellationToken)
     {
         var steps = plan.Steps.Where(step => step.Omitted is null && StepFolder.FindArchive(step) is not null).ToList();
-        if (steps.Count == 0 || format.Level < FormatLevel.Eleventh) return default;
+        if (steps.Count == 0 || !format.Supports(FormatFeature.StoredScripts)) return default;
         var analyzer = new StoredScriptAnalyzer(policy.GetForTenant(tenant), plan.EnvironmentProfile);
         using var redactor = new Redactor(redaction);
         var scripts = new List<StoredScript>();

@@ -63,12 +63,12 @@ internal sealed class RunUpgradeChecker(CavraClient client, UpgradePlanner plann
 
     private bool HasRewordedPreview(SessionView run, SessionPlan plan, PlannedStep step)
     {
-        if (step.Preview is not { } preview || clusterFormat >= FormatLevel.Eighth) return false;
+        if (step.Preview is not { } preview || clusterFormat >= FormatFeature.CurrentKubernetesDiffs) return false;
         var (old, _) = PlanComparer.PairSteps(run, plan).FirstOrDefault(pair => pair.Step.StepId == preview.PreviewStepId);
         if (old is not { State: StepStateValues.Succeeded }) return false;
         // The diffs of playbooks last changed with level 7. A command's own preview does not depend on the release.
         return preview.IsAuto
             ? PhraseFallback.HasRewordedKubernetesChange(run.Outputs.GetValueOrDefault(old.StepNumber.ToText())?.StdoutTail ?? "")
-            : step.Connector == "ansible" && clusterFormat < FormatLevel.Seventh;
+            : step.Connector == "ansible" && clusterFormat < FormatFeature.CurrentPlaybookDiffs;
     }
 }

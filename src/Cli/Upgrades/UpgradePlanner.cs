@@ -44,10 +44,10 @@ internal sealed record UpgradePlanner
     {
         var me = await client.Me.GetAsync(cancellationToken);
         var hosts = await client.Hosts.ListAsync(cancellationToken).Take(InventoryHost.MaxHostsPerTenant).ToListAsync(cancellationToken);
-        var clusters = serverFormat < FormatLevel.Seventh
+        var clusters = serverFormat < FormatFeature.KubernetesClusters
             ? []
             : await client.KubeClusters.ListAsync(cancellationToken).Take(KubernetesCluster.MaxClustersPerTenant).ToListAsync(cancellationToken);
-        var databases = serverFormat < FormatLevel.Eighth
+        var databases = serverFormat < FormatFeature.Databases
             ? []
             : await client.Databases.ListAsync(cancellationToken).Take(InventoryDatabase.MaxDatabasesPerTenant).ToListAsync(cancellationToken);
         var onCall = policy.HasRequirements ? (await client.OnCall.GetAsync(cancellationToken)).Items : [];

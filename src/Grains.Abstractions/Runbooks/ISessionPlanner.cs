@@ -23,11 +23,11 @@ public static class SessionPlannerExtensions
     public static async Task<PlanReply> PlanSessionAsync(this IGrainFactory grains, PlanRequest request, IClusterFormat format)
     {
         // A silo of the previous release would start the run at once.
-        if (request.Origin?.Window is not null && format.Level < FormatLevel.Ninth)
+        if (request.Origin?.Window is not null && !format.Supports(FormatFeature.RunWindows))
             return new() { Problems = [Refusal.Create(ApiError.ClusterUpgrading, "A run cannot start later until all servers and workers are upgraded.")] };
 
         // A silo of the previous release would let a change start with a generated ticket.
-        if (request.IsTicketGenerated && format is { Level: < FormatLevel.Eighth })
+        if (request.IsTicketGenerated && !format.Supports(FormatFeature.GeneratedTickets))
         {
             const string Detail = "Every run needs a ticket until all servers and workers are upgraded. Specify one with 'ticket_id'.";
             return new() { Problems = [Refusal.Create(ApiError.TicketRequired, Detail)] };
@@ -49,7 +49,7 @@ public static class SessionPlannerExtensions
     }
 
     private static Task<PlanReply> SendAsync(IGrainFactory grains, PlanRequest request, IClusterFormat format) =>
-        request.Draft is null && format is { Level: >= FormatLevel.Seventh }
+        request.Draft is null && format.Supports(FormatFeature.PlannerGrain)
             ? grains.GetGrain<ISessionPlanner>(request.Actor.Tenant.Value).PlanSessionAsync(request)
             : grains.GetGrain<IRunbookCatalog>(request.Actor.Tenant.Value).PlanSessionAsync(request);
 }

@@ -13,7 +13,7 @@ public static class EventStreamRules
     public static readonly TimeSpan MaxInboxAge = TimeSpan.FromDays(7);
 
     /// <summary>Whether all servers support streams. Until they do, events go to grain observers.</summary>
-    public static bool UsesStreams(this IClusterFormat format) => format.Level >= FormatLevel.Seventh;
+    public static bool UsesStreams(this IClusterFormat format) => format.Supports(FormatFeature.EventStreams);
 }
 
 /// <summary>A message in a tenant's change stream.</summary>

@@ -133,7 +133,7 @@ internal sealed partial class BreakGlassGrain(
             traceId,
             BreakGlassProjection.FormatAuditDetail(updated, change)
         );
-        var outbox = BreakGlassProjection.BuildOutboxRows(updated, change, canResolve: format.Level >= FormatLevel.Eighth);
+        var outbox = BreakGlassProjection.BuildOutboxRows(updated, change, canResolve: format.Supports(FormatFeature.ResolvedIncidents));
         var outcome = await store.SaveItemAsync(new(updated, version), [auditEntry], outbox);
         if (outcome != AppendOutcome.Committed)
         {

@@ -83,7 +83,7 @@ internal sealed partial class RunbookCatalogGrain
         if (loaded.Runbook is not { } runbook)
             return [.. loaded.Problems.Select(p => FileProblem.FromRunbookProblem(file.Path, p))];
         // A server of an earlier release would not recognize a file without an ID, and would archive its runbook at the next sync.
-        var required = commitFile.IsNamedByFile ? new(FormatLevel.Eighth, "A file without runbook_id") : loaded.RequiredFormat;
+        var required = commitFile.IsNamedByFile ? new(FormatFeature.RunbooksNamedByFile, "A file without runbook_id") : loaded.RequiredFormat;
         if (required.Level > format.Level)
             return [CreateFileProblem(CatalogEntry.CreateFormatTooNewRefusal(required, format.Level).Detail)];
         (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, file.Folders);

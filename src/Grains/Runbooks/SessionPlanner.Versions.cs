@@ -24,6 +24,6 @@ internal sealed partial class SessionPlanner
     {
         if (current?.Digest == CanonicalRunbookSerializer.ComputeDigest(runbook)) return current.FollowsAuthor;
         await EnsureRegistriesCurrentAsync(registryStamp);
-        return format.Level >= FormatLevel.Eleventh && policy.GetForTenant(tenant).Settings.FollowsAuthors;
+        return format.Supports(FormatFeature.AuthorsFailureRules) && policy.GetForTenant(tenant).Settings.FollowsAuthors;
     }
 }

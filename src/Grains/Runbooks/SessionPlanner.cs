@@ -77,7 +77,7 @@ internal sealed partial class SessionPlanner(
 
     private SourceRunbookLoader SourceRunbooks => field ??= new(tenant, runbooks, threads);
 
-    private bool CanSaveOnHosts => format.Level >= FormatLevel.Eighth;
+    private bool CanSaveOnHosts => format.Supports(FormatFeature.AutomaticHostRollback);
 
     /// <summary>Plans the run that reverses the request's <see cref="PlanRequest.Undo"/>.</summary>
     public async Task<PlanReply> PlanUndoAsync(PlanRequest request, string registryStamp)
@@ -205,8 +205,8 @@ internal sealed partial class SessionPlanner(
             subjects.Version,
             GetPlanOrigin(entry.Document) is { Signed: true },
             IsScheduled: request.Origin?.Source == SessionSource.Schedule,
-            CanDeferReadChecks: format.Level >= FormatLevel.Seventh,
-            IsUnattended: request.Origin?.Source is SessionSource.Schedule or SessionSource.Hook && format.Level >= FormatLevel.Tenth
+            CanDeferReadChecks: format.Supports(FormatFeature.DeferredReadChecks),
+            IsUnattended: request.Origin?.Source is SessionSource.Schedule or SessionSource.Hook && format.Supports(FormatFeature.UnattendedRuns)
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
         var canCachePlan = !secondEvaluator.IsConfigured
@@ -282,25 +282,19 @@ internal sealed partial class SessionPlanner(
             SkippedHosts = request.SkippedHosts,
             IsForFutureRuns = request.IsForFutureRuns,
             CanDeferReadChecks = key.CanDeferReadChecks,
-            CanGuard = format.Level >= FormatLevel.Ninth,
+            SharedFormatLevel = format.Level,
             InfersRollbacks = CanSaveOnHosts && (request.Command is not null || entry.IsMarkdown),
-            AllowsExtendedSql = format.Level >= FormatLevel.Ninth,
-            CanProbeHosts = format.Level >= FormatLevel.Ninth,
             ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
-            AllowsTreeUndo = format.Level >= FormatLevel.Ninth,
-            HasTenthFormat = format.Level >= FormatLevel.Tenth,
-            HasEleventhFormat = format.Level >= FormatLevel.Eleventh,
-            HasTwelfthFormat = format.Level >= FormatLevel.Twelfth,
             HasExternalPolicy = secondEvaluator.IsConfigured,
-            InspectsChanges = format.Level >= FormatLevel.Tenth && !request.Shadow,
+            InspectsChanges = format.Supports(FormatFeature.ChangeInspections) && !request.Shadow,
             DeclinesDiff = request.Command is { DeclinesDiff: true },
-            IsHostByHost = request.Command is { IsHostByHost: true } && format.Level >= FormatLevel.Eleventh,
+            IsHostByHost = request.Command is { IsHostByHost: true } && format.Supports(FormatFeature.HostByHostCommands),
             OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },
             SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,
             InputsJson = request.InputsJson,
             SharedTerminal = request.Command?.Block?.Terminal,
             AsksWhenUnhealthy = request.Command is { AsksWhenUnhealthy: true },
-            PausesOnFailure = request.Command is { PausesOnFailure: true } && format.Level >= FormatLevel.Tenth,
+            PausesOnFailure = request.Command is { PausesOnFailure: true } && format.Supports(FormatFeature.PausesOnFailure),
             Policy = policyData,
             Credentials = _credentials,
             Hosts = _hosts,
@@ -313,7 +307,7 @@ internal sealed partial class SessionPlanner(
     private async Task<CompiledPlan> CompleteCommandAsync(CompileRequest compileRequest, CompiledPlan compiled, PlanRequest request)
     {
         compiled = await OfferReadGrantAsync(compileRequest, compiled, request);
-        if (!request.Command!.ShouldShowDiff || format.Level < FormatLevel.Ninth)
+        if (!request.Command!.ShouldShowDiff || !format.Supports(FormatFeature.CommandPreviews))
             return compiled;
         var isInline = request.Command.InlinesPreviews && compileRequest.InspectsChanges;
         return await new PreviewStepAdapter(compileRequest, isInline, CompileAdaptedAsync).AddStepsAsync(compiled);
@@ -333,9 +327,9 @@ internal sealed partial class SessionPlanner(
         return compiled with { Plan = await threads.RunAsync(tenant, () => TicketGrantPlanner.AddTargets(compileRequest, plan, named)) };
     }
 
-    private bool CanHavePrivateReads(PolicyData data) => format.Level >= FormatLevel.Tenth
+    private bool CanHavePrivateReads(PolicyData data) => format.Supports(FormatFeature.ReadInspections)
         ? data.Settings.ShouldAutoApproveReads
-        : data.Settings.ShouldOfferReadGrants && format.Level >= FormatLevel.Ninth;
+        : data.Settings.ShouldOfferReadGrants && format.Supports(FormatFeature.ReadGrants);
 
     private Task<CompiledPlan> RunCompilerAsync(CompileRequest request) => threads.RunAsync(tenant, () => PlanCompiler.Compile(request));
 

@@ -38,9 +38,9 @@ internal sealed partial class ScheduleGrain(
     private (TenantId Tenant, string Name) Key => ScheduleGrainKey.Parse(this.GetPrimaryKeyString());
 
     // A server of an earlier release would open an incident for the notification that resolves one.
-    private bool CanResolveIncidents => format.Level >= FormatLevel.Eighth;
+    private bool CanResolveIncidents => format.Supports(FormatFeature.ResolvedIncidents);
 
-    private bool CanRepeatOccurrences => format.Level >= FormatLevel.Twelfth;
+    private bool CanRepeatOccurrences => format.Supports(FormatFeature.RepeatedOccurrences);
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken) => _stored = await store.LoadScheduleAsync(Key.Tenant, Key.Name);
 

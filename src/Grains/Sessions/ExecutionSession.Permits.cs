@@ -34,7 +34,8 @@ internal sealed partial class ExecutionSession
             ShellStateScope = SessionShellStateGuard.GetKeyScope(session, step),
             ParentId = step.Hosts.IsDefaultOrEmpty ? null : session.ParentId,
             Requester = session.RequestedBy,
-            CanCombineCommits = isAdHocRead && session.Steps[run.StepNumber - 1].CredentialsUsed.IsEmpty && _format.Level >= FormatLevel.Ninth,
+            CanCombineCommits = isAdHocRead && session.Steps[run.StepNumber - 1].CredentialsUsed.IsEmpty
+                && _format.Supports(FormatFeature.CombinedCommits),
         };
     }
 

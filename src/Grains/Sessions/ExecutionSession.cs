@@ -97,7 +97,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
             return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         if (command is CreateSession create)
         {
-            var reply = await _commands.CreateNewSessionAsync(_format.Level < FormatLevel.Third ? create with { Facts = null } : create);
+            var reply = await _commands.CreateNewSessionAsync(!_format.Supports(FormatFeature.PolicyFacts) ? create with { Facts = null } : create);
             if (_stored is { Current: null, IsStale: false }) ReleaseWaitersAndDeactivate();
             return reply;
         }
@@ -151,7 +151,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         var isQueued = await _queue.IsStepQueuedAsync(session) == true;
         var why = SessionWaitExplainer.BuildWhyView(
             session, _context.UtcNow, explanation, locks, holders, isQueued, await DescribeWorkerSilenceAsync(session));
-        if (_format.Level < FormatLevel.Ninth || !LockTakeoverRules.CanRequest(session)) return why;
+        if (!_format.Supports(FormatFeature.LockTakeovers) || !LockTakeoverRules.CanRequest(session)) return why;
         if (session.TargetsWaitSince is null) (locks, holders) = await _targets.DescribeBlockingLocksAsync(session);
         var offers = LockTakeoverRules.FindOffers(session, locks, holders).ToImmutableArray();
         return offers.IsEmpty ? why : why with { TakeoverOffers = offers };

@@ -172,7 +172,7 @@ internal sealed partial class StoredSession
                 .. extras.Audit,
             ],
             Outbox = SessionNotificationBuilder.BuildOutboxRows(
-                before, after, events, context.Options.QuestionReminderDelays, canTrackWaits: format.Level >= FormatLevel.Eighth),
+                before, after, events, context.Options.QuestionReminderDelays, canTrackWaits: format.Supports(FormatFeature.WaitNotifications)),
         };
     }
 }

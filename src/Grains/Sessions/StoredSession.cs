@@ -105,9 +105,7 @@ internal sealed partial class StoredSession(
         var decisionContext = new DecisionContext(context.Id, now, subject, context.Options, Policy: null)
         {
             HasExternalPolicy = hasSecondEvaluator,
-            CanReleaseTargetLocks = format.Level >= FormatLevel.Fifth,
-            HasNinthFormat = format.Level >= FormatLevel.Ninth,
-            HasEleventhFormat = format.Level >= FormatLevel.Eleventh,
+            SharedFormatLevel = format.Level,
             WallClockTime = context.WallClockNow,
         };
         return tenant is null ? decisionContext : stepChecks.AddToContext(decisionContext, tenant.Value);

@@ -113,10 +113,10 @@ internal sealed partial class SourceFollowerGrain(
         && state.SignersDigest == GetRecordedSigners(source) && (state.Ref == revision.Ref || !CanRecordRef);
 
     // An earlier release drops the ref when it rewrites the state, so each source is synced once more when the upgrade is complete.
-    private bool CanRecordRef => format.Level >= FormatLevel.Seventh;
+    private bool CanRecordRef => format.Supports(FormatFeature.SourceRefs);
 
     // A catalog of an earlier release drops the digest, so signed commits are verified once more when the upgrade is complete.
-    private string? GetRecordedSigners(RunbookSource source) => format.Level >= FormatLevel.Seventh ? source.ComputeSignersDigest() : null;
+    private string? GetRecordedSigners(RunbookSource source) => format.Supports(FormatFeature.SourceSigners) ? source.ComputeSignersDigest() : null;
 
     private async Task ImportAndRecordCommitAsync(RunbookSource source, CommitContent content)
     {
@@ -148,7 +148,7 @@ internal sealed partial class SourceFollowerGrain(
             PolicyProposal = proposal,
         };
         var update = SourceSyncUpdate.ForAppliedCommit(
-            source, state, result, content.IsHistoryRewritten, time.GetUtcNow(), canResolve: format.Level >= FormatLevel.Eighth);
+            source, state, result, content.IsHistoryRewritten, time.GetUtcNow(), canResolve: format.Supports(FormatFeature.ResolvedIncidents));
         await store.SaveSyncStateAsync(source, update.State, update.Audit, update.Notifications);
         LogCommitImported(source.Name, source.Tenant.Value, content.Commit.Id, result.Stored.Length, result.Retired.Length);
     }

@@ -16,7 +16,7 @@ internal sealed partial class PlannerNotifier(
     /// <summary>Never fails, because the change is already stored.</summary>
     public async Task NotifyAsync(TenantId tenant)
     {
-        if (!settings.Cluster.IsShared || format.Level < FormatLevel.Seventh) return;
+        if (!settings.Cluster.IsShared || !format.Supports(FormatFeature.PlannerGrain)) return;
         try
         {
             var notifying = grains.GetGrain<IPlanSource>(tenant.Value).ChangeRegistryStampAsync();

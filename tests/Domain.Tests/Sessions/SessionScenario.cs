@@ -8,6 +8,7 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
@@ -51,8 +52,7 @@ internal sealed class SessionScenario
     public WorkerChoice? Choice { get; set; }
 
     public string? WorkerRelease { get; set; }
-    public bool HasNinthFormat { get; set; } = true;
-    public bool HasEleventhFormat { get; set; }
+    public int SharedFormatLevel { get; set; } = FormatLevel.Tenth;
 
     /// <summary>The result of the target lock request, or null if none was made.</summary>
     public TargetReply? Targets { get; set; }
@@ -80,9 +80,7 @@ internal sealed class SessionScenario
     {
         Targets = Targets,
         WallClockTime = WallClockTime,
-        CanReleaseTargetLocks = true,
-        HasNinthFormat = HasNinthFormat,
-        HasEleventhFormat = HasEleventhFormat,
+        SharedFormatLevel = SharedFormatLevel,
         Inventory = Inventory,
         ChangeLookup = ChangeLookup,
         Grants = Grants,

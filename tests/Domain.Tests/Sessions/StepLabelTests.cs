@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
@@ -67,7 +68,7 @@ public sealed class StepLabelTests
         run.Scenario.CastVote(approved: true);
         var scenario = run.Succeed().Fail().Scenario;
 
-        scenario.HasEleventhFormat = true;
+        scenario.SharedFormatLevel = FormatLevel.Eleventh;
         scenario.ReportFrame(scenario.CreateStepStarted());
         scenario.ReportFrame(scenario.CreateResult(StepOutcome.Succeeded, 0) with
         {

@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Domain.Tests.Sessions.HostStepTestData;
@@ -65,7 +66,7 @@ public class UnchangedStepTests
     public void MixedCluster_HostFailsUnchanged_StoresNothingNew()
     {
         var scenario = StartInProd(Plan(HostStep));
-        scenario.HasNinthFormat = false;
+        scenario.SharedFormatLevel = FormatLevel.Eighth;
 
         FailUnchanged(scenario, "web-1");
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -44,7 +45,7 @@ public sealed partial class HostChangePlanTests
     [InlineData("git reset --hard origin/main")]
     [InlineData("git pull --recurse-submodules")]
     public void Compile_GitThatDiscardsOrRecurses_HasNoUndoUntilEveryWorkerSavesLocalFiles(string command) =>
-        PlanCompiler.Compile(CreateTypedRequest(command) with { HasTwelfthFormat = false }).Plan!.Steps[0].Rollback.ShouldBeNull();
+        PlanCompiler.Compile(CreateTypedRequest(command) with { SharedFormatLevel = FormatLevel.Eleventh }).Plan!.Steps[0].Rollback.ShouldBeNull();
 
     [Theory]
     [InlineData("git pull", true)]
@@ -62,7 +63,7 @@ public sealed partial class HostChangePlanTests
     [Fact]
     public void Compile_GitBeforeTheUpgradeIsComplete_IsPlannedAsAnUnknownProgram()
     {
-        var step = PlanCompiler.Compile(CreateTypedRequest("git pull") with { HasEleventhFormat = false }).Plan!.Steps[0];
+        var step = PlanCompiler.Compile(CreateTypedRequest("git pull") with { SharedFormatLevel = FormatLevel.Tenth }).Plan!.Steps[0];
 
         (step.Irreversible, step.HostChange).ShouldBe((true, null));
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Changes;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
@@ -219,7 +220,7 @@ public sealed partial class HostChangePlanTests
             Runbook = loaded.Runbook!,
             Policy = Team,
             InfersRollbacks = infers,
-            HasTenthFormat = isUpgraded,
+            SharedFormatLevel = isUpgraded ? FormatLevel.Newest : FormatLevel.Ninth,
             Hosts = new Dictionary<string, InventoryHost> { ["web"] = host },
         };
     }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -60,7 +61,7 @@ public sealed class HostProbePlanTests
         plan.Gates.Count(gate => !gate.Automatic).ShouldBe(approvals);
         plan.Requirements.Capabilities.ShouldContain(PlannedProbe.Capability);
         WorkerPolicyChecker.FindPlanDenialReason(plan, WorkerPresetRules.GetShippedPolicy(plan.Requirements)).ShouldBeNull();
-        PlanCompiler.Compile(request with { CanProbeHosts = false }).Problems.ShouldNotBeEmpty();
+        PlanCompiler.Compile(request with { SharedFormatLevel = FormatLevel.Eighth }).Problems.ShouldNotBeEmpty();
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
@@ -48,7 +49,7 @@ public sealed class InspectionStageTests
         [
             request with { IsUnattended = true },
             request with { DeclinesDiff = true },
-            request with { HasEleventhFormat = false },
+            request with { SharedFormatLevel = FormatLevel.Tenth },
             request with { Mode = ValidationMode.PerStep },
             request with { Policy = PolicyData.Default },
         ];

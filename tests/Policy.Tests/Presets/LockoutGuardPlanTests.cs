@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Guards;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
@@ -25,7 +26,7 @@ public sealed class LockoutGuardPlanTests
     public void Compile_HomeOrSocket_IsGuardedOrElseWarnedAbout(string command)
     {
         var plan = TeamPlanFixture.Compile(CreateRequest(command));
-        var duringUpgrade = TeamPlanFixture.Compile(CreateRequest(command) with { HasTenthFormat = false });
+        var duringUpgrade = TeamPlanFixture.Compile(CreateRequest(command) with { SharedFormatLevel = FormatLevel.Ninth });
 
         (plan.Steps[0].Guard is not null, HasWarning(plan)).ShouldBe((true, false));
         plan.Requirements.Capabilities.ShouldContain(PlannedGuard.ExtendedCapability);
@@ -59,7 +60,7 @@ public sealed class LockoutGuardPlanTests
 
         TeamPlanFixture.Compile(request).Steps.Select(step => step.Guard).ShouldBe(
             [new(60) { Unit = new(1, 4, 360) }, null, new(60) { Unit = new(1, 4, 60), Activation = "reload" }, new(60) { Unit = new(1, 4, 0) }]);
-        var duringUpgrade = TeamPlanFixture.Compile(request with { HasTenthFormat = false });
+        var duringUpgrade = TeamPlanFixture.Compile(request with { SharedFormatLevel = FormatLevel.Ninth });
         duringUpgrade.Requirements.Capabilities.ShouldNotContain(PlannedGuard.ExtendedCapability);
     }
 
@@ -86,7 +87,8 @@ public sealed class LockoutGuardPlanTests
         var part = new UndoPart(new(new(1), "1-1", [1], [1]), ["web-1"], steps) { IsWritten = rollback != "auto" };
         var undo = UndoRunbookBuilder.BuildRunbook(new("edit", [part], []), TargetEnvironment.Prod);
 
-        var plan = TeamPlanFixture.Compile(request with { Runbook = undo, InfersRollbacks = false, HasTenthFormat = isUpgraded });
+        var level = isUpgraded ? FormatLevel.Newest : FormatLevel.Ninth;
+        var plan = TeamPlanFixture.Compile(request with { Runbook = undo, InfersRollbacks = false, SharedFormatLevel = level });
 
         (plan.Steps[^1].Guard is not null, HasWarning(plan)).ShouldBe((isGuarded, !isGuarded));
     }

@@ -70,7 +70,7 @@ internal sealed class DiagnosticEndpoints(
 
     private async Task<IEnumerable<DiagnosticCheck>> CheckSlackAsync(TenantId tenant)
     {
-        if (format.Level < FormatLevel.Eleventh || services.GetService<TrialMode>() is not null)
+        if (!format.Supports(FormatFeature.SlackDiagnostics) || services.GetService<TrialMode>() is not null)
             return [];
         try
         {
@@ -86,7 +86,7 @@ internal sealed class DiagnosticEndpoints(
 
     private DiagnosticCheck? SuggestPresetSettings(PolicyData active)
     {
-        if (format.Level < FormatLevel.Ninth || WrittenSettingsEditor.ListMissing(active) is not [_, ..] missing)
+        if (!format.Supports(FormatFeature.WrittenPresetSettings) || WrittenSettingsEditor.ListMissing(active) is not [_, ..] missing)
             return null;
         var settings = string.Join(", ", missing.Select(setting => $"`{setting.Name}: {setting.Value}`"));
         var fix = policy.FilePath is { } file ? $"sudoedit {ShellQuoting.Quote(file)}  # add them under settings" : "cavra policy preset team";

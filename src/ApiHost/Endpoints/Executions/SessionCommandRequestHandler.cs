@@ -168,7 +168,7 @@ internal sealed class SessionCommandRequestHandler(
     /// <summary>Adds the locks on offer if the caller may cancel all of their runs. Returns null after writing an error response.</summary>
     private async Task<TakeOverLocks?> AuthorizeOrWriteProblemAsync(HttpContext context, TakeOverLocks takeover, SessionView session)
     {
-        if (format.Level < FormatLevel.Ninth)
+        if (!format.Supports(FormatFeature.LockTakeovers))
         {
             await ProblemResponseWriter.WriteAsync(context, Refusal.Create(
                 ApiError.ClusterUpgrading, "Locks cannot be taken over until all servers and workers are upgraded. Cancel the paused run instead."));

@@ -12,7 +12,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// </summary>
 internal sealed class SessionSnapshotReader(IGrainFactory grains, ISessionReader reader, IClusterFormat format)
 {
-    private bool CanUseViewer => format.Level >= FormatLevel.Seventh;
+    private bool CanUseViewer => format.Supports(FormatFeature.SessionViewer);
 
     public Task<SessionView?> GetBriefViewAsync(SessionPosition position, CancellationToken cancellationToken) =>
         ReadAsync(position, viewer => viewer.GetBriefViewAsync(position.Tenant), snapshot => snapshot.BuildBriefView(), cancellationToken);

@@ -225,20 +225,20 @@ internal sealed partial class AdHocCommandEndpoints(
     private async ValueTask<bool> RejectIfUnsafeAsync(HttpContext context, CommandRequestBody request, bool isPreview = false)
     {
         if (request.Command is not { } command) return false;
-        var refusal = format.Level < FormatLevel.Eighth && command.GetAllCommands().Any(c => c.Database is not null)
+        var refusal = !format.Supports(FormatFeature.Databases) && command.GetAllCommands().Any(c => c.Database is not null)
             ? DatabaseEditor.UpgradeRefusal
             : CommandSecretValidator.CheckForSecrets(command, redaction);
         refusal ??= FileEditReader.Check(command, redaction, format.Level);
-        if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.Cwd is not null))
+        if (!format.Supports(FormatFeature.CommandDirectories) && command.GetAllCommands().Any(c => c.Cwd is not null))
             refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'cwd' is unavailable until all servers and workers are upgraded.");
-        if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.IsGuarded))
+        if (!format.Supports(FormatFeature.LockoutGuards) && command.GetAllCommands().Any(c => c.IsGuarded))
             refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'guard' is unavailable until all servers and workers are upgraded.");
-        if (format.Level < FormatLevel.Twelfth && command.GetAllCommands().Any(c => c.Secrets is not null))
+        if (!format.Supports(FormatFeature.SqlSecrets) && command.GetAllCommands().Any(c => c.Secrets is not null))
             refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'secrets' is unavailable until all servers and workers are upgraded.");
         // In a notebook's block, a mask is a placeholder that gets its value later.
         if (request.BlockId is null)
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction) ?? InteractiveCommandRules.Check(command);
-        if (format.Level < FormatLevel.Ninth && command.GetAllCommands().Any(c => c.Copy is not null))
+        if (!format.Supports(FormatFeature.FileCopies) && command.GetAllCommands().Any(c => c.Copy is not null))
             refusal ??= FileCopyService.UpgradeRefusal;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         refusal ??= await KubeSecretValidator.CheckAsync(actor, command, copies, context.RequestAborted);

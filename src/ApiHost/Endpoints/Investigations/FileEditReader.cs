@@ -40,7 +40,7 @@ internal static class FileEditReader
             var prefix = index == 0 ? "" : $"then[{index - 1}].";
             foreach (var edit in new[] { command.Text, command.Rollback }.Select(FileEditCommand.Parse).OfType<FileEditCommand>())
             {
-                if (formatLevel < FormatLevel.Ninth)
+                if (formatLevel < FormatFeature.FileEdits)
                     return Refusal.Create(ApiError.ClusterUpgrading, "Files cannot be edited until all servers and workers are upgraded.");
                 if (command.Hosts is not [var host] || host.AsSpan().ContainsAny('=', '*'))
                     return FieldRefusalFactory.Create(prefix + "hosts", "must name one host, because an edit is bound to that host's version of the file");

@@ -34,7 +34,7 @@ internal sealed class ShellLineReader(IGrainFactory grains, IClusterFormat forma
 
     public async ValueTask<EditResult<AdHocCommand>> LoadStatesAsync(Actor actor, AdHocCommand request)
     {
-        if (format.Level < FormatLevel.Tenth)
+        if (!format.Supports(FormatFeature.ShellLines))
             return new(null, Refusal.Create(ApiError.ClusterUpgrading, "This shell is unavailable until all servers and workers are upgraded. Use `cavra do`."));
         var commands = new List<AdHocCommand>();
         foreach (var command in request.GetAllCommands())

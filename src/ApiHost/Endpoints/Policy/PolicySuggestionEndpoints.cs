@@ -52,7 +52,8 @@ internal sealed class PolicySuggestionEndpoints(
         }
 
         var active = policy.GetForTenant(request.Plan.Actor.Tenant);
-        var suggestion = PolicySuggester.Suggest(plan, active, request.ReadOnlyCommands, canLimitArguments: format.Level >= FormatLevel.Eighth);
+        var canLimitArguments = format.Supports(FormatFeature.PolicyArgumentLimits);
+        var suggestion = PolicySuggester.Suggest(plan, active, request.ReadOnlyCommands, canLimitArguments);
         var otherProblems = reply.Problems.Select(problem => DescribeRemainingProblem(problem, plan, suggestion.Policy ?? active)).OfType<string>();
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new PolicySuggestionResponse(
             plan.RunbookId, suggestion.Addition, suggestion.Policy?.Text, [.. suggestion.Denials, .. otherProblems, .. suggestion.OpenEntries],

@@ -211,7 +211,7 @@ internal sealed class ScheduleEndpoints(
         schedule = ScheduleRules.ApplyCronDaysDefault(schedule, stored);
         ScheduleRules.ValidateSchedule(actor.Tenant, schedule with { Anchor = clock.Time.GetUtcNow() }, clock.Time.GetUtcNow(), body.Fail);
         await SchedulePlanValidator.ValidatePlanAsync(grains, actor, schedule, body);
-        if (schedule.OnlyReads && format.Level < FormatLevel.Fourth)
+        if (schedule.OnlyReads && !format.Supports(FormatFeature.ReadOnlySchedules))
             body.Fail("only_reads", "cannot be used until all servers are upgraded, because older servers ignore this setting and would also run steps that make changes");
         version ??= IfMatchPrecondition.GetExpectedVersion(context);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;

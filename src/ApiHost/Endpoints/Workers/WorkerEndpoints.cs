@@ -144,7 +144,7 @@ internal sealed class WorkerEndpoints(
         ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.DrainAsync(actor, DescribeDrain(actor, reason)));
 
     private Task<ApiResult<WorkerView>> KeepWorkerDrainedAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(context, async (worker, actor, reason) => format.Level < FormatLevel.Ninth
+        ApplyWorkerChangeAsync(context, async (worker, actor, reason) => !format.Supports(FormatFeature.KeptDrains)
             ? new(null, Refusal.Create(ApiError.ClusterUpgrading, "A drain cannot be kept until all servers and workers are upgraded."))
             : await worker.KeepDrainedAsync(actor, DescribeDrain(actor, reason)));
 
@@ -158,7 +158,7 @@ internal sealed class WorkerEndpoints(
         {
             var reply = await worker.RemoveWorkerAsync(actor, reason);
             // A server of an earlier release leaves this to its caller.
-            if (reply.Refusal is null && format.Level < FormatLevel.Ninth)
+            if (reply.Refusal is null && !format.Supports(FormatFeature.KeyRetirementOnRemoval))
                 await keys.RetireKeysAsync(worker.GetPrimaryKeyString(), actor.Tenant.Value, CancellationToken.None);
             return reply;
         });

@@ -7,6 +7,7 @@ namespace Cavra.Actors.Operations;
 /// Version numbers for the data that releases store and exchange. Each server and worker reports the newest level that it supports. The
 /// cluster uses the lowest reported level (<see cref="IClusterFormat"/>), so older members never receive data that they cannot read.
 /// </summary>
+/// <remarks>Code does not compare against these numbers. It names the <see cref="FormatFeature"/> that it needs.</remarks>
 public static class FormatLevel
 {
     /// <summary>The level assumed for servers and workers that report none, which covers the first two releases.</summary>
@@ -57,6 +58,13 @@ public interface IClusterFormat
 
     /// <summary>Returns the servers and workers that currently determine the level.</summary>
     Task<ImmutableArray<FormatMember>> GetMembersAsync(CancellationToken cancellationToken);
+}
+
+/// <summary>Asks the cluster about a <see cref="FormatFeature"/>.</summary>
+public static class ClusterFormatExtensions
+{
+    /// <summary>Returns whether every server and worker knows the <see cref="FormatFeature"/>.</summary>
+    public static bool Supports(this IClusterFormat format, int feature) => format.Level >= feature;
 }
 
 /// <summary>The members of the cluster and the format level that they support.</summary>

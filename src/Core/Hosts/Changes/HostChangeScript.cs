@@ -113,7 +113,7 @@ public static class HostChangeScript
             options += "has_only_services=yes\n";
         if (step is { Inspection.ChecksUndo: true, HostChange.IsUndoOptional: true })
             options += "frees_logs=yes\n";
-        if (version.Level < FormatLevel.Eleventh)
+        if (!version.Supports(FormatFeature.ExtendedSaveOptions))
             return options;
         if (CanSaveShared(step))
             options += "can_save_shared=yes\n";
@@ -139,7 +139,7 @@ public static class HostChangeScript
             return new() { Argv = [$"{version.Observe}main 2>/dev/null\nsay end"], Shell = true };
         var (requests, functions) = SelectFunctions(step, isRollback, version);
         // A restore also takes the entries of other steps, which may have containers.
-        if (version.Level >= FormatLevel.Tenth && (isRollback || step.Undo is not null) && !step.HostChange!.HasContainers)
+        if (version.Supports(FormatFeature.Containers) && (isRollback || step.Undo is not null) && !step.HostChange!.HasContainers)
             functions += ContainerItems.LoadSave(version) + ContainerItems.LoadRestore(version);
         if (isRollback || step.Undo is not null || (HasCheckouts(step) && requests.EndsWith("restore", StringComparison.Ordinal)))
             functions += (HasCheckouts(step) ? "" : version.Checkouts) + version.CheckoutRestore;
@@ -213,7 +213,7 @@ public static class HostChangeScript
         var restore = step.HostChange!.HasContainers ? version.Restore + ContainerItems.LoadRestore(version) : version.Restore;
         if (isRollback || step.Undo is not null)
             return (step.IsDryRun ? "survey" : "restore", version.Journal + version.Services + restore);
-        var saving = (version.Level >= FormatLevel.Tenth ? FormatSaveOptions(step, version) : "") + version.Journal + version.Save;
+        var saving = (version.Supports(FormatFeature.SaveOptions) ? FormatSaveOptions(step, version) : "") + version.Journal + version.Save;
         if (step.HostChange!.IsExpandedOnHost || step.HostChange.Items.Any(item => item.Source.Length > 0))
             saving += version.Trees;
         // A step is restored at once if it cannot start after its services have stopped, or if it differs from its preview.

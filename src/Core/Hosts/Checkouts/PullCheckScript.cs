@@ -17,7 +17,7 @@ internal static class PullCheckScript
     /// <param name="rewrite">The other changes to the command. They number its parts, and so must not see the code of the check.</param>
     public static StepCommand AddChecks(ConnectorCall call, StepCommand command, Func<StepCommand, StepCommand> rewrite)
     {
-        if (call.Scripts.Level < FormatLevel.Twelfth)
+        if (!call.Scripts.Supports(FormatFeature.PullChecks))
             return rewrite(command);
         if (command.Shell)
             return ReplaceScript(AddChecks(command.Argv[0], call.Scripts, script => rewrite(ReplaceScript(script)).Argv[0]));
@@ -32,7 +32,7 @@ internal static class PullCheckScript
 
     public static string AddChecks(string script, HostScriptVersion version, Func<string, string> rewrite)
     {
-        if (version.Level < FormatLevel.Twelfth || MarkPulls(script) is not { } marked)
+        if (!version.Supports(FormatFeature.PullChecks) || MarkPulls(script) is not { } marked)
             return rewrite(script);
         var check = string.Join(' ', ListCheckWords(version).Select(ShellQuoting.QuoteAlways));
         return rewrite(marked).Replace(Placeholder, check, StringComparison.Ordinal);

@@ -53,7 +53,7 @@ public static class HostCommandAnalyzer
     }
 
     public static ProbedCommand ReadMatches(PlannedProbe probe) =>
-        ReadMatches(probe.Command, Math.Max(probe.Level, probe.ListsContainers ? FormatLevel.Tenth : FormatLevel.Ninth));
+        ReadMatches(probe.Command, Math.Max(probe.Level, probe.ListsContainers ? FormatFeature.Containers : FormatFeature.HostProbes));
 
     /// <param name="level">The plan's <see cref="FormatLevel"/>. An earlier release numbers the calls without those of newer programs.</param>
     public static ProbedCommand ReadMatches(StepCommand command, int level = FormatLevel.Newest)
@@ -125,7 +125,7 @@ public static class HostCommandAnalyzer
     private static HostCommandEffects AnalyzeTrees(PlannedStep step, HostCommand command, int level = 0)
     {
         var directory = step.WorkingDirectory == DefaultDirectory ? PathPatternReader.StartDirectory : step.WorkingDirectory;
-        var effects = command.GetEffects(new(directory, step.Become) { ReadsTrees = true, Level = Math.Max(level, FormatLevel.Tenth) });
+        var effects = command.GetEffects(new(directory, step.Become) { ReadsTrees = true, Level = Math.Max(level, FormatFeature.Containers) });
         return effects with { Operations = ExpandedChangeItems.JoinNewDirectories(effects.Operations) };
     }
 }

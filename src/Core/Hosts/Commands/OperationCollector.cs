@@ -16,7 +16,7 @@ internal sealed record OperationContext(string? Directory, string? Account)
     public bool ReadsTrees { get; init; }
 
     /// <summary>The <see cref="IHostProgram.Level"/> of the newest programs to read.</summary>
-    public int Level { get; init; } = FormatLevel.Tenth;
+    public int Level { get; init; } = FormatFeature.Containers;
 
     /// <summary>The number of <c>sh -c</c> calls around the command.</summary>
     public int Depth { get; init; }

@@ -121,7 +121,7 @@ public static class InspectionScript
         if (step is not { Inspection.ChecksUndo: true, HostChange: { } change })
             return "";
         var account = Quote(change.Account ?? host.User);
-        var offers = version.Level >= FormatLevel.Eleventh ? "; /^offered/p" : "";
+        var offers = version.Supports(FormatFeature.OfferedUndo) ? "; /^offered/p" : "";
         // The reason may name the files that the requester has typed, but not those that a pattern finds.
         var program = $$"""
             run_key=inspection login={{account}}

@@ -76,9 +76,9 @@ public static class ProbeScript
 
     private static string FormatCall(int index, ProbeCall call, string verb, HostScriptVersion version)
     {
-        var arguments = version.Level >= FormatLevel.Twelfth ? call.Arguments.AddRange(call.AddedArguments) : call.Arguments;
+        var arguments = version.Supports(FormatFeature.AddedProbeArguments) ? call.Arguments.AddRange(call.AddedArguments) : call.Arguments;
         var line = string.Join(' ', arguments.Select(word => word.Code).Prepend($"{verb}_{call.Function}"));
-        if (version.Level >= FormatLevel.Tenth && call.Mode is { } mode)
+        if (version.Supports(FormatFeature.ProbeModes) && call.Mode is { } mode)
             line = $"with_mode {ShellQuoting.QuoteAlways(mode)} {line}";
         // Variables can make a program run other code, so they are passed on only after the approval.
         var options = call.Site.KeepsEnvironment && verb == "limit" ? "-n -E" : "-n";

@@ -15,7 +15,7 @@ internal sealed class DockerProgram : IHostProgram
 
     public IEnumerable<string> Names => ["docker"];
 
-    public int Level => FormatLevel.Tenth;
+    public int Level => FormatFeature.Containers;
 
     public static HostOperation CreateProjectOperation(ComposeCall call, string directory) =>
         CreateOperation($"compose {call.Project}".TrimEnd() + $" in {directory}", call.Verb);

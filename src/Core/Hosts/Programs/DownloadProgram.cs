@@ -21,7 +21,7 @@ internal sealed class DownloadProgram : IHostProgram
 
     public IEnumerable<string> Names => ["curl", "wget"];
 
-    public int Level => FormatLevel.Eleventh;
+    public int Level => FormatFeature.Downloads;
 
     public bool IsUndoExpected(ProgramCall call) =>
         call.Arguments.Any(word => NamesOutput(word.Start, call.Program == "curl" ? 'o' : 'O')) && !call.Arguments.Any(IsDiscard);

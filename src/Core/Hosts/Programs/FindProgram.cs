@@ -95,7 +95,7 @@ internal sealed class FindProgram : IHostProgram
         if (words is not [var name, .. var arguments])
             return CreateEstimate(search, "run a command on");
         var inner = new ProgramCall(HostWord.FromText(name), [.. arguments.Select(HostWord.FromText)]);
-        var program = HostPrograms.Find(inner, FormatLevel.Ninth) as FileProgram;
+        var program = HostPrograms.Find(inner, FormatFeature.HostProbes) as FileProgram;
         if (program is RemoveProgram && program.ParseForMatches(inner) is { Operands: [{ Literal: "{}" }] } removal && !removal.Has("d", "--dir"))
         {
             var scan = removal.IsRecursive ? "found-trees" : "found-files";

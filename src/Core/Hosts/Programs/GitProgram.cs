@@ -27,14 +27,14 @@ internal sealed class GitProgram : IHostProgram
 
     public IEnumerable<string> Names => ["git"];
 
-    public int Level => FormatLevel.Eleventh;
+    public int Level => FormatFeature.GitCheckouts;
 
-    public int GetLevel(ProgramCall call) => Split(call) is { IsNewInLevel12: true } ? FormatLevel.Twelfth : Level;
+    public int GetLevel(ProgramCall call) => Split(call) is { ResetsOrUsesSubmodules: true } ? FormatFeature.GitResetsAndSubmodules : Level;
 
     public int GetUndoLevel(ProgramCall call)
     {
         var arguments = Split(call) is { } git ? Tables[git.Verb].ParseForMatches(git.Words) : null;
-        return arguments is not null && Discards(arguments) ? FormatLevel.Twelfth : GetLevel(call);
+        return arguments is not null && Discards(arguments) ? FormatFeature.UndoOfDiscardedGitChanges : GetLevel(call);
     }
 
     public bool IsUndoExpected(ProgramCall call) => Split(call) is { Verb: not "fetch" };
@@ -176,7 +176,7 @@ internal sealed class GitProgram : IHostProgram
     {
         for (var other = call.Previous; other is not null; other = other.Previous)
         {
-            if (ParseForMatches(other) is not { Git.IsNewInLevel12: false } parsed || parsed.Git.Directory.Code != git.Directory.Code)
+            if (ParseForMatches(other) is not { Git.ResetsOrUsesSubmodules: false } parsed || parsed.Git.Directory.Code != git.Directory.Code)
                 yield break;
             yield return parsed;
         }
@@ -234,6 +234,6 @@ internal sealed class GitProgram : IHostProgram
     /// <param name="Words">The words after the verb.</param>
     private sealed record GitCall(HostWord Directory, string Verb, ImmutableArray<HostWord> Words)
     {
-        public bool IsNewInLevel12 => Verb is "reset" or "submodule" || Words.Any(word => word.Literal == Recursion);
+        public bool ResetsOrUsesSubmodules => Verb is "reset" or "submodule" || Words.Any(word => word.Literal == Recursion);
     }
 }

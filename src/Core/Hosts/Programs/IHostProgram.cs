@@ -14,7 +14,7 @@ internal interface IHostProgram
     IEnumerable<string> Names { get; }
 
     /// <summary>The first <see cref="FormatLevel"/> that reads the program. To the plans of earlier levels, it is unknown.</summary>
-    int Level => FormatLevel.Ninth;
+    int Level => FormatFeature.HostProbes;
 
     /// <summary>Returns the first level that reads the call, which can be later than that of its program.</summary>
     int GetLevel(ProgramCall call) => Level;

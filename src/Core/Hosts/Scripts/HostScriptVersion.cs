@@ -63,7 +63,7 @@ public sealed class HostScriptVersion
         level8: ["restore"]);
 
     /// <summary>What saving needs for patterns and directories.</summary>
-    internal string Trees => field ??= Level < FormatLevel.Ninth
+    internal string Trees => field ??= !Supports(FormatFeature.TreeUndo)
         ? ""
         : Load("trees", "tree-items", "patterns") + $"max_items={HostPaths.MaxItems} max_entries={HostPaths.MaxTreeEntries}\n";
 
@@ -73,7 +73,7 @@ public sealed class HostScriptVersion
     internal string CheckoutRestore => Load("checkout-restore", "checkout-plan");
 
     /// <summary>Whether the script can stop services before it saves their files.</summary>
-    internal bool CanQuiesce => Level >= FormatLevel.Ninth;
+    internal bool CanQuiesce => Supports(FormatFeature.QuiescedServices);
 
     /// <summary>Replaces the protection in a step with a lockout guard.</summary>
     internal string GuardedProtection => Load("access-files")
@@ -88,7 +88,10 @@ public sealed class HostScriptVersion
     internal string Sources => Load("files", "sources");
 
     internal string Check => Journal + Save + Trees + Load("units", "check")
-        + (Level >= FormatLevel.Tenth ? $"allow_access_files() {{\n{GuardedProtection}}}\n" : "");
+        + (Supports(FormatFeature.GuardedUndoChecks) ? $"allow_access_files() {{\n{GuardedProtection}}}\n" : "");
+
+    /// <summary>Returns whether the release's scripts have the <see cref="FormatFeature"/>.</summary>
+    internal bool Supports(int feature) => Level >= feature;
 
     internal string Load(params IEnumerable<string> names) => string.Concat(names.Select(name => _scripts.GetOrAdd(name, _read)));
 
@@ -96,7 +99,7 @@ public sealed class HostScriptVersion
     private static IEnumerable<HostScriptVersion> ReadRecords()
     {
         var newer = ImmutableDictionary<string, string>.Empty;
-        for (var level = FormatLevel.Newest - 1; level >= FormatLevel.Eighth; level--)
+        for (var level = FormatLevel.Newest - 1; level >= FormatFeature.AutomaticHostRollback; level--)
         {
             var scripts = newer.SetItems(HostScriptRecord.Read(level));
             yield return new(level, name => scripts.GetValueOrDefault(name, ""));
@@ -111,5 +114,5 @@ public sealed class HostScriptVersion
         _ => EmbeddedShellScript.Load($"changes/{name}.sh"),
     };
 
-    private string LoadParts(string[] names, string[] level8) => Load(Level < FormatLevel.Ninth ? level8 : names);
+    private string LoadParts(string[] names, string[] level8) => Load(Supports(FormatFeature.SplitHostScripts) ? names : level8);
 }

@@ -156,11 +156,9 @@ public sealed record CompileRequest : PlanningRequest
         digest.WriteString(Runbook.RunbookId).WriteNumber(Version).WriteString(RunbookDigest).WriteBoolean(Origin is { Signed: true });
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
-        digest.WriteBoolean(AllowsExtendedSql).WriteBoolean(OmitsLateRowPreviews).WriteBoolean(CanProbeHosts);
-        digest.WriteBoolean(AllowsTreeUndo).WriteBoolean(HasTenthFormat).WriteBoolean(HasEleventhFormat).WriteBoolean(PredatesV1);
+        digest.WriteNumber(SharedFormatLevel).WriteBoolean(OmitsLateRowPreviews).WriteBoolean(PredatesV1);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
-        digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(CanGuard).WriteBoolean(IsUnattended).WriteBoolean(InspectsChanges);
-        digest.WriteBoolean(IsForFutureRuns).WriteBoolean(HasTwelfthFormat);
+        digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(IsUnattended).WriteBoolean(InspectsChanges).WriteBoolean(IsForFutureRuns);
         return digest.WriteBoolean(WasSavedAsWritten).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
@@ -37,7 +38,7 @@ internal sealed partial class GatePlanner(
     public ImmutableArray<PlannedGate> PlanGates(CompileRequest request, ValidationMode mode)
     {
         // An external engine decides on each final command just before its step.
-        _joinsKnownValues = request is { HasEleventhFormat: true, HasExternalPolicy: false };
+        _joinsKnownValues = request.Supports(FormatFeature.JoinedValueApprovals) && !request.HasExternalPolicy;
         SetCleanupsAside();
         if (request.UsesRunApproval && emergency is null)
             return PlanRunApproval();

@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Databases;
@@ -22,7 +23,8 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
 
     private CredentialFileDetector CredentialFiles => field ??= new(request.Policy.CredentialFiles);
 
-    private bool CanEstimate => request is { HasEleventhFormat: true, IsUnattended: false, DeclinesDiff: false }
+    private bool CanEstimate => request.Supports(FormatFeature.Estimates)
+        && request is { IsUnattended: false, DeclinesDiff: false }
         && steps[0].Planned.StepId != SqlScript.PrecheckStepId
         && Estimates.Count < MaxEstimates;
 

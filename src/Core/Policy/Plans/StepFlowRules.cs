@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -11,7 +12,7 @@ internal static class StepFlowRules
 {
     public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (!request.HasEleventhFormat)
+        if (!request.Supports(FormatFeature.StepFlow))
             return;
 
         var hasCleanup = steps.Exists(entry => entry.Planned.IsCleanup);

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -45,7 +46,7 @@ internal sealed class StepPlanner
         _rollsBackEarlier |= step is { RequiresRollback: true, Rollback: not null };
 
         planned = ReadOnEveryHost(PlanAccess(planned, step));
-        var isChange = _request.HasTenthFormat && !planned.IsProvenReadOnly;
+        var isChange = _request.Supports(FormatFeature.LockAndCheckMarks) && !planned.IsProvenReadOnly;
         planned = planned with
         {
             RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null },

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.TrailingReads;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -16,11 +17,12 @@ internal static class TrailingReadRule
         var lastChange = steps.FindLast(entry => entry.Planned is { IsChange: true, IsRepeatableCheck: false }).Planned;
         if (lastChange is null)
             return;
+        var canKeepChange = request.Supports(FormatFeature.ChangesKeptAfterFailedReads);
         var items = steps.SelectMany(entry => entry.Planned.HostChange?.Items ?? []).Distinct().ToList();
         for (var i = 0; i < steps.Count; i++)
         {
             var (step, source) = steps[i];
-            if (step.LineNumber == lastChange.LineNumber && request.HasTenthFormat && ChangeKindRegistry.FindForStep(step) is { } kind)
+            if (step.LineNumber == lastChange.LineNumber && canKeepChange && ChangeKindRegistry.FindForStep(step) is { } kind)
                 steps[i] = (kind.KeepAfterFailedRead(step), source);
             var isTrailing = step.LineNumber > lastChange.LineNumber;
             if (isTrailing && step.OnFailure == OnFailure.Rollback && TrailingReadAnalyzer.IsPlainRead(step.Command, items))

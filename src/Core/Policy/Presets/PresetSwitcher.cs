@@ -31,7 +31,7 @@ public static class PresetSwitcher
         var advice = $"Write a file with `preset: {preset}` and your own rules, and submit it with `cavra policy propose FILE --reason TEXT`.";
         if (active.DenyAllReason is not null) return new(null, $"Cavra cannot read the active policy. {advice}", []);
         var text = active.Preset is not null ? ReplacePreset(active, preset) : FormatPolicy(preset) + FormatAdditions(active.Text);
-        if (formatLevel >= FormatLevel.Ninth && PolicyData.LoadAllowingWarnings(text, out _) is { } renamed)
+        if (formatLevel >= FormatFeature.WrittenPresetSettings && PolicyData.LoadAllowingWarnings(text, out _) is { } renamed)
             text = WrittenSettingsEditor.Apply(renamed, formatLevel);
         return PolicyData.LoadAllowingWarnings(text, out var problems) is { } switched && switched.Preset == preset
             ? new(switched, null, DescribeOtherEffects(active, switched))

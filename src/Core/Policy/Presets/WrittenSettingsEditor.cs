@@ -80,9 +80,10 @@ public static class WrittenSettingsEditor
     private static bool IsReadable(string name, int formatLevel) => name switch
     {
         WrittenPresetSettings.RunbookFailures or WrittenPresetSettings.PodReads or WrittenPresetSettings.ReplicaDeletions or "on_call_reads" =>
-            formatLevel >= FormatLevel.Eleventh,
-        WrittenPresetSettings.RootLogins or "read_grant_scope" or "source_and_socat" or "slack_approvals" => formatLevel >= FormatLevel.Tenth,
-        _ => formatLevel >= FormatLevel.Ninth || !WrittenPresetSettings.All.Any(setting => setting.Name == name),
+            formatLevel >= FormatFeature.FailureAndPodSettings,
+        WrittenPresetSettings.RootLogins or "read_grant_scope" or "source_and_socat" or "slack_approvals" =>
+            formatLevel >= FormatFeature.RootLoginAndSlackSettings,
+        _ => formatLevel >= FormatFeature.WrittenPresetSettings || !WrittenPresetSettings.All.Any(setting => setting.Name == name),
     };
 
     private static bool IsWritten(RawField field) => WrittenPresetSettings.All.Any(setting => setting.Name == field.Name);

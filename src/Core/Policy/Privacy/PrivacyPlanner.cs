@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
@@ -16,7 +17,7 @@ internal static class PrivacyPlanner
 {
     public static void MarkSteps(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (!request.HasEleventhFormat)
+        if (!request.Supports(FormatFeature.PrivateValues))
             return;
         var carried = new HashSet<string>(StringComparer.Ordinal);
         var hasChanges = steps.Exists(entry => !entry.Planned.IsProvenReadOnly);

@@ -1,6 +1,7 @@
 using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
@@ -75,7 +76,9 @@ public static class GrantBinding
 
     internal static RunDefinition? CreateDefinition(CompileRequest request, InputValidationResult inputs)
     {
-        if (!request.HasTenthFormat || request.Policy.Preset is null || request.Runbook.RunbookId is AdHocCommand.RunbookId or PlannedUndo.RunbookId)
+        if (!request.Supports(FormatFeature.RunDefinitions) || request.Policy.Preset is null)
+            return null;
+        if (request.Runbook.RunbookId is AdHocCommand.RunbookId or PlannedUndo.RunbookId)
             return null;
         var behavior = new RunbookBehavior(request.Runbook);
         // A grant must not carry over to a version whose failures mean something else.

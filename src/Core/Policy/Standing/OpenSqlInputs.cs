@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
@@ -44,7 +45,7 @@ public static class OpenSqlInputs
     /// <summary>Returns the declarations of a request. In a plan of future runs, they accept the placeholder.</summary>
     internal static ImmutableArray<InputDeclaration> ListDeclarations(CompileRequest request, Runbook runbook)
     {
-        if (!request.IsForFutureRuns || !request.HasEleventhFormat)
+        if (!request.IsForFutureRuns || !request.Supports(FormatFeature.OpenSqlInputs))
             return runbook.Inputs;
         var open = request.InputsJson.Where(input => IsPlaceholder(input.Value)).Select(input => input.Key)
             .Intersect(new RunbookBehavior(runbook).SqlOnlyInputs, StringComparer.Ordinal).ToList();

@@ -59,7 +59,7 @@ public static class AdHocRunbookBuilder
                 CanExtendTimeout = request.IsAttended && command.Timeout is null,
                 TypedOptions = command.Cluster is null ? null : new(command.DefaultNamespace, command.Files, command.NoRollback is not null),
                 SqlSecrets = command.Secrets,
-                TestsHost = request.TestsHost && formatLevel >= FormatLevel.Tenth,
+                TestsHost = request.TestsHost && formatLevel >= FormatFeature.HostTests,
             };
             if (command.Copy is { } copy)
                 step = step with { Copy = copy, Command = new() { Argv = FileCopyCommand.ListArguments(copy) } };
@@ -155,7 +155,7 @@ public static class AdHocRunbookBuilder
         var command = ToStepCommand(text);
         if (text.StartsWith("#!", StringComparison.Ordinal) || (!command.Shell && !BashFeatureFinder.IsBashBuiltin(command.Argv)))
             return command;
-        if (formatLevel >= FormatLevel.Ninth)
+        if (formatLevel >= FormatFeature.BashFallback)
             return new() { Argv = [AdHocScript.Header + text.Trim()], Shell = true };
         // An older worker cannot fall back to sh on a host without bash.
         if (BashFeatureFinder.Find(text) is null)

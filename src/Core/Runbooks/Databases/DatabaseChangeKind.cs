@@ -66,7 +66,7 @@ internal sealed class DatabaseChangeKind : ChangeKind
     public override bool PreviewsWithOutputs => true;
 
     public override AdHocCommand ArrangeCommands(AdHocCommand request, CommandScope scope) =>
-        request.ShouldShowDiff && scope.FormatLevel >= FormatLevel.Ninth ? RowChangeJoiner.Join(request, scope.Databases) : request;
+        request.ShouldShowDiff && scope.Supports(FormatFeature.JoinedRowChanges) ? RowChangeJoiner.Join(request, scope.Databases) : request;
 
     public override Runbook AddDefaults(PlanningContext context)
     {

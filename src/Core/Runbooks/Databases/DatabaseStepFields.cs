@@ -26,7 +26,7 @@ internal static class DatabaseStepFields
         ReadSqlStep,
         (_, _) => { })
     {
-        MinFormatLevel = FormatLevel.Eighth,
+        MinFormatLevel = FormatFeature.Databases,
     };
 
     public static readonly StepField Database = StepField.CreateStringField(
@@ -36,7 +36,7 @@ internal static class DatabaseStepFields
         (s, v) => s.Database = v) with
     {
         IsShared = true,
-        MinFormatLevel = FormatLevel.Eighth,
+        MinFormatLevel = FormatFeature.Databases,
         EffectDescription = "the database",
         GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Database?.Name),
         GetDigestValues = FormatForDigest,
@@ -49,7 +49,7 @@ internal static class DatabaseStepFields
         (s, read) => s.MaxRows = read.GetInt32(MaxRowsField),
         (json, s) => json.WriteInteger(MaxRowsField, s.MaxRows))
     {
-        MinFormatLevel = FormatLevel.Eighth,
+        MinFormatLevel = FormatFeature.Databases,
         GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Database?.MaxRows?.ToString(CultureInfo.InvariantCulture)),
     };
 
@@ -68,7 +68,7 @@ internal static class DatabaseStepFields
     public static FieldShape RollbackSql =>
         new(SqlField, new TextShape("The SQL that rolls back a database step. Use instead of 'command'.", 32 * 1024, Multiline: true))
         {
-            MinFormatLevel = FormatLevel.Eighth,
+            MinFormatLevel = FormatFeature.Databases,
         };
 
     public static SubstituteField RollbackSubstitute =>

@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -45,7 +46,7 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         if (step is { Rollback: null, Irreversible: false, Destructive: false })
         {
             return SqlExplainScript.ExplainsChanges(planned.Command, isPostgres)
-                ? !request.AllowsExtendedSql
+                ? !request.Supports(FormatFeature.ExtendedSql)
                 : !statements.All(statement => SqlScript.LooksLikeQuery(statement, isPostgres));
         }
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
@@ -40,7 +41,7 @@ internal static class RowChangeDefaults
         // A stored runbook that can run as written keeps its steps.
         var runsAsWritten = !request.IsAdHoc && step.Rollback is null
             && !request.IsRollbackMandatory;
-        return request.AllowsExtendedSql && !runsAsWritten;
+        return request.Supports(FormatFeature.ExtendedSql) && !runsAsWritten;
     }
 
     private static bool MayChangeDatabase(RunbookStep step) => step.Database is not null

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
@@ -17,7 +18,7 @@ internal static class GuardUnitPlanner
     public static void JoinGuards(PlanningRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         // A guard cannot wait for an approver.
-        if (request is not { HasTenthFormat: true, ApproveOnce: true, Runbook.RunbookId: AdHocCommand.RunbookId })
+        if (!request.Supports(FormatFeature.GuardUnits) || request is not { ApproveOnce: true, IsAdHoc: true })
             return;
         var plan = steps.ConvertAll(entry => entry.Planned);
         foreach (var unit in FindUnits(plan).Where(unit => unit.Count > 1))

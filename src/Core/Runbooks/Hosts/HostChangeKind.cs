@@ -22,7 +22,7 @@ internal sealed class HostChangeKind : ChangeKind
     /// <summary>A change to the login user's own keys needs root for its lockout guard.</summary>
     private static readonly string[] PrivilegeHints = ["sudo", "doas", ".ssh", "authorized_"];
 
-    private static readonly FormatLevelRequirement AutomaticFormat = new(FormatLevel.Eighth, "'auto' on hosts");
+    private static readonly FormatLevelRequirement AutomaticFormat = new(FormatFeature.AutomaticHostRollback, "'auto' on hosts");
 
     public override string ObjectsName => "files and services";
 
@@ -65,7 +65,7 @@ internal sealed class HostChangeKind : ChangeKind
         command is { Rollback: AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword, Cluster: null } ? AutomaticFormat : default;
 
     public override AdHocCommand ArrangeCommands(AdHocCommand request, CommandScope scope) =>
-        scope.FormatLevel >= FormatLevel.Eleventh ? FollowSplitter.Split(request) : request;
+        scope.Supports(FormatFeature.FollowedLogs) ? FollowSplitter.Split(request) : request;
 
     public override PlannedStep Bind(PlannedStep planned, RunbookStep step, PlanningContext context) =>
         context.HostResolver.AddHosts(planned, step, context.Inputs);
@@ -165,7 +165,7 @@ internal sealed class HostChangeKind : ChangeKind
         if (step.Copy is { Upload: not null } copy)
             return step.Guard is not null || !HostPaths.IsProtected(new("copy", copy.Path));
         // Release 1.0.0 had no lists for Docker commands.
-        return HostPreviewRules.HasStableDiff(step, tools) || HostPreviewRules.CanList(step, FormatLevel.Ninth);
+        return HostPreviewRules.HasStableDiff(step, tools) || HostPreviewRules.CanList(step, FormatFeature.HostProbes);
     }
 
     public override RunbookStep RestrictToPreview(RunbookStep step) => step with { Become = null, Credentials = [], Targets = [] };

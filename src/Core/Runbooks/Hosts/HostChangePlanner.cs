@@ -31,7 +31,8 @@ internal sealed class HostChangePlanner(PlanningContext context)
         && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
 
     /// <summary>Such a command ran without a rollback in earlier releases. Unless its author asks for one, its undo is only offered.</summary>
-    public static bool NeedsExplicitRollback(HostCommandEffects effects) => effects is { Level: > FormatLevel.Tenth, IsExpandedOnHost: true };
+    public static bool NeedsExplicitRollback(HostCommandEffects effects) =>
+        effects is { Level: >= FormatFeature.OfferedUndo, IsExpandedOnHost: true };
 
     /// <summary>Returns why a step on hosts cannot use <c>rollback: auto</c> without <c>files</c>, as a clause, or null.</summary>
     public static string? ExplainMissingRollback(PlannedStep step, PlanningRequest request)
@@ -61,7 +62,8 @@ internal sealed class HostChangePlanner(PlanningContext context)
             return planned with { HostChange = new() { Account = planned.Become } };
 
         var effects = AnalyzeForChange(planned, step);
-        if (_request.HasEleventhFormat && planned is { Template.Command: not null, Guard: null } && step is { Files: [], Preview: null })
+        var canDefer = _request.Supports(FormatFeature.ChangesWithOutputs);
+        if (canDefer && planned is { Template.Command: not null, Guard: null } && step is { Files: [], Preview: null })
             (planned, effects) = DeferToOutputs(planned, step, effects);
         var change = CreateChange(planned, step, effects) with
         {
@@ -88,7 +90,8 @@ internal sealed class HostChangePlanner(PlanningContext context)
     public static HostCommandEffects AnalyzeForUndo(PlannedStep step, PlanningRequest request)
     {
         var effects = HostPreviewRules.AnalyzeForUndo(step, request.Tools, request.ProgramLevel);
-        var isTooNew = !request.AllowsTreeUndo || (!request.HasTenthFormat && effects.Operations.Any(operation => operation.IsContainer));
+        var hasUnknownContainers = !request.Supports(FormatFeature.Containers) && effects.Operations.Any(operation => operation.IsContainer);
+        var isTooNew = !request.Supports(FormatFeature.TreeUndo) || hasUnknownContainers;
         return isTooNew ? HostPreviewRules.Analyze(step, request.Tools) : effects;
     }
 

@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
@@ -15,11 +16,15 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
 
     private List<PlannedStep> Earlier => field ??= [.. HostPreviewRules.SelectChangesOnSameHosts(change, scope.EarlierChanges)];
 
+    private bool ShowsScripts => Request is { IsAdHoc: true, DeclinesDiff: false } && Request.Supports(FormatFeature.NamedScripts);
+
+    private bool ListsMirrors => !Request.DeclinesDiff && Request.Supports(FormatFeature.MirrorPreviews);
+
     private List<(NamedScript Script, string? Account)> Scripts =>
-        field ??= Request is { IsAdHoc: true, HasEleventhFormat: true, DeclinesDiff: false } ? NamedScriptFinder.Find(change, Earlier) : [];
+        field ??= ShowsScripts ? NamedScriptFinder.Find(change, Earlier) : [];
 
     private List<MirrorCall> Mirrors =>
-        field ??= Request is { HasEleventhFormat: true, DeclinesDiff: false } ? MirrorCallFinder.Find(change).FindAll(CanList) : [];
+        field ??= ListsMirrors ? MirrorCallFinder.Find(change).FindAll(CanList) : [];
 
     public PlannedStep? Build()
     {

@@ -99,7 +99,7 @@ internal static class HostPreviewRules
     public static IEnumerable<string> ListAccounts(PlannedProbe probe) =>
         HostCommandAnalyzer.ReadMatches(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
 
-    private static int ToStoredLevel(int level) => level > FormatLevel.Tenth ? level : 0;
+    private static int ToStoredLevel(int level) => level >= FormatFeature.StoredProgramLevels ? level : 0;
 
     private static IEnumerable<string> ListReadPaths(HostChangeItem item) =>
         item.Name.Length == 0 ? [item.Target] : [item.Target, $"{item.Target}/{item.Name}"];

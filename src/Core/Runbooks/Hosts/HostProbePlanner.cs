@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
@@ -15,7 +16,7 @@ internal static class HostProbePlanner
 
     public static PlannedProbe? CreateProbe(PlannedStep step, HostCommandEffects effects, PlanningRequest request)
     {
-        if (!request.CanProbeHosts || !PrefersList(effects, request.Runbook) || !HostPreviewRules.CanProbe(step))
+        if (!request.Supports(FormatFeature.HostProbes) || !PrefersList(effects, request.Runbook) || !HostPreviewRules.CanProbe(step))
             return null;
         var command = HostCommandAnalyzer.ReadMatches(step.Command, request.ProgramLevel);
         if (!command.NeedsList && request.IsAdHoc)

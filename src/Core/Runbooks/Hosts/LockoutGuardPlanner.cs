@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -29,13 +30,17 @@ internal static class LockoutGuardPlanner
     }
 
     /// <summary>Returns whether all servers and workers know the guard that the item may need.</summary>
-    public static bool IsKnownToCluster(HostChangeItem item, PlanningRequest request) =>
-        AccessFiles.IsSocket(item) ? request.HasTenthFormat : request.CanGuard || !HostPaths.IsProtected(item);
+    public static bool IsKnownToCluster(HostChangeItem item, PlanningRequest request)
+    {
+        if (AccessFiles.IsSocket(item))
+            return request.Supports(FormatFeature.SocketGuards);
+        return request.Supports(FormatFeature.LockoutGuards) || !HostPaths.IsProtected(item);
+    }
 
     /// <summary>Replaces an undo's guard with a warning if it cannot work. A written rollback saves nothing that a host could put back.</summary>
     public static PlannedStep CheckUndoGuard(PlannedStep step, PlanningRequest request)
     {
-        if (step is not { Guard: not null, Rollback: null } || (step.Undo is not null && request.HasTenthFormat))
+        if (step is not { Guard: not null, Rollback: null } || (step.Undo is not null && request.Supports(FormatFeature.GuardedUndo)))
             return step;
         step = step with { Guard = null };
         return LockoutWarning.AppliesTo(step) ? step : step with { Description = $"{step.Description} {LockoutWarning.Text}".TrimStart() };
@@ -47,7 +52,10 @@ internal static class LockoutGuardPlanner
         if (step is not { Rollback.Automatic: true, HostChange: { } change })
             return step;
         if (!IsGuardedAutomatically(step, change.Items))
-            return request.HasTenthFormat && LoginHome.MayChange(effects.Operations, step.Hosts) ? AddHomeGuard(step, request) : step;
+        {
+            var guardsHome = request.Supports(FormatFeature.HomeGuards) && LoginHome.MayChange(effects.Operations, step.Hosts);
+            return guardsHome ? AddHomeGuard(step, request) : step;
+        }
         var activation = AccessFiles.FindActivation(change.Items, areAllPerformed: !change.IsPartial && !effects.CanSkipOperations);
         // As a saved item, the activation is recorded, so a rollback or an undo repeats it.
         if (activation is not null)
@@ -96,7 +104,7 @@ internal static class LockoutGuardPlanner
 
     private static string? FindProblem(PlannedStep step, PlanningRequest request) => step switch
     {
-        _ when !request.CanGuard || step.HostChange?.Items.All(item => IsKnownToCluster(item, request)) == false =>
+        _ when !request.Supports(FormatFeature.LockoutGuards) || step.HostChange?.Items.All(item => IsKnownToCluster(item, request)) == false =>
             "not all servers and workers are upgraded",
         { Rollback.Automatic: true } or { Undo: not null } => null,
         { Template.Rollback: not null } => "the host would run its rollback without the outputs of steps",

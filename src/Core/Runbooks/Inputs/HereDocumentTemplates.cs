@@ -18,7 +18,7 @@ internal static partial class HereDocumentTemplates
     /// <summary>Returns the format level for such templates, which earlier releases reject.</summary>
     public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) => runbook.EnumerateAllSteps().Select(s => s.Step)
         .FirstOrDefault(s => new[] { s.Command, s.Rollback?.Command, s.Preview?.Command }.Any(HasTemplates)) is { } step
-            ? new(FormatLevel.Eighth, $"The value in the here-document of step '{step.Name}'")
+            ? new(FormatFeature.HereDocumentValues, $"The value in the here-document of step '{step.Name}'")
             : default;
 
     /// <summary>

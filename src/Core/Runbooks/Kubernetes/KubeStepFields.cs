@@ -22,7 +22,7 @@ internal static class KubeStepFields
         s => s.Cluster, (s, v) => s.Cluster = v) with
     {
         IsShared = true,
-        MinFormatLevel = FormatLevel.Seventh,
+        MinFormatLevel = FormatFeature.KubernetesClusters,
         EffectDescription = "the Kubernetes cluster",
         GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Cluster?.Name),
         GetDigestValues = FormatForDigest,
@@ -34,7 +34,7 @@ internal static class KubeStepFields
         s => s.Namespace, (s, v) => s.Namespace = v) with
     {
         IsShared = true,
-        MinFormatLevel = FormatLevel.Seventh,
+        MinFormatLevel = FormatFeature.KubernetesClusters,
         EffectDescription = "the Kubernetes namespace",
         GetDisplayValues = s => s.Cluster?.WriteNamespaces ?? [],
     };

@@ -51,7 +51,9 @@ internal sealed class KubernetesChangeKind : ChangeKind
         if (cluster.Credential is { } id)
             planned = planned with { Credentials = planned.Credentials.Add(new(id, null, (int)StepCredential.MaxTtl.TotalSeconds)) };
         planned = planned with { Cluster = cluster };
-        return step.TypedOptions is not null && context.Request.HasEleventhFormat ? MarkTyped(planned, context.Request) : planned;
+        if (step.TypedOptions is null || !context.Request.Supports(FormatFeature.TypedKubernetesOptions))
+            return planned;
+        return MarkTyped(planned, context.Request);
     }
 
     public override PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context)
@@ -66,8 +68,8 @@ internal sealed class KubernetesChangeKind : ChangeKind
 
     public override FormatLevelRequirement GetRequiredFormat(AdHocCommand command) => command switch
     {
-        { Files: not null } => new(FormatLevel.Eleventh, "files"),
-        { DefaultNamespace: not null } => new(FormatLevel.Eleventh, "default_namespace"),
+        { Files: not null } => new(FormatFeature.TypedKubernetesOptions, "files"),
+        { DefaultNamespace: not null } => new(FormatFeature.TypedKubernetesOptions, "default_namespace"),
         _ => default,
     };
 

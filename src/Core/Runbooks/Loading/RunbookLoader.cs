@@ -235,8 +235,8 @@ public static class RunbookLoader
         // load.
         if (!rules.IsStored)
             rules.ReportImpossibleConditions(runbook);
-        return (runbook, rules, FindOnCallQuorumStepPath(runbook) is { } stepPath && shapeChecker.RequiredFormat.Level < FormatLevel.Fourth
-            ? new(FormatLevel.Fourth, stepPath + ".approval.quorum") : shapeChecker.RequiredFormat);
+        return (runbook, rules, FindOnCallQuorumStepPath(runbook) is { } stepPath && shapeChecker.RequiredFormat.Level < FormatFeature.OnCallQuorums
+            ? new(FormatFeature.OnCallQuorums, stepPath + ".approval.quorum") : shapeChecker.RequiredFormat);
     }
 
     /// <summary>

@@ -60,7 +60,7 @@ internal static class RunbookSchemaDefinition
         }
     )
     {
-        MinFormatLevel = FormatLevel.Third,
+        MinFormatLevel = FormatFeature.ImportOpenPoints,
     };
 
     private static readonly ValueShape Outputs = new DictionaryShape(
@@ -140,7 +140,7 @@ internal static class RunbookSchemaDefinition
         new FieldShape("tags", new ListShape(
             "Tags that group the runbook in the catalog, such as database or tls.",
             new TextShape("A tag.", 64, "^[a-z0-9][a-z0-9._/-]*$", "a tag of lowercase letters, digits, dots, dashes, underscores and slashes"),
-            0, 20, Unique: true)) { MinFormatLevel = FormatLevel.Seventh },
+            0, 20, Unique: true)) { MinFormatLevel = FormatFeature.RunbookTags },
         new FieldShape(
             "match",
             new ObjectShape(
@@ -154,7 +154,10 @@ internal static class RunbookSchemaDefinition
             new ListShape("The environments that the runbook can run in. Default: all.",
                 new ChoiceShape(EnvironmentDescription, "dev", "staging", "prod"), 1, 3, Unique: true)
         ),
-        new FieldShape("profile", new ChoiceShape("Runs in prod always use this profile.", "prod-critical")) { MinFormatLevel = FormatLevel.Eighth },
+        new FieldShape("profile", new ChoiceShape("Runs in prod always use this profile.", "prod-critical"))
+        {
+            MinFormatLevel = FormatFeature.RunbookProfiles,
+        },
         new FieldShape("inputs", new ListShape("The inputs that the operator provides when starting a run.", Input, 0, MaxInputs)),
         ValuesField,
         new FieldShape("worker_requirements", new ObjectShape("The requirements that a worker must meet.",

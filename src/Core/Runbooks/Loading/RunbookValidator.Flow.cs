@@ -18,7 +18,7 @@ internal sealed partial class RunbookValidator
         var steps = runbook.EnumerateAllSteps().Select(entry => entry.Step).ToList();
         var hostOutputs = steps.Where(HostChangeKind.IsOnHosts)
             .SelectMany(step => step.Outputs.Select(output => $"steps.{step.StepId}.{output.Name}")).ToHashSet(StringComparer.Ordinal);
-        return steps.Exists(IsNew) ? new(FormatLevel.Eleventh, "lists, timestamps and the outputs of hosts as ordinary values") : default;
+        return steps.Exists(IsNew) ? new(FormatFeature.StepFlow, "lists, timestamps and the outputs of hosts as ordinary values") : default;
 
         bool IsNew(RunbookStep step)
         {

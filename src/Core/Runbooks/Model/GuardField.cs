@@ -20,7 +20,7 @@ internal static class GuardField
 
     public static StepField Definition { get; } = new(Name, Shape, (step, reader) => step.Guard = Read(reader), Write)
     {
-        MinFormatLevel = FormatLevel.Ninth,
+        MinFormatLevel = FormatFeature.LockoutGuards,
         GetValues = step => [.. FormatForDigest(step.Guard)],
         GetDisplayValues = step => step.Guard is { } guard ? [.. Describe(step, guard)] : [],
         GetDigestValues = step => [.. FormatForDigest(step.Guard)],

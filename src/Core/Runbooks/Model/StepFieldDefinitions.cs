@@ -26,7 +26,7 @@ internal static class StepFieldDefinitions
             s => s.Description, (s, v) => s.Description = v)
                 .WithPlanMapping((s, v) => s with { Description = v[0] }, s => StepFieldSchemas.ToArrayOrEmpty(s.Description)) with
         {
-            MinFormatLevel = FormatLevel.Third,
+            MinFormatLevel = FormatFeature.StepDescriptions,
             EffectDescription = "the description",
         },
         new("command", StepFieldSchemas.CommandShape, (s, read) => s.Command = StepFieldSchemas.ReadCommand(read),
@@ -63,14 +63,14 @@ internal static class StepFieldDefinitions
                 StepFieldSchemas.AbsolutePathShape, 1, 100, Unique: true),
             s => s.Files, (s, v) => s.Files = v) with
         {
-            MinFormatLevel = FormatLevel.Eighth,
+            MinFormatLevel = FormatFeature.AutomaticHostRollback,
             EffectDescription = "the restored files",
         },
         GuardField.Definition,
         new(StepPreview.Field, StepPreview.Shape, (s, read) => s.Preview = StepPreview.ReadFromStep(read, s.Command) ?? s.Preview,
             StepPreview.WriteNormalForm)
         {
-            MinFormatLevel = FormatLevel.Fourth,
+            MinFormatLevel = FormatFeature.StepPreviews,
             GetValues = s => s.Preview?.Command.Argv ?? [],
             GetDisplayValues = s => StepPreview.DescribePreview(s, command => command.ToString()),
             GetDigestValues = s => StepPreview.DescribePreview(s, StepPreview.FormatForDigest),
@@ -131,7 +131,7 @@ internal static class StepFieldDefinitions
             (s, read) => s.Inventory = read.HasField("inventory") ? read.GetStringOrList("inventory") : s.Inventory,
             (json, s) => json.WriteStringArray("inventory", s.Inventory))
         {
-            MinFormatLevel = FormatLevel.Fourth,
+            MinFormatLevel = FormatFeature.Playbooks,
             EffectDescription = "the inventory hosts",
             GetValues = s => s.Inventory,
             SetValues = (s, v) => s.Inventory = v,
@@ -145,7 +145,7 @@ internal static class StepFieldDefinitions
         new(StepFolder.Field, StepFolder.Shape, StepFolder.ReadIntoStep, StepFolder.WriteNormalForm)
         {
             IsShared = true,
-            MinFormatLevel = FormatLevel.Fourth,
+            MinFormatLevel = FormatFeature.StepFolders,
         },
         DatabaseStepFields.Sql,
         DatabaseStepFields.Database,
@@ -153,7 +153,7 @@ internal static class StepFieldDefinitions
         StepField.CreateStringField("become", StepFieldSchemas.UserNameShape, s => s.Become, (s, v) => s.Become = v) with
         {
             IsShared = true,
-            MinFormatLevel = FormatLevel.Third,
+            MinFormatLevel = FormatFeature.Become,
             GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Become),
         },
         new("rollout", StepFieldSchemas.RolloutShape, (s, read) => s.Rollout = StepFieldSchemas.ReadRollout(read) ?? s.Rollout,
@@ -174,7 +174,7 @@ internal static class StepFieldDefinitions
         new("ask", new TextShape("Instructions for a manual step, in Markdown. Use instead of 'command'.", 8000, Multiline: true),
             StepFieldSchemas.ReadManualStep, (json, s) => json.WriteString("ask", s.Ask is null ? null : s.Command.Argv[^1]))
         {
-            MinFormatLevel = FormatLevel.Third,
+            MinFormatLevel = FormatFeature.ManualSteps,
             GetValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Ask?.Text),
             GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Question?.Text),
             Capability = "ask",
@@ -185,7 +185,7 @@ internal static class StepFieldDefinitions
                 json.WriteDuration(StepFieldSchemas.AnswerTimeoutField, TimeSpan.FromSeconds(seconds));
         })
         {
-            MinFormatLevel = FormatLevel.Fourth,
+            MinFormatLevel = FormatFeature.AnswerTimeouts,
             IsStoredOnly = true,
         },
         new("answers", new ListShape("The answers that the operator can choose from in a manual step. The selected answer is available as "
@@ -194,12 +194,12 @@ internal static class StepFieldDefinitions
             Unique: true), (s, read) => s.Ask = s.Ask is { } ask ? ask with { Answers = read.GetStringList("answers") } : null,
             (json, s) => json.WriteStringArray("answers", s.Ask?.Answers ?? []))
         {
-            MinFormatLevel = FormatLevel.Third,
+            MinFormatLevel = FormatFeature.ManualSteps,
         },
         new("by", StepFieldSchemas.AnswererShape,
             (s, read) => s.Ask = s.Ask is { } ask ? ask with { By = read.GetString("by") } : null, (json, s) => json.WriteString("by", s.Ask?.By))
         {
-            MinFormatLevel = FormatLevel.Third,
+            MinFormatLevel = FormatFeature.ManualSteps,
         },
         new("outputs", new ListShape(
             "Values from the step's output or answer, available to later steps as {{steps.ID.NAME}}.", StepOutputFields.OutputShape, 1, 32),
@@ -207,7 +207,7 @@ internal static class StepFieldDefinitions
         StepField.CreateStringListField("keep", StepFieldSchemas.KeepShape, s => s.Keep, (s, v) => s.Keep = v)
             .WithPlanMapping((s, v) => s with { Keep = v }, s => s.Keep.IsDefault ? [] : s.Keep) with
         {
-            MinFormatLevel = FormatLevel.Third,
+            MinFormatLevel = FormatFeature.KeptFiles,
             Capability = KeptFile.Capability,
             EffectDescription = "the artifacts",
         },
@@ -217,14 +217,14 @@ internal static class StepFieldDefinitions
         StepField.CreateBooleanField("always", "Whether the step is a cleanup, which also runs if a failure or cancellation follows a change.",
             s => s.IsCleanup, (s, v) => s.IsCleanup = v) with
         {
-            MinFormatLevel = FormatLevel.Eleventh,
+            MinFormatLevel = FormatFeature.CleanupSteps,
             GetDisplayValues = s => s.IsCleanup ? ["also runs after a failure or a cancellation"] : [],
         },
         StepLoop.Definition,
         StepField.CreateStringField("terminal", StepFieldSchemas.CreateIdentifierShape(
             "The name of the step's terminal. Steps that use the same terminal share shell variables and the working directory."), s => s.Terminal, (s, v) => s.Terminal = v) with
         {
-            MinFormatLevel = FormatLevel.Seventh,
+            MinFormatLevel = FormatFeature.SharedTerminals,
             GetDisplayValues = ShellStateFormatter.FormatForDisplay,
             GetDigestValues = ShellStateFormatter.FormatForDigest,
             Capability = PlannedTerminal.Capability,
@@ -233,7 +233,7 @@ internal static class StepFieldDefinitions
             s => s.IsCheck, (s, v) => s.IsCheck = v) with { IsStoredOnly = true },
         new("wave", StepWave.StoredShape, (s, read) => s.Wave = StepWave.ReadStored(read) ?? s.Wave, StepWave.WriteNormalForm)
         {
-            MinFormatLevel = FormatLevel.Third,
+            MinFormatLevel = FormatFeature.Waves,
             IsStoredOnly = true,
         },
     ];

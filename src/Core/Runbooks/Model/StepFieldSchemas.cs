@@ -35,7 +35,8 @@ internal static class StepFieldSchemas
         )
         {
             AllowsInputTemplates = true,
-            GetFormatLevel = name => KeptFile.HasPlainCharacters(name) || name.Contains("{{", StringComparison.Ordinal) ? 0 : FormatLevel.Seventh,
+            GetFormatLevel = name =>
+                KeptFile.HasPlainCharacters(name) || name.Contains("{{", StringComparison.Ordinal) ? 0 : FormatFeature.UnrestrictedKeptFileNames,
         },
         1,
         KeptFile.MaxPatterns,
@@ -80,7 +81,7 @@ internal static class StepFieldSchemas
         new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
         new FieldShape("become", UserNameShape with { Description = "The user account that runs the rollback on the hosts. Default: the step's user." })
         {
-            MinFormatLevel = FormatLevel.Third,
+            MinFormatLevel = FormatFeature.Become,
         },
         new FieldShape("timeout", TimeoutShape),
         new FieldShape(
@@ -91,11 +92,11 @@ internal static class StepFieldSchemas
         new FieldShape("ask", new TextShape(
             "Instructions for rolling back a manual step, in Markdown. Use instead of 'command'.", 8000, Multiline: true))
         {
-            MinFormatLevel = FormatLevel.Fourth,
+            MinFormatLevel = FormatFeature.ManualRollbacks,
         },
         new FieldShape("by", AnswererShape with { Description = "The group or role that performs the rollback. Default: the same as for the step." })
         {
-            MinFormatLevel = FormatLevel.Fourth,
+            MinFormatLevel = FormatFeature.ManualRollbacks,
         }
     )
     {
@@ -190,7 +191,7 @@ internal static class StepFieldSchemas
             new FieldShape("path_env", new TextShape("The environment variable that contains the path of the credential's file, such as KUBECONFIG.",
                 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name"))
             {
-                MinFormatLevel = FormatLevel.Seventh,
+                MinFormatLevel = FormatFeature.CredentialPathVariables,
             },
             new FieldShape("ttl", new DurationShape(
                 "How long the credential is leased to the step. Maximum: 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));

@@ -55,7 +55,7 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
 
     /// <summary>Returns the format level that a runbook needs because older servers reject one of its folders.</summary>
     internal static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
-        runbook.EnumerateAllSteps().Any(s => RequiresCapability(s.Step)) ? new(FormatLevel.Seventh, Field) : default;
+        runbook.EnumerateAllSteps().Any(s => RequiresCapability(s.Step)) ? new(FormatFeature.ExtendedStepFolders, Field) : default;
 
     /// <summary>Returns an error message if a folder is too large to copy to the hosts of an SSH step, or null.</summary>
     public static string? ValidateSizes(Runbook runbook) => runbook.EnumerateAllSteps().Select(s => s.Step)

@@ -31,7 +31,7 @@ internal static class StepLoop
     public static StepField Definition { get; } = new(
         Field, Shape, (step, reader) => step.ForEach = reader.GetStringOrList(Field), (json, step) => json.WriteStringArray(Field, step.ForEach))
     {
-        MinFormatLevel = FormatLevel.Eleventh,
+        MinFormatLevel = FormatFeature.StepLoops,
         EffectDescription = "the items",
         GetValues = step => step.ForEach,
         SetValues = (step, values) => step.ForEach = values,

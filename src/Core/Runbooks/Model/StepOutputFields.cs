@@ -33,7 +33,7 @@ internal static class StepOutputFields
         new("json", new TextShape("A JSON pointer to the value, such as /items/0/name.", 1024, "^(/|$)", "a JSON pointer that starts with /")),
         new("column", new TextShape("SQL steps only. The result column that has the value. Everyone who can view the run sees it.", 128))
         {
-            MinFormatLevel = FormatLevel.Eleventh,
+            MinFormatLevel = FormatFeature.SqlOutputs,
         },
     ];
 
@@ -43,8 +43,8 @@ internal static class StepOutputFields
         .. CommandOutputFields,
         new FieldShape("pattern", new TextShape(
             "A regular expression that extracts the value (the first group, if there is one). In a manual step, the entered value must match this expression.", 1024)),
-        new("type", TypeShape) { MinFormatLevel = FormatLevel.Third },
-        .. ManualOutputFields.Select(f => f with { MinFormatLevel = FormatLevel.Third }),
+        new("type", TypeShape) { MinFormatLevel = FormatFeature.TypedOutputs },
+        .. ManualOutputFields.Select(f => f with { MinFormatLevel = FormatFeature.ManualSteps }),
     ]);
 
     public static StepOutputRule ReadOutput(RawMap map)

@@ -38,7 +38,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         new TextShape("Shows the difference that the step's command makes to each file, Kubernetes object or row.", 100,
             $"^{AutoValue}$", "auto, or a mapping with a command")
         {
-            GetFormatLevel = _ => FormatLevel.Seventh,
+            GetFormatLevel = _ => FormatFeature.AutomaticPreviews,
         },
         CommandShape);
 

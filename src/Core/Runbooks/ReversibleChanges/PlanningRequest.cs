@@ -34,41 +34,17 @@ public abstract record PlanningRequest
     /// <summary>See <see cref="PlanRequest.SkippedHosts"/>. Plans that have any must not be cached.</summary>
     public ImmutableArray<string> SkippedHosts { get; init; }
 
-    /// <summary>Whether every server knows lockout guards.</summary>
-    public bool CanGuard { get; init; } = true;
+    /// <summary>The format level that every server and worker supports.</summary>
+    public int SharedFormatLevel { get; init; } = FormatLevel.Newest;
 
     /// <summary>Whether steps without a rollback can get an automatic one.</summary>
     public bool InfersRollbacks { get; init; }
 
-    /// <summary>Whether every server accepts <c>EXPLAIN</c> of a change as a read, and settings and queries in a preview of rows.</summary>
-    public bool AllowsExtendedSql { get; init; } = true;
-
-    /// <summary>Whether every server accepts previews that list a command's matches.</summary>
-    public bool CanProbeHosts { get; init; } = true;
-
-    /// <summary>Whether all servers can read plans that need <see cref="PlannedHostChange.TreeCapability"/>.</summary>
-    public bool AllowsTreeUndo { get; init; } = true;
-
-    /// <summary>Whether every server and worker can read the plans of format level 10.</summary>
-    public bool HasTenthFormat { get; init; } = true;
-
-    /// <summary>Whether every server and worker can read the plans of format level 11.</summary>
-    public bool HasEleventhFormat { get; init; } = true;
-
-    /// <summary>Whether every server and worker can read the plans of format level 12.</summary>
-    public bool HasTwelfthFormat { get => field && HasEleventhFormat; init; } = true;
-
     /// <summary>The format level of the newest programs that hosts can preview and undo in this plan.</summary>
-    internal int ProgramLevel => this switch
-    {
-        { HasTenthFormat: false } => FormatLevel.Ninth,
-        { HasEleventhFormat: false } => FormatLevel.Tenth,
-        { HasTwelfthFormat: false } => FormatLevel.Eleventh,
-        _ => FormatLevel.Twelfth,
-    };
+    internal int ProgramLevel => Math.Clamp(SharedFormatLevel, FormatFeature.HostProbes, FormatLevel.Newest);
 
     /// <summary>Whether a change can get an undo that is <see cref="RollbackAction.IsOnlyOffered"/>, because it could also run without one.</summary>
-    internal bool CanOfferUndo => IsAdHoc && HasEleventhFormat && AcceptsMissingRollback && !IsEmergency;
+    internal bool CanOfferUndo => IsAdHoc && Supports(FormatFeature.OfferedUndo) && AcceptsMissingRollback && !IsEmergency;
 
     /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
     public bool OmitsLateRowPreviews { get; init; }
@@ -103,6 +79,9 @@ public abstract record PlanningRequest
     internal abstract ImmutableArray<DeclaredTool> Tools { get; }
 
     internal abstract IReadOnlySet<string> ShellBuiltins { get; }
+
+    /// <summary>Returns whether every server and worker knows the <see cref="FormatFeature"/>.</summary>
+    public bool Supports(int feature) => SharedFormatLevel >= feature;
 
     /// <summary>Returns whether the credential has a value in the run's environment, as far as that is known here.</summary>
     internal abstract bool HasCredential(string id);

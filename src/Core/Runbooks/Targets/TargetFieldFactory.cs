@@ -63,7 +63,7 @@ internal static class TargetFieldFactory<T>
     public static TargetField<T> CreateSegment(string noun, Func<T, string, T> set) =>
         CreateName("network_segment", $"The network segment of the workers that can reach the {noun}", 128, t => t.NetworkSegment, set) with
         {
-            MinFormatLevel = FormatLevel.Eleventh,
+            MinFormatLevel = FormatFeature.TargetSegments,
             IsAudited = true,
             ChangeOrder = 3,
             Validate = target => [target.NetworkSegment == WorkerRequirements.AnySegment ? "must name a segment, or be left out" : null],

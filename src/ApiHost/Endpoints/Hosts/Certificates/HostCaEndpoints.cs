@@ -54,7 +54,7 @@ internal sealed class HostCaEndpoints(
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
         if (body is null || !await body.ValidateOrWriteProblemAsync(context)) return;
-        if (format.Level < FormatLevel.Third)
+        if (!format.Supports(FormatFeature.HostCertificates))
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.ClusterUpgrading,
                 "Some servers or workers still run an earlier release. Upgrade them first.");

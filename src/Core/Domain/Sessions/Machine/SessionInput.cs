@@ -3,6 +3,7 @@ using Cavra.Actors.Dispatch;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Targets;
@@ -87,15 +88,12 @@ internal readonly record struct DecisionContext(
     /// <summary>Whether an external policy engine must evaluate commands whose values are resolved during the session.</summary>
     public bool HasExternalPolicy { get; init; }
 
-    /// <summary>Whether all servers support releasing target locks while an approval is pending.</summary>
-    public bool CanReleaseTargetLocks { get; init; }
-
-    /// <summary>Whether all servers can replay steps that changed nothing, and lock takeovers.</summary>
-    public bool HasNinthFormat { get; init; }
-
-    /// <summary>Whether all servers can replay the events that release 1.1.0 lacks.</summary>
-    public bool HasEleventhFormat { get; init; }
+    /// <summary>The format level that every server and worker supports.</summary>
+    public int SharedFormatLevel { get; init; }
 
     /// <summary>The result of requesting the locks that the session had yielded, or null if they were not requested.</summary>
     public TargetReply? Reacquisition { get; init; }
+
+    /// <summary>Returns whether every server can replay the events of the <see cref="FormatFeature"/>.</summary>
+    public bool Supports(int feature) => SharedFormatLevel >= feature;
 }

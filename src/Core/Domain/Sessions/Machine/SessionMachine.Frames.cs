@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -126,19 +127,17 @@ internal static partial class SessionMachine
     private static void EmitOutputChunk(SessionTurn turn, long streamSeq, string chunkType, string data, string? host = null)
     {
         var execution = turn.Session.Run!;
-        turn.EmitEvent(
-            new StepOutput
-            {
-                Step = execution.Key.Step,
-                StreamSeq = streamSeq,
-                ChunkType = chunkType,
-                Data = data,
-                Attempt = execution.Key.Attempt,
-                IsRollback = execution.Key.IsRollback,
-                Offset = execution.Bytes,
-                Host = host,
-            }
-        );
+        turn.EmitEvent(new StepOutput
+        {
+            Step = execution.Key.Step,
+            StreamSeq = streamSeq,
+            ChunkType = chunkType,
+            Data = data,
+            Attempt = execution.Key.Attempt,
+            IsRollback = execution.Key.IsRollback,
+            Offset = execution.Bytes,
+            Host = host,
+        });
     }
 
     private static SessionDecision HandleResultFrame(SessionTurn turn, StepResultFrame frame)
@@ -221,7 +220,7 @@ internal static partial class SessionMachine
                     Redactions = frame.Redactions,
                     Detail = frame.Detail,
                     Reason = reason,
-                    IsUnchanged = verdict.IsUnchanged && turn.DecisionContext.HasNinthFormat,
+                    IsUnchanged = verdict.IsUnchanged && turn.DecisionContext.Supports(FormatFeature.UnchangedSteps),
                     ShellChanges = shellChanges,
                     Unsaved = frame.Unsaved,
                     Findings = frame.Findings,
@@ -229,7 +228,7 @@ internal static partial class SessionMachine
                 : new StepCompleted
                 {
                     Outputs = frame.Outputs.IsDefaultOrEmpty ? default : frame.Outputs,
-                    IsPreviewComplete = turn.DecisionContext.HasNinthFormat ? frame.IsPreviewComplete : null,
+                    IsPreviewComplete = turn.DecisionContext.Supports(FormatFeature.PreviewCompleteness) ? frame.IsPreviewComplete : null,
                     Unsaved = frame.Unsaved,
                     Findings = frame.Findings,
                     ShellChanges = shellChanges,

@@ -2,6 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -68,7 +69,7 @@ internal static partial class SessionMachine
             ExpiresAt = turn.Now + turn.Options.GetApprovalSla(session.Plan.Environment, CountExpiredApprovals(session, breached?.Id)),
             EscalatedFrom = breached?.Id,
             GrantExtension = GrantExtensionRules.FindOffer(session, steps, quorum, turn.DecisionContext),
-            GivesTargetsBack = turn.DecisionContext.CanReleaseTargetLocks && session.HoldsTargets
+            GivesTargetsBack = turn.DecisionContext.Supports(FormatFeature.YieldedLocks) && session.HoldsTargets
                 && !SessionTargetRules.GetChangedTargets(session).IsSupersetOf(SessionTargetRules.GetPlanTargets(session.Plan)),
         });
     }

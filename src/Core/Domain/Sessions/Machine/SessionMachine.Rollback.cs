@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
@@ -191,7 +192,7 @@ internal static partial class SessionMachine
                 Redactions = frame.Redactions,
                 Detail = frame.Detail,
                 ConflictId = RollbackConflictRules.ReadId(turn.Session, frame),
-                HasCheckPassed = turn.DecisionContext.HasEleventhFormat ? frame.HasCheckPassed : null,
+                HasCheckPassed = turn.DecisionContext.Supports(FormatFeature.RollbackChecks) ? frame.HasCheckPassed : null,
             }
         );
         if (verdict.Outcome == StepOutcome.Succeeded)

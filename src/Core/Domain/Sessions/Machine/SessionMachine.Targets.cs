@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -51,7 +52,7 @@ internal static partial class SessionMachine
             Attempt = session.Steps[number - 1].Attempt,
             Targets = SessionTargetRules.GetPlanTargets(session.Plan),
             WaitUntil = turn.Now + turn.Options.TargetWaitTimeout,
-            HeldBySession = turn.DecisionContext.HasNinthFormat && !locks.IsEmpty ? locks[0].HeldBySession.Value : null,
+            HeldBySession = turn.DecisionContext.Supports(FormatFeature.LockTakeovers) && !locks.IsEmpty ? locks[0].HeldBySession.Value : null,
             Detail = rules[0].Reason,
         });
     }

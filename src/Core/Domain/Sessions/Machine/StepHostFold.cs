@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -82,9 +83,10 @@ internal static class StepHostFold
     {
         if (hosts.IsDefault || !hosts.Any(h => h.IsUnchanged))
             return hosts;
+        var canRecord = context.Supports(FormatFeature.UnchangedSteps);
         return [.. hosts.Select(h => h with
         {
-            IsUnchanged = context.HasNinthFormat && h is { IsUnchanged: true, State: StepState.Failed, Outcome: StepOutcome.Failed },
+            IsUnchanged = canRecord && h is { IsUnchanged: true, State: StepState.Failed, Outcome: StepOutcome.Failed },
         })];
     }
 

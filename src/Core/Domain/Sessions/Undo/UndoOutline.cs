@@ -17,7 +17,7 @@ internal sealed class UndoOutline
     /// <param name="runs">The runs whose restarts and reloads the requester may repeat.</param>
     public UndoOutline(List<RunChange> changes, List<Session> runs, int formatLevel)
     {
-        var canRepeat = formatLevel >= FormatLevel.Ninth;
+        var canRepeat = formatLevel >= FormatFeature.RestartsAfterUndo;
         _changes = changes;
         _formatLevel = formatLevel;
         _reloads = canRepeat ? LaterReloadFinder.Find(changes, runs) : [];
@@ -37,8 +37,8 @@ internal sealed class UndoOutline
         var changes = _changes.ToList();
         foreach (var reload in LaterReloadFinder.RemoveDuplicates(_reloads))
             changes.Insert(changes.FindIndex(reload.Follows), reload);
-        var canSkipRestarts = _formatLevel >= FormatLevel.Tenth && !hasUnappliedRestore;
-        return UndoPartBuilder.Build(changes, _restarts, canExtend: _formatLevel >= FormatLevel.Ninth, canSkipRestarts);
+        var canSkipRestarts = _formatLevel >= FormatFeature.SelfContainedUndo && !hasUnappliedRestore;
+        return UndoPartBuilder.Build(changes, _restarts, canExtend: _formatLevel >= FormatFeature.ExtendedUndo, canSkipRestarts);
     }
 
     /// <summary>Selects the changes that stay although they may have used what the undo reverses.</summary>

@@ -105,7 +105,7 @@ public sealed class AnsibleConnector : StepConnector
     /// <inheritdoc/>
     internal override FormatLevelRequirement GetRequiredFormat(RunbookStep step) =>
         PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command)
-            ? new(FormatLevel.Seventh, "--inventory")
+            ? new(FormatFeature.PlaybookInventoryOption, "--inventory")
             : default;
 
     /// <inheritdoc/>

@@ -22,7 +22,7 @@ internal static class EscalationScriptBuilder
     public static string BuildWait(PrivilegeEscalation become)
     {
         // A watcher that inherits a trap can lose an early SIGTERM, and the script would then wait for it forever.
-        var (release, restore) = become is { HasPassword: true, HasTenthFormat: true }
+        var (release, restore) = become is { HasPassword: true, IsolatesWatcher: true }
             ? ("trap - TERM\n", "; trap 'exit 143' TERM")
             : ("", "");
         return string.Create(CultureInfo.InvariantCulture, $$"""
@@ -30,7 +30,7 @@ internal static class EscalationScriptBuilder
             setsid /bin/sh -c 'kill -ALRM "$1"' sh "$cavra_command"; exit 9 ) <&3 >/dev/null 2>&1 &
             cavra_watcher=$!{{restore}}
             wait "$cavra_command"; cavra_status=$?
-            kill "$cavra_watcher" 2>/dev/null; wait "$cavra_watcher"{{(become.HasTenthFormat ? " 2>/dev/null" : "")}}
+            kill "$cavra_watcher" 2>/dev/null; wait "$cavra_watcher"{{(become.IsolatesWatcher ? " 2>/dev/null" : "")}}
             if [ $? = 9 ]; then
             cavra_status={{StatusStillRunning}}
             ps -A -o pid= -o pgid= -o ruid= 2>/dev/null | awk -v me=$$ '{ group[$1] = $2; user[$1] = $3 }
@@ -54,7 +54,7 @@ internal static class EscalationScriptBuilder
     /// <param name="commandLine">The quoted program and arguments.</param>
     public static string BuildRunCommand(PrivilegeEscalation become, string directory, string changeDirectory, string commandLine)
     {
-        if (changeDirectory.Length == 0 || !become.HasTenthFormat)
+        if (changeDirectory.Length == 0 || !become.EntersPrivateDirectories)
             return BuildCall(become, changeDirectory, commandLine);
         var path = RemoteScriptBuilder.QuoteForShell(directory);
         var selection = $"""

@@ -75,7 +75,7 @@ public static class GuardScript
             ("activation", guard.Activation),
             ("uses_ssh", usesSsh ? "yes" : ""),
         ];
-        if (version.Level >= FormatLevel.Tenth)
+        if (version.Supports(FormatFeature.GuardUnits))
             settings.AddRange([("hold_seconds", guard.Unit?.HoldSeconds ?? 0), ("is_undo", isUndo ? "yes" : "")]);
         return string.Concat(settings.Select(each => $"{each.Name}={ShellQuoting.QuoteAlways(FormattableString.Invariant($"{each.Value}"))}\n"));
     }

@@ -36,7 +36,7 @@ internal sealed record PrivilegeEscalation(
         {
             InputFolder = SudoRuleFormatter.GetInputFolder(host.User, account, call.Command),
             Scripts = call.Scripts,
-            HasSecrets = call.Scripts.Level >= FormatLevel.Tenth
+            HasSecrets = call.Scripts.Supports(FormatFeature.SecretsThroughSudo)
                 && (!call.SecretVariables.IsEmpty || call.Step.Credentials.Any(IsSecretVariable)),
         }
         : null;
@@ -63,8 +63,11 @@ internal sealed record PrivilegeEscalation(
     /// <summary>Whether to build the format level 6 script. Older API servers sign only that script, and older workers send it.</summary>
     public bool UsesFormatLevel6 { get; init; }
 
-    /// <summary>False for the script of an older worker, whose text must not change.</summary>
-    public bool HasTenthFormat => Scripts.Level >= FormatLevel.Tenth && !UsesFormatLevel6;
+    /// <summary>Whether the watcher starts without inherited traps and ends silently. An older worker's script must not change.</summary>
+    public bool IsolatesWatcher => Scripts.Supports(FormatFeature.IsolatedSudoWatcher) && !UsesFormatLevel6;
+
+    /// <summary>Whether the target user enters a directory that the login user may not. An older worker's script must not change.</summary>
+    public bool EntersPrivateDirectories => Scripts.Supports(FormatFeature.PrivateWorkingDirectories) && !UsesFormatLevel6;
 
     /// <summary>The preferred directory for the input files of an argument list, or null to use a random one.</summary>
     public string? InputFolder { get; init; }
